@@ -87,9 +87,9 @@ async fn follow(
 ) {
     let directory = entry.directory("");
     let (mut informer, reporter) = (lister.informer(&directory), informers.register(&directory));
-    let mut names = Names::new();
+    let (mut names, mut requests) = (Names::new(), reporter.requests());
     loop {
-        let event = informer.next().await;
+        let event = reporter.next(&mut informer, &mut requests).await;
         let delivering = deliver(lister, entry, event, &mut names, |event| apply(entry, event));
         if let Err(error) = delivering.await {
             informer.relist(&error);

@@ -140,10 +140,40 @@ pub(crate) const GROUP_COMMIT_BYTES: usize = 4 << 20;
 /// writes, which a single coincidence does not merit.
 pub(crate) const CLAIM_AFTER_LOSSES: usize = 2;
 
-/// How long a claim holds up other servers at most: several attempts across continents, and little of
-/// [`WRITE_RETRY_MS`] if its server has stopped. The store then deletes it after the TTL.
-pub(crate) const CLAIM_MS: u64 = 5000;
+/// A server ignores the claim of one whose round trip to the store is longer than this, and also so many times
+/// as long as its own. Among five voters, a healthy follower needs twice as long as the leader.
+pub(crate) const SLOW_ROUND_TRIP_MS: u64 = 100;
+pub(crate) const SLOW_ROUND_TRIP_FACTOR: u64 = 3;
+
+/// How long a claim holds up other servers at most, in round trips of its server and in time: enough for the
+/// writes in flight and two attempts. The store deletes the claim of a server that has stopped after the TTL.
+pub(crate) const CLAIM_ROUND_TRIPS: u64 = 5;
+pub(crate) const CLAIM_MS: [u64; 2] = [250, 5000];
 pub(crate) const CLAIM_TTL_SECONDS: i64 = 10;
+
+/// A write that still loses claims again after so many of those times, which leaves most of the time to others.
+pub(crate) const CLAIM_RENEWAL_LIFETIMES: u64 = 4;
+
+/// A member accepts a write by rules that are at most this old. It checks several times as often, so that a
+/// healthy member has no write wait, not even after an election.
+pub(crate) const RULES_LAG_MS: u64 = 5000;
+pub(crate) const RULES_CHECK_MS: u64 = 1000;
+
+/// How long a write waits for newer rules: etcd's default request timeout.
+pub(crate) const RULES_WAIT: Duration = Duration::from_secs(7);
+pub(crate) const RULES_POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Writes stop waiting for an informer that lists for so long. It may have met an object that it cannot
+/// decrypt, which only a write can remove.
+pub(crate) const RULES_RELIST_MS: u64 = 10_000;
+
+/// For how long a namespace is trusted to have no LimitRange or quota, once storage has confirmed that. With an
+/// external etcd a confirmation costs a request, so the time is kube-apiserver's.
+pub(crate) const ABSENCE_MS: u64 = 1000;
+pub(crate) const ABSENCE_EXTERNAL_MS: u64 = 30_000;
+
+/// The confirmations that a core remembers, about 100 bytes each.
+pub(crate) const ABSENCES: usize = 10_000;
 
 /// A reader that is further behind, or that waits longer for a change, lists the objects instead.
 pub(crate) const CATCH_UP_REVISIONS: i64 = 20_000;

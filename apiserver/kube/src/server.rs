@@ -3,6 +3,7 @@
 mod background;
 mod deployment;
 pub(crate) mod drain;
+mod lag;
 mod leaderless;
 pub(crate) mod startup;
 
@@ -150,6 +151,8 @@ pub struct Kube {
     pub shutdown: Shutdown,
     /// Requested at shutdown, and when a cluster member has lost its leader.
     end_of_watches: RefCell<Shutdown>,
+    /// Writes that arrive from then on wait until this member has caught up.
+    rules_valid_until_ms: Cell<u64>,
     pub(crate) drain: Drain,
     /// Whether the keys of a cluster member are the cluster's.
     pub(crate) keys: OnceCell<Arc<Condition>>,
@@ -261,6 +264,7 @@ impl Kube {
             store,
             lead: Lead::default(),
             deregistration: RefCell::default(),
+            rules_valid_until_ms: Cell::new(u64::MAX),
             end_of_watches: RefCell::new(shutdown.clone()),
             shutdown,
             drain: Drain::default(),

@@ -98,6 +98,35 @@ impl Admission {
         self.authorization.authorize(&context.user, &attributes).await
     }
 
+    /// The keys and directories in the namespace that the plugins read for a write, and that may be empty.
+    pub(crate) fn optional_inputs(
+        &self,
+        target: &Target,
+        new: &Object,
+        old: Option<&Object>,
+    ) -> Vec<String> {
+        let applies = match old {
+            // Events may be in another etcd, and their creation is a single key's write.
+            None => target.entry.resource.namespaced && !target.entry.kind.storage.expires,
+            Some(old) => {
+                let may_grow = is_pod(target) || is_claim(target) || is_service(target);
+                target.subresource == "resize"
+                    || (may_grow && target.subresource.is_empty() && quota::grows(target, new, old))
+            }
+        };
+        let inputs = [
+            (Plugin::ResourceQuota, true, "resourcequotas", ""),
+            (Plugin::LimitRanger, is_pod(target) || is_claim(target), "limitranges", ""),
+            (Plugin::ServiceAccount, is_pod(target) && old.is_none(), "serviceaccounts", "default"),
+        ];
+        let path = |(plugin, is_read, plural, name): (Plugin, bool, &str, &str)| {
+            let is_read = applies && is_read && self.settings.enabled.has(plugin);
+            let entry = is_read.then(|| self.lister.catalog().entry("", "v1", plural))??;
+            Some(entry.directory(&target.namespace) + name)
+        };
+        inputs.into_iter().filter_map(path).collect()
+    }
+
     /// The mutating phase of a create: built-in plugins, then policies and webhooks. If those change
     /// the object, the phase runs a second time.
     pub(crate) async fn mutate_create(

@@ -189,6 +189,12 @@ where
 {
     let begun_us = timer::monotonic_us();
     let deadline_ms = (begun_us / 1000).saturating_add(limit.as_millis() as u64);
+    // Authentication depends on the rules too. The error comes later, so that it is audited.
+    let caught_up = match !kube.has_recent_rules(begun_us / 1000) && may_change_cluster(&call.info)
+    {
+        true => Box::pin(kube.wait_for_recent_rules(begun_us / 1000)).await,
+        false => Ok(()),
+    };
     let authorization = &kube.authorization;
     let (headers, path) = (&call.head.headers, call.info.path.as_str());
     let user = kube
@@ -221,6 +227,7 @@ where
         user = Rc::new(other);
     }
     charge(call, &user.name);
+    caught_up?;
     super::memory::admit(&call.info, &user)?;
     if let Err(rejection) = kube.fairness.admit(&kube.reader, call, &user, limit).await {
         return Ok(Reply::Now(rejection));
@@ -299,6 +306,12 @@ impl Drop for WriteInFlight {
 fn is_write(info: &RequestInfo) -> bool {
     let verbs = ["create", "update", "patch", "delete", "deletecollection"];
     info.is_resource && verbs.contains(&info.verb)
+}
+
+/// Reviews store nothing, and kubelets need them also while there is no quorum.
+fn may_change_cluster(info: &RequestInfo) -> bool {
+    let is_review = matches!(&*info.group, "authentication.k8s.io" | "authorization.k8s.io");
+    (is_write(info) && !is_review) || proxy::is_connection(info)
 }
 
 async fn read_body<B>(body: B) -> Result<Bytes, ApiError>

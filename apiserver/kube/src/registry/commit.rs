@@ -28,6 +28,8 @@ pub(super) struct Commit<'a> {
     pub(super) charge: Option<Charge<'a>>,
     /// For a creation.
     pub(super) namespace: Option<&'a ActiveNamespace>,
+    /// For a creation: the keys and directories in which admission has found nothing.
+    pub(super) absent: &'a [String],
     /// The managed fields stay even if the object is too large with them, since an apply depends on them.
     pub(super) keeps_managers: bool,
 }
@@ -77,6 +79,7 @@ impl GenericRegistry {
         );
         if allocates
             || commit.namespace.is_some()
+            || !commit.absent.is_empty()
             || commit.charge.is_some_and(|charge| !charge.quotas.is_empty())
         {
             return Box::pin(self.commit_with_side_writes(attempts, commit, new, allocates)).await;
@@ -122,6 +125,14 @@ impl GenericRegistry {
         let plan = async |view: View<'_>| {
             let again = match is_first.replace(false) {
                 true => None,
+                false if !self.are_absent(commit.absent, view.read).await? => {
+                    let target = commit.charge.expect("a creation has one").target;
+                    return Err(ApiError::conflict(
+                        target.resource(),
+                        &target.name,
+                        "the rules of the namespace have changed; please try again",
+                    ));
+                }
                 false => self.namespace_again(commit, new.as_deref(), view.read).await?,
             };
             let mut side_writes = match commit.charge.zip(new.as_deref()) {
@@ -131,6 +142,8 @@ impl GenericRegistry {
             if let Some(ActiveNamespace { stored, .. }) = again.as_ref().or(commit.namespace) {
                 side_writes.push(SideWrite::unchanged(stored.key.clone(), stored.revision));
             }
+            side_writes
+                .extend(commit.absent.iter().map(|path| SideWrite::absent(path.clone().into())));
             let mut allocated = new.as_deref().cloned();
             if allocates {
                 side_writes

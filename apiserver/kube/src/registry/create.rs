@@ -46,7 +46,22 @@ impl GenericRegistry {
     pub(crate) async fn create_tracked(
         &self,
         target: &Target,
+        object: Object,
+        context: &WriteContext,
+    ) -> Result<Saved, ApiError> {
+        let absent = self.unconfirmed_absences(target, &object, None).await?;
+        match absent.is_empty() {
+            true => self.admit_and_create(target, object, &[], context).await,
+            false => Box::pin(self.create_confirming(target, object, absent, context)).await,
+        }
+    }
+
+    /// Fails with a conflict unless the keys and directories in `absent` are.
+    pub(super) async fn admit_and_create(
+        &self,
+        target: &Target,
         mut object: Object,
+        absent: &[String],
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
         // Admission sees the name that the client gave, if any.
@@ -61,7 +76,7 @@ impl GenericRegistry {
         self.check_tree(target, &object)?;
         // Only a generated name is retried, which needs a copy of the object.
         if object::meta_text(&object, "generateName").is_empty() {
-            return self.create_named(target, namespace, object, context).await;
+            return self.create_named(target, namespace, absent, object, context).await;
         }
         let mut tries = GENERATE_NAME_TRIES;
         loop {
@@ -73,7 +88,7 @@ impl GenericRegistry {
                 object::metadata_mut(&mut attempt).insert("name", name.into());
             }
             tries -= 1;
-            match self.create_named(target, namespace, attempt, context).await {
+            match self.create_named(target, namespace, absent, attempt, context).await {
                 Err(error) if error.status().reason != "AlreadyExists" => return Err(error),
                 Err(_) if retry && tries > 0 => {}
                 Err(error) => return Err(error.without_a_free_name()),
@@ -103,6 +118,7 @@ impl GenericRegistry {
         &self,
         target: &Target,
         namespace: Option<&ActiveNamespace>,
+        absent: &[String],
         mut object: Object,
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
@@ -147,7 +163,13 @@ impl GenericRegistry {
             refuse_version(version.as_ref())?;
         }
         let stored = self
-            .insert(Charge { target, quotas: &quotas, context }, namespace, &name, &mut object)
+            .insert(
+                Charge { target, quotas: &quotas, context },
+                namespace,
+                absent,
+                &name,
+                &mut object,
+            )
             .await?;
         if let Some(stored) = &stored {
             value::set_revision(&mut object, stored.revision);
@@ -164,6 +186,7 @@ impl GenericRegistry {
         &self,
         charge: Charge<'_>,
         namespace: Option<&ActiveNamespace>,
+        absent: &[String],
         name: &str,
         object: &mut Object,
     ) -> Result<Option<Stored>, ApiError> {
@@ -185,6 +208,7 @@ impl GenericRegistry {
             key: Bytes::from(key),
             old: None,
             namespace,
+            absent,
             charge: Some(charge),
             keeps_managers,
         };

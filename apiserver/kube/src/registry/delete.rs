@@ -176,6 +176,7 @@ impl GenericRegistry {
             old,
             charge: None,
             namespace: None,
+            absent: &[],
             keeps_managers: true,
         };
         let Committed::Done(deleted) = self.commit(attempts, commit, None).await? else {

@@ -1,6 +1,7 @@
 //! The generic registry: the writing verbs of all resources. Behaviour specific to a kind is in its
 //! [`Kind`](mainstay_resources::kind::Kind).
 
+mod absences;
 mod across_versions;
 mod client;
 mod commit;
@@ -61,6 +62,7 @@ pub(crate) struct GenericRegistry {
     /// The size limit of an object, unless the store has its own.
     object_bytes: Option<usize>,
     informers: Option<Arc<Informers>>,
+    absences: Rc<absences::Absences>,
     /// Its callers run a write again that a core has ended for its size.
     moves_large_writes: bool,
 }
@@ -112,6 +114,7 @@ impl GenericRegistry {
             event_seconds: options.event_seconds,
             object_bytes: None,
             informers: None,
+            absences: Rc::default(),
             moves_large_writes: true,
         }
     }
@@ -125,6 +128,7 @@ impl GenericRegistry {
             allocator: self.allocator.clone(),
             validated: self.validated.share(),
             informers: self.informers.clone(),
+            absences: self.absences.clone(),
             moves_large_writes: false,
             ..*self
         }

@@ -89,6 +89,7 @@ impl GenericRegistry {
             old: Some((old, stored.revision)),
             charge: Some(charge),
             namespace: None,
+            absent: &[],
             keeps_managers: verb == "apply",
         };
         let Committed::Done(stored) =
@@ -194,6 +195,10 @@ impl GenericRegistry {
         let empty = Object::new();
         let before = object::metadata(old).unwrap_or(&empty);
         object::copy_field(before, object::metadata_mut(&mut new), "resourceVersion");
+        let absent = self.unconfirmed_absences(target, &new, Some(old)).await?;
+        if !absent.is_empty() {
+            Box::pin(self.confirm_absences(absent)).await?;
+        }
         let quotas = self.admission.validate_update(target, &new, old, context).await?;
         Ok((new, quotas))
     }

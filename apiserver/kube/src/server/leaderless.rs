@@ -13,10 +13,11 @@ use super::Kube;
 use crate::limits::LEADERLESS_ELECTIONS;
 
 impl Kube {
-    /// Makes this core's watches depend on a leader. Call it on every core of a cluster member, before
+    /// Makes this core's watches and writes depend on a leader. Call it on every core of a cluster member, before
     /// it serves.
     #[doc(hidden)]
     pub fn require_leader(self: &Rc<Self>, election_timeout: Duration) {
+        self.bound_lag();
         self.end_of_watches.replace(Shutdown::default());
         let kube = self.clone();
         spawn_local(async move {
@@ -35,7 +36,7 @@ impl Kube {
     }
 
     fn has_leader(&self) -> bool {
-        self.store.as_ref().is_none_or(|store| store.leader() != 0)
+        self.store.as_ref().is_none_or(|store| !store.lacks_leader())
     }
 
     /// The signal at which a new watch ends, or its rejection.

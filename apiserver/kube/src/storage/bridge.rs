@@ -114,6 +114,11 @@ impl Storage for Bridge {
         self.call(async move |own| own.0.compact(revision).await)
     }
 
+    /// It may have become so since the bridge was made.
+    fn is_replicated(&self) -> bool {
+        self.is_embedded
+    }
+
     fn is_embedded(&self) -> bool {
         self.is_embedded
     }

@@ -281,6 +281,10 @@ impl Storage for Embedded {
         true
     }
 
+    fn is_replicated(&self) -> bool {
+        self.store.is_clustered()
+    }
+
     fn disk_is_stalled(&self) -> bool {
         self.store.disk_is_stalled() || self.store.obstacle().is_some()
     }
@@ -289,7 +293,10 @@ impl Storage for Embedded {
 fn with_sides(write: Write, lease: i64, side_writes: &[SideWrite]) -> Transaction {
     let mut request = transaction(write, lease);
     for side in side_writes {
-        let Transaction { compares, success, .. } = transaction(side.to_write(), 0);
+        let Transaction { mut compares, success, .. } = transaction(side.to_write(), 0);
+        if !side.writes() && side.key.ends_with(b"/") {
+            compares[0].range = KeyRange::prefix(&side.key);
+        }
         request.compares.extend(compares);
         request.success.extend(success.into_iter().filter(|_| side.writes()));
     }

@@ -1,16 +1,21 @@
 //! How far the informers are whose results decide how requests are served.
 //!
 //! Such an informer may run on another core than a write, and than the client's next request. The
-//! write is therefore acknowledged only when the informers of its resource have applied it. Other
-//! requests never wait, and never look here.
+//! write is therefore acknowledged only when the informers of its resource have applied it. For writes
+//! through other members, `server::lag` asks here how far they are.
 
 use std::future::poll_fn;
+use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::task::{Poll, Waker};
 
+use futures_channel::mpsc;
+use futures_util::StreamExt as _;
+use futures_util::future::{Either, select};
 use slab::Slab;
 
-use crate::limits::INFORMER_DIRECTORIES;
+use super::informer::{Event, Informer};
+use crate::limits::{INFORMER_DIRECTORIES, RULES_RELIST_MS};
 
 /// The informers of all cores. The table only grows, so a write searches it without a lock.
 #[derive(Default)]
@@ -28,6 +33,10 @@ struct State {
     applied: Slab<Option<i64>>,
     /// At most one for each write in flight.
     waiting: Slab<Option<Waker>>,
+    /// Makes idle informers report. Without a change, their last report stays behind the store.
+    requests: Vec<mpsc::Sender<()>>,
+    /// Since when an informer has been seen listing.
+    listing_since_ms: Option<u64>,
 }
 
 /// Reports one informer's progress, until it is dropped.
@@ -46,10 +55,32 @@ impl Informers {
         ProgressReporter(progress.clone(), progress.lock().applied.insert(None))
     }
 
+    /// Whether the informers that [report on request](ProgressReporter::requests) have applied `revision`. Those
+    /// that have not said so are asked to report again.
+    pub(crate) fn have_reached(&self, revision: i64, now_ms: u64) -> bool {
+        let known = self.0.iter().map_while(OnceLock::get);
+        known.filter(|(_, progress)| !progress.lock().has_reached(revision, now_ms)).count() == 0
+    }
+
     /// The followed directory that holds a key.
     pub(crate) fn of(&self, key: &[u8]) -> Option<&Progress> {
         let mut known = self.0.iter().map_while(OnceLock::get);
         known.find(|(directory, _)| key.starts_with(directory.as_bytes())).map(|(_, one)| &**one)
+    }
+}
+
+impl State {
+    fn has_reached(&mut self, revision: i64, now_ms: u64) -> bool {
+        let Some(least) = self.applied.iter().map(|(_, own)| *own).min() else { return true };
+        self.listing_since_ms = least.is_none().then(|| self.listing_since_ms.unwrap_or(now_ms));
+        let keeps_listing =
+            self.listing_since_ms.is_some_and(|since_ms| now_ms >= since_ms + RULES_RELIST_MS);
+        if least >= Some(revision) || keeps_listing {
+            return true;
+        }
+        self.requests
+            .retain_mut(|one| !one.try_send(()).is_err_and(|error| error.is_disconnected()));
+        self.requests.is_empty()
     }
 }
 
@@ -90,6 +121,27 @@ impl Progress {
 }
 
 impl ProgressReporter {
+    /// The requests for a report, which [`next`](Self::next) serves.
+    pub(crate) fn requests(&self) -> mpsc::Receiver<()> {
+        let (sender, requests) = mpsc::channel(0);
+        self.0.lock().requests.push(sender);
+        requests
+    }
+
+    /// The informer's next event. All earlier ones must be in effect.
+    pub(crate) async fn next(
+        &self,
+        informer: &mut Informer,
+        requests: &mut mpsc::Receiver<()>,
+    ) -> Event {
+        loop {
+            if let Either::Left((event, _)) = select(pin!(informer.next()), requests.next()).await {
+                return event;
+            }
+            self.applied(informer.synced_revision());
+        }
+    }
+
     /// Everything up to `revision` is in effect. `None` if the informer is not watching.
     pub(crate) fn applied(&self, revision: Option<i64>) {
         self.0.change(|applied| applied[self.1] = revision);

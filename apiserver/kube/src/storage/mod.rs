@@ -317,6 +317,12 @@ pub trait Storage {
     fn disk_is_stalled(&self) -> bool {
         self.inner().is_some_and(Storage::disk_is_stalled)
     }
+
+    /// Whether this is a member of a cluster, whose memory may lack acknowledged writes.
+    #[doc(hidden)]
+    fn is_replicated(&self) -> bool {
+        self.inner().is_some_and(Storage::is_replicated)
+    }
 }
 
 /// How many records to ask for after a [part](Storage::range_part) of `records` with `copied_bytes`, so

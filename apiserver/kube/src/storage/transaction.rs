@@ -25,8 +25,14 @@ impl SideWrite {
         SideWrite { key, expected_revision: -revision, value: None, previous: None }
     }
 
+    /// The condition that a key does not exist. On the embedded store, a key that ends in a slash stands for its
+    /// whole directory.
+    pub(crate) fn absent(key: Bytes) -> SideWrite {
+        SideWrite::unchanged(key, 0)
+    }
+
     pub(super) fn writes(&self) -> bool {
-        self.expected_revision >= 0
+        self.expected_revision > 0 || (self.expected_revision == 0 && self.value.is_some())
     }
 
     pub(crate) fn to_write(&self) -> Write {
@@ -107,7 +113,7 @@ pub(super) async fn one_by_one<S: Storage + ?Sized>(
     let (side_writes, conditions): (Vec<_>, Vec<_>) =
         side_writes.into_iter().partition(SideWrite::writes);
     for Write { key, expected_revision, .. } in conditions.iter().map(SideWrite::to_write) {
-        if storage.get(&key).await?.0.is_none_or(|found| found.revision != expected_revision) {
+        if storage.get(&key).await?.0.map_or(0, |found| found.revision) != expected_revision {
             return Ok(Written::Lost(storage.get(&write.key).await?.0));
         }
     }

@@ -65,7 +65,7 @@ pub(super) async fn select(
     // An update that uses nothing more passes even if the quotas have changed since the create.
     let limited = &admission.settings.limited_resources;
     if !limited.is_empty()
-        && old.is_none_or(|old| !increase(usage(row, new), &usage(row, old)).is_empty())
+        && old.is_none_or(|old| grows(target, new, old))
         && let Some(reason) = limited.uncovered(&all, row, new)
     {
         return Err(ApiError::forbidden(target.resource(), object::name(new), &reason));
@@ -89,6 +89,12 @@ pub(super) async fn select(
         }
     }
     Ok(selected)
+}
+
+/// Whether an update uses more of any resource.
+pub(super) fn grows(target: &Target, new: &Object, old: &Object) -> bool {
+    let row = &target.entry.resource;
+    !increase(usage(row, new), &usage(row, old)).is_empty()
 }
 
 /// Recounts a quota's usage and stores it if it changed. Returns `true` when that is done.

@@ -3,6 +3,9 @@
 //! The server with the shortest way to the leader can win every comparison. A write that keeps losing
 //! therefore stores a claim, and deletes it when it ends. Other servers begin no write of that record
 //! meanwhile. The oldest claim comes first.
+//!
+//! A claim must not make a healthy server as slow as its writer. So it names that writer's round trip to the
+//! store. It lasts only a few of them, and a server that is much nearer ignores it.
 
 use std::collections::HashMap;
 use std::pin::pin;
@@ -19,15 +22,22 @@ use mainstay_engine::runtime::timer;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::lock;
-use crate::limits::{CLAIM_MS, CLAIM_TTL_SECONDS};
+use crate::limits::{
+    CLAIM_MS, CLAIM_RENEWAL_LIFETIMES, CLAIM_ROUND_TRIPS, CLAIM_TTL_SECONDS,
+    SLOW_ROUND_TRIP_FACTOR, SLOW_ROUND_TRIP_MS,
+};
 use crate::storage::informer::{Event, Informer};
-use crate::storage::{Storage, Write, Written};
+use crate::storage::{Change, Storage, Write, Written};
 
-/// A claim is named `HASH.NUMBER.SERVER`, with the hash of the record's queue.
+/// A claim is named `HASH.NUMBER.ROUND_TRIP_MS.SERVER`, with the hash of the record's queue. Earlier releases
+/// leave out the round trip.
 const DIRECTORY: &str = "/registry/writeclaims/";
 /// Programs that read the whole registry expect an object.
 const VALUE: &str =
     "{\"kind\":\"WriteClaim\",\"apiVersion\":\"v1\",\"metadata\":{\"annotations\":{}}}\n";
+
+/// After so many failures, a claim is left to its TTL.
+const DELETION_ATTEMPTS: usize = 3;
 
 /// The claims of all servers. Each belongs to a write in flight, which bounds them.
 #[derive(Debug, Default)]
@@ -43,7 +53,8 @@ struct StoredClaim {
     queue: u64,
     is_own: bool,
     revision: i64,
-    /// From then on it is ignored.
+    round_trip_ms: u64,
+    /// From then on it is ignored. Its time begins when the older claims have ended.
     end_ms: u64,
     _exists: oneshot::Sender<()>,
     deleted: Deleted,
@@ -91,26 +102,35 @@ impl Claims {
         Some((oldest.deleted.clone(), Duration::from_millis(oldest.end_ms - now_ms)))
     }
 
-    fn apply(&self, event: Event, server: &str, now_ms: u64) {
+    /// Adds or removes a claim. Returns the round trip of a new one of another server.
+    fn apply(&self, change: Change, server: &str, now_ms: u64) -> Option<u64> {
+        let mut parts = str::from_utf8(&change.key[DIRECTORY.len()..]).ok()?.split('.');
+        let (queue, is_own) = (parts.next()?.parse().ok()?, parts.next_back()? == server);
+        let round_trip_ms: u64 = parts.nth(1).and_then(|part| part.parse().ok()).unwrap_or(0);
+        if change.value.is_none() {
+            self.remove(|key, _| *key == change.key, now_ms);
+            return None;
+        }
+        let (_exists, deleted) = oneshot::channel();
+        let (revision, end_ms, deleted) = (change.revision, u64::MAX, deleted.shared());
+        let claim =
+            StoredClaim { queue, is_own, revision, round_trip_ms, end_ms, _exists, deleted };
+        lock(&self.stored).insert(change.key, claim);
+        self.remove(|_, claim| claim.end_ms <= now_ms, now_ms);
+        (!is_own).then_some(round_trip_ms)
+    }
+
+    /// Removes claims, and gives the others of each queue their times, one after another.
+    fn remove(&self, is_one: impl Fn(&Bytes, &StoredClaim) -> bool, now_ms: u64) {
         let mut stored = lock(&self.stored);
-        let read = |key: Bytes, revision| {
-            let (queue, rest) = str::from_utf8(&key[DIRECTORY.len()..]).ok()?.split_once('.')?;
-            let (queue, is_own) = (queue.parse().ok()?, rest.ends_with(server));
-            let (_exists, deleted) = oneshot::channel();
-            let (end_ms, deleted) = (now_ms + CLAIM_MS, deleted.shared());
-            Some((key, StoredClaim { queue, is_own, revision, end_ms, _exists, deleted }))
-        };
-        match event {
-            Event::Listing => stored.clear(),
-            Event::Listed(all) => {
-                stored.extend(all.into_iter().filter_map(|one| read(one.key, one.revision)));
-            }
-            Event::Synced => {}
-            Event::Changed(changes) => {
-                for change in changes {
-                    stored.remove(&change.key);
-                    stored.extend(change.value.and_then(|_| read(change.key, change.revision)));
-                }
+        stored.retain(|key, claim| !is_one(key, claim));
+        let mut all = Vec::from_iter(stored.values_mut());
+        all.sort_unstable_by_key(|claim| (claim.queue, claim.revision));
+        for of_queue in all.chunk_by_mut(|left, right| left.queue == right.queue) {
+            let mut begin_ms = now_ms;
+            for claim in of_queue {
+                claim.end_ms = claim.end_ms.min(begin_ms + lifetime_ms(claim.round_trip_ms));
+                begin_ms = begin_ms.max(claim.end_ms);
             }
         }
         self.count.store(stored.len(), Ordering::Relaxed);
@@ -122,48 +142,108 @@ pub(crate) async fn exchange(storage: &Rc<dyn Storage>, server: &str) {
     let Some(claims) = storage.write_queues().map(|queues| &queues.claims) else { return };
     let (sender, requests) = mpsc::unbounded();
     lock(&claims.own).requests = Some(sender);
-    let storing = requests.enumerate().for_each_concurrent(None, |(number, (queue, dropped))| {
-        hold(&**storage, format!("{DIRECTORY}{queue}.{number}.{server}").into(), dropped)
-    });
-    let following = async {
-        let mut informer = Informer::new(storage, DIRECTORY);
-        loop {
-            claims.apply(informer.next().await, server, timer::monotonic_ms());
-        }
-    };
-    select(pin!(storing), pin!(following)).await;
+    let storing = requests.enumerate().for_each_concurrent(
+        None,
+        |(number, (queue, mut dropped))| async move {
+            // A claim that has run out is made again, behind those of the other servers.
+            while let Some(round_trip_ms) = round_trip_ms(&**storage).await
+                && dropped.try_recv().is_ok()
+            {
+                let key = format!("{DIRECTORY}{queue}.{number}.{round_trip_ms}.{server}").into();
+                let longest =
+                    Duration::from_millis(CLAIM_RENEWAL_LIFETIMES * lifetime_ms(round_trip_ms));
+                if hold(&**storage, key, async { timer::timeout(longest, &mut dropped).await })
+                    .await
+                    .is_some()
+                {
+                    break;
+                }
+            }
+        },
+    );
+    select(pin!(storing), pin!(follow(storage, claims, server))).await;
 }
 
-/// The claim's writers report a failure of the store, and a claim that is left behind expires.
-async fn hold(storage: &dyn Storage, key: Bytes, dropped: oneshot::Receiver<()>) {
-    let value = Some(VALUE.into());
-    let write = Write { key, expected_revision: 0, value, ttl_seconds: CLAIM_TTL_SECONDS };
-    if let Ok(Written::Done(expected_revision)) = storage.write(write.clone()).await {
-        let _cancelled = dropped.await;
-        let _deleted = storage.write(Write { expected_revision, value: None, ..write }).await;
+async fn follow(storage: &Rc<dyn Storage>, claims: &Claims, server: &str) {
+    let mut informer = Informer::new(storage, DIRECTORY);
+    loop {
+        let Event::Changed(changes) = informer.next().await else {
+            // The age of a listed claim is unknown.
+            claims.remove(|_, _| true, timer::monotonic_ms());
+            continue;
+        };
+        let new =
+            changes.into_iter().filter_map(|one| claims.apply(one, server, timer::monotonic_ms()));
+        let Some(longest_ms) = new.max().filter(|ms| *ms > SLOW_ROUND_TRIP_MS) else { continue };
+        let limit = Duration::from_millis(longest_ms / SLOW_ROUND_TRIP_FACTOR);
+        if let Some(own_ms) = timer::timeout(limit, round_trip_ms(&**storage)).await.flatten() {
+            let slow_ms = SLOW_ROUND_TRIP_MS.max(own_ms * SLOW_ROUND_TRIP_FACTOR);
+            claims.remove(
+                |_, claim| !claim.is_own && claim.round_trip_ms > slow_ms,
+                timer::monotonic_ms(),
+            );
+        }
     }
+}
+
+fn lifetime_ms(round_trip_ms: u64) -> u64 {
+    round_trip_ms.saturating_mul(CLAIM_ROUND_TRIPS).clamp(CLAIM_MS[0], CLAIM_MS[1])
+}
+
+/// Times a linearizable read, which also waits for this member to catch up.
+async fn round_trip_ms(storage: &dyn Storage) -> Option<u64> {
+    let begun_ms = timer::monotonic_ms();
+    storage.get(DIRECTORY.as_bytes()).await.ok()?;
+    Some(timer::monotonic_ms() - begun_ms)
+}
+
+/// Stores a claim until `end` completes. Its writers report a failure of the store.
+async fn hold<T>(storage: &dyn Storage, key: Bytes, end: impl Future<Output = T>) -> T {
+    let mut write = Write {
+        key,
+        expected_revision: 0,
+        value: Some(VALUE.into()),
+        ttl_seconds: CLAIM_TTL_SECONDS,
+    };
+    if let Ok(Written::Done(revision)) = storage.write(write.clone()).await {
+        write.expected_revision = revision;
+    }
+    let ended = end.await;
+    write.value = None;
+    // A change of leader leaves the outcome of either write unknown.
+    for _ in 0..DELETION_ATTEMPTS {
+        match storage.write(write.clone()).await {
+            Ok(Written::Lost(Some(found))) => write.expected_revision = found.revision,
+            Ok(_) => break,
+            Err(_) => {}
+        }
+    }
+    ended
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::storage::Change;
 
     #[test]
     fn the_oldest_claim_comes_first_until_it_ends() {
         let claims = Claims::default();
-        let set = |server: &str, revision, exists: bool| {
-            let key = format!("{DIRECTORY}{}.0.{server}", xxh3_64(b"k")).into();
-            let change = Change { key, revision, value: exists.then(Bytes::new), previous: None };
-            claims.apply(Event::Changed(vec![change]), "own", 0);
+        let set = |server: &str, revision, exists: bool, now_ms| {
+            let key = format!("{DIRECTORY}{}.0.80.{server}", xxh3_64(b"k")).into();
+            claims.apply(
+                Change { key, revision, value: exists.then(Bytes::new), previous: None },
+                "own",
+                now_ms,
+            );
         };
-        (1..).zip(["first", "own", "last"]).for_each(|(at, server)| set(server, at, true));
+        (1..).zip(["first", "own", "last"]).for_each(|(at, server)| set(server, at, true, 0));
         let (deleted, _) = claims.ahead(&["other", "k"], 0).unwrap();
         assert!(claims.ahead(&["other"], 0).is_none() && deleted.clone().now_or_never().is_none());
-        set("first", 4, false);
-        assert!(deleted.now_or_never().is_some() && claims.ahead(&["k"], 0).is_none());
-        set("own", 5, false);
-        assert!(claims.ahead(&["k"], CLAIM_MS - 1).is_some());
-        assert!(claims.ahead(&["k"], CLAIM_MS).is_none(), "its server may have stopped");
+        set("first", 4, false, 100);
+        assert!(deleted.now_or_never().is_some() && claims.ahead(&["k"], 100).is_none());
+        set("own", 5, false, 200);
+        let end_ms = 200 + 80 * CLAIM_ROUND_TRIPS;
+        assert!(claims.ahead(&["k"], end_ms - 1).is_some());
+        assert!(claims.ahead(&["k"], end_ms).is_none(), "its server may have stopped");
     }
 }

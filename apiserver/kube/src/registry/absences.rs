@@ -1,0 +1,121 @@
+//! Confirms that a namespace has no LimitRange, quota or default service account, where admission finds none.
+//!
+//! The client may have just created the first one through another server, and kube-apiserver asks storage in
+//! that case. A creation on the embedded store makes the absence a condition of its transaction instead, which
+//! takes no round trip.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::status::ApiError;
+
+use super::GenericRegistry;
+use super::update::Saved;
+use crate::catalog::Target;
+use crate::limits::{ABSENCE_EXTERNAL_MS, ABSENCE_MS, ABSENCES};
+use crate::lister::{Read, Records};
+use crate::write_context::WriteContext;
+
+/// Keys, and directories that end in a slash, that storage did not have. The value says until when that is trusted.
+pub(super) type Absences = RefCell<HashMap<String, u64>>;
+
+impl GenericRegistry {
+    /// What admission would miss for this write, and storage has not confirmed lately.
+    pub(super) async fn unconfirmed_absences(
+        &self,
+        target: &Target,
+        new: &Object,
+        old: Option<&Object>,
+    ) -> Result<Vec<String>, ApiError> {
+        let mut unconfirmed = Vec::new();
+
+        // What controllers create in every new namespace must not use up the check of a client's first write.
+        let is_automatic = || {
+            matches!(
+                (&*target.entry.resource.plural, object::name(new)),
+                ("serviceaccounts", "default") | ("configmaps", "kube-root-ca.crt")
+            )
+        };
+        if self.has_other_servers() && !is_automatic() {
+            for path in self.admission.optional_inputs(target, new, old) {
+                let is_trusted = self
+                    .absences
+                    .borrow()
+                    .get(&path)
+                    .is_some_and(|until_ms| timer::monotonic_ms() < *until_ms);
+                if !is_trusted && self.are_absent(std::slice::from_ref(&path), Read::Local).await? {
+                    unconfirmed.push(path);
+                }
+            }
+        }
+        Ok(unconfirmed)
+    }
+
+    fn has_other_servers(&self) -> bool {
+        !self.storage.is_embedded() || self.storage.is_replicated()
+    }
+
+    pub(super) async fn are_absent(&self, paths: &[String], read: Read) -> Result<bool, ApiError> {
+        let mut are_absent = true;
+        for path in paths {
+            are_absent &= match path.ends_with('/') {
+                true => Records::range(&*self.reader, path, b"", 1, read).await?.items.is_empty(),
+                false => Records::get(&*self.reader, path.as_bytes(), read).await?.is_none(),
+            };
+        }
+        Ok(are_absent)
+    }
+
+    /// Asks storage. Afterwards, admission sees whatever that had.
+    pub(super) async fn confirm_absences(&self, paths: Vec<String>) -> Result<bool, ApiError> {
+        let begun_ms = timer::monotonic_ms();
+        let are_absent = self.are_absent(&paths, Read::Quorum).await?;
+        if are_absent {
+            self.trust_absences(paths, begun_ms);
+        }
+        Ok(are_absent)
+    }
+
+    fn trust_absences(&self, paths: Vec<String>, since_ms: u64) {
+        let until_ms =
+            since_ms + if self.storage.is_embedded() { ABSENCE_MS } else { ABSENCE_EXTERNAL_MS };
+        let mut absences = self.absences.borrow_mut();
+        if absences.len() >= ABSENCES {
+            absences.clear();
+        }
+        absences.extend(paths.into_iter().map(|path| (path, until_ms)));
+    }
+
+    /// Creates an object whose admission depends on the absence of `paths`.
+    pub(super) async fn create_confirming(
+        &self,
+        target: &Target,
+        object: Object,
+        paths: Vec<String>,
+        context: &WriteContext,
+    ) -> Result<Saved, ApiError> {
+        if context.options.dry_run || !self.storage.is_embedded() {
+            self.confirm_absences(paths).await?;
+            return self.admit_and_create(target, object, &[], context).await;
+        }
+        let begun_ms = timer::monotonic_ms();
+        match self.admit_and_create(target, object.clone(), &paths, context).await {
+            Ok(saved) => {
+                self.trust_absences(paths, begun_ms);
+                Ok(saved)
+            }
+            // The condition has failed, or the defaults of a LimitRange may avoid a refusal. Nothing was written.
+            Err(error)
+                if error.code().is_client_error() && error.status().reason != "AlreadyExists" =>
+            {
+                match self.confirm_absences(paths).await? {
+                    true => Err(error),
+                    false => self.admit_and_create(target, object, &[], context).await,
+                }
+            }
+            Err(error) => Err(error),
+        }
+    }
+}
