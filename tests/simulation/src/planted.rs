@@ -45,7 +45,8 @@ plants! {
     InstallationForgotten RestoredAlone OldMembersAccepted RollbackUnnoticed JoinNeedsLeader
     TransferLost DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced LockEndsEarly FlushPerFrame
     CompactionNotShared NoSnapshotForDamage AddressUnapplied UnappliedAcknowledged
-    EarlyResponseOfAnyTerm;
+    EarlyResponseOfAnyTerm
+    AuthVersionNotForwarded IncarnationRepeated ListedIncarnationUntold TransferWithoutDrain;
     crate::Bug {
         AckBeforeSync DropFrameAtRecovery ChecksumIgnored ReplaySkipsBatch SnapshotMissesKey
         SnapshotSliceOld ReleaseTooMuch TailNotWiped RevisionReused ProgressAhead EventLost
@@ -62,7 +63,8 @@ plants! {
         RestoredAlone OldMembersAccepted RollbackUnnoticed JoinNeedsLeader TransferLost
         DirectorySyncSkipped DurablePositionUnrecorded LockEndsEarly FlushPerFrame
     CompactionNotShared NoSnapshotForDamage AddressUnapplied UnappliedAcknowledged
-    EarlyResponseOfAnyTerm;
+    EarlyResponseOfAnyTerm
+    AuthVersionNotForwarded IncarnationRepeated ListedIncarnationUntold TransferWithoutDrain;
     }
 }
 

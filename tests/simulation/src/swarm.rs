@@ -27,11 +27,12 @@ pub(crate) struct FaultWeights {
     pub(crate) small_disk: usize,
     pub(crate) fail_opens: usize,
     pub(crate) flip_any_bit: usize,
+    pub(crate) change_auth: usize,
     pub(crate) nothing: usize,
 }
 
 impl FaultWeights {
-    pub(crate) fn weights(&self) -> [usize; 18] {
+    pub(crate) fn weights(&self) -> [usize; 19] {
         [
             self.crash,
             self.crash_all,
@@ -50,6 +51,7 @@ impl FaultWeights {
             self.small_disk,
             self.fail_opens,
             self.flip_any_bit,
+            self.change_auth,
             self.nothing,
         ]
     }
@@ -173,9 +175,17 @@ impl Swarm {
         plant: Option<Plant>,
     ) -> Swarm {
         let drawn = Swarm::draw(random, plant);
-        let FaultWeights { crash, slow_disk, full_disk, stop, .. } = drawn.fault_weights;
+        let FaultWeights { crash, slow_disk, full_disk, stop, change_auth, .. } =
+            drawn.fault_weights;
         let (skip_time, nothing) = (random.below(4), 2);
-        let weights = FaultWeights { crash, slow_disk, full_disk, stop, ..FaultWeights::default() };
+        let weights = FaultWeights {
+            crash,
+            slow_disk,
+            full_disk,
+            stop,
+            change_auth,
+            ..FaultWeights::default()
+        };
         let mut swarm = Swarm {
             members: 1,
             spares: 0,
@@ -326,6 +336,7 @@ fn fault_weights(random: &mut Random) -> FaultWeights {
         lose_disk: weight(2),
         flip_bits: weight(2),
         stop: weight(2),
+        change_auth: weight(4),
         nothing: 2,
         ..FaultWeights::default()
     }

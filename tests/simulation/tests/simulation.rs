@@ -170,6 +170,23 @@ mod clusters {
     }
 
     #[test]
+    fn planned_changes_of_leader_and_of_permissions_fail_no_request() {
+        for members in [3, 5] {
+            scripted(members, &[Drill::MoveLeaderUnderLoad, Drill::ChangeAuth]);
+        }
+    }
+
+    #[test]
+    fn requests_do_not_wait_for_a_replaced_leader() {
+        scripted(3, &[Drill::SilenceLeader]);
+    }
+
+    #[test]
+    fn member_returns_however_often_its_disk_is_lost_or_reverted() {
+        scripted(3, &[Drill::LoseDiskTwice, Drill::RevertLeader, Drill::LoseDiskTwice]);
+    }
+
+    #[test]
     fn last_member_stops_promptly() {
         scripted(3, &[Drill::StopLastMember]);
     }

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use mainstay_engine::auth_version::AuthVersion;
 use mainstay_engine::limits::LEASE_TTL_MIN;
 use mainstay_engine::message::{Outcome, Request, Response};
 use mainstay_engine::request::{
@@ -15,6 +16,7 @@ use mainstay_engine::runtime::simulated::state_hash;
 use mainstay_engine::{LeaseId, Record, Revision, StoreError};
 
 use super::evaluate::{check, check_range};
+use super::model::Logged;
 use crate::planted::Plant;
 use crate::world::{PendingRequest, Requester, World};
 
@@ -34,6 +36,7 @@ pub(crate) struct Ledger {
     pub(crate) full_us: Option<u64>,
     /// When a member was last shutting down.
     pub(crate) stopping_us: Option<u64>,
+    /// Requests that have timed out or found no leader.
     pub(crate) timeouts: usize,
     /// For a planted bug: the previous range and its response.
     last_range: Option<(KeyRange, RangeResponse)>,
@@ -58,7 +61,7 @@ impl World {
             self.truth.revoke_sent(id, at_us);
         }
         let (committed, logged) = (self.truth.model.revision, self.truth.log.len());
-        PendingRequest { request, requester, at_us, committed, logged }
+        PendingRequest { request, requester, auth: None, at_us, committed, logged }
     }
 
     pub(crate) fn check_response(
@@ -93,6 +96,12 @@ impl World {
                 assert!(model.leases_ever.contains(id), "granted, and not committed");
             }
             (Request::LeaseKeepAlive { id }, Ok(Response::TimeToLive(ttl))) => {
+                let mut versions = (sent.logged..=self.truth.log.len())
+                    .map(|position| self.truth.auth_before(position));
+                assert!(
+                    sent.auth.is_none_or(|auth| versions.any(|one| one == auth)),
+                    "a renewal was allowed by stale users and roles"
+                );
                 self.truth.renewed(*id, *ttl, sent.at_us, sent.logged);
             }
             (Request::LeaseTimeToLive { id, .. }, Ok(Response::LeaseStatus(status))) => {
@@ -182,6 +191,15 @@ impl World {
         }
         assert!(revision > requested.committed, "the revision predates the request");
         assert!(self.ledger.explained.insert(revision), "two clients made revision {revision}");
+        if let Some(auth) = requested.auth {
+            let position = self
+                .truth
+                .log
+                .iter()
+                .rposition(|item| matches!(item, Logged::Effect(at, _) if *at == revision));
+            let current = self.truth.auth_before(position.expect("it is committed"));
+            assert_eq!(auth, current, "revision {revision} was allowed by stale users and roles");
+        }
         let by_key = |records: &[Record]| {
             let mut records = records.to_vec();
             records.sort_by(|left, right| left.key().cmp(right.key()));
@@ -219,7 +237,13 @@ impl World {
 
     fn check_error(&mut self, member: u64, sent: &PendingRequest, error: &StoreError) {
         let request = &sent.request;
-        self.ledger.timeouts += usize::from(*error == StoreError::TimedOut);
+        self.ledger.timeouts += usize::from(matches!(
+            error,
+            StoreError::TimedOut
+                | StoreError::LeaderChanged
+                | StoreError::NotLeader
+                | StoreError::NoLeader
+        ));
         let explained = match error {
             StoreError::Compacted { requested, compacted } => {
                 let compact = matches!(request, Request::Compact { .. });
@@ -239,6 +263,11 @@ impl World {
                 is_full || self.ledger.full_us.is_some_and(|full_us| full_us >= sent.at_us)
             }
             StoreError::TooManyRequests => true,
+            // The refusal may also come from a former leader, whose own version is old.
+            StoreError::AuthChanged => {
+                sent.auth.is_some()
+                    && self.truth.auth_before(self.truth.log.len()) != AuthVersion::of(None)
+            }
             StoreError::Stopped => self.ledger.stopping_us.is_some_and(|at_us| at_us >= sent.at_us),
             StoreError::HistoryUnreadable(_) => {
                 self.operator.has_unreadable_files

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use mainstay_engine::auth_version::{AUTH_DOCUMENT, AuthVersion};
 use mainstay_engine::cluster::describes_member;
 use mainstay_engine::effect::{Batch, Control, Item};
 use mainstay_engine::request::KeyRange;
@@ -75,6 +76,16 @@ impl Truth {
     /// The newest revision that any member may report as compacted.
     pub(crate) fn compacted(&self) -> Revision {
         self.model.compacted.max(self.installed)
+    }
+
+    /// The users and roles that hold for the item at this position of the log.
+    pub(crate) fn auth_before(&self, position: usize) -> AuthVersion {
+        AuthVersion::of(self.log[..position].iter().rev().find_map(|item| match item {
+            Logged::Control(Control::Document { name, content }) if name == AUTH_DOCUMENT => {
+                Some(content)
+            }
+            _ => None,
+        }))
     }
 
     /// A member installs a snapshot that ends with this entry.

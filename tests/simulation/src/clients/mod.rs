@@ -86,6 +86,11 @@ impl World {
         }
     }
 
+    /// Ends the pauses of all clients.
+    pub(crate) fn wake_clients(&mut self) {
+        (0..self.clients.all.len()).for_each(|client| self.think_later(client));
+    }
+
     /// A client draws its next request.
     pub(crate) fn think(&mut self, client: usize, turn: u64) {
         // No new requests while the cluster heals.

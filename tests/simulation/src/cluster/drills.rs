@@ -76,6 +76,16 @@ pub enum Drill {
     LoseRespondedEntry,
     /// A new leader needs its own disk, which has stalled, for its first commit.
     StallElectedLeader,
+    /// Changes users and roles again and again under dense traffic.
+    ChangeAuth,
+    /// Moves the leadership again and again under dense traffic, which must fail no request.
+    MoveLeaderUnderLoad,
+    /// Puts one older copy of a disk back twice, the second time on the leader.
+    RevertLeader,
+    /// A member loses its disk twice, the second time with a write that only the absent leader has too.
+    LoseDiskTwice,
+    /// The leader falls silent while a follower's requests are on their way to it.
+    SilenceLeader,
 }
 
 /// A planted bug that only a drill can show.
@@ -110,6 +120,14 @@ pub enum DrillBug {
     UnappliedAcknowledged,
     /// A follower passes on an early response when a later leader commits its revision.
     EarlyResponseOfAnyTerm,
+    /// A follower's requests do not carry the version of the users and roles.
+    AuthVersionNotForwarded,
+    /// Every empty disk takes the same incarnation.
+    IncarnationRepeated,
+    /// A member does not learn that the leader lists a later incarnation.
+    ListedIncarnationUntold,
+    /// The leadership moves while requests are in progress.
+    TransferWithoutDrain,
 }
 
 impl DrillBug {
@@ -129,6 +147,10 @@ impl DrillBug {
         (DrillBug::AddressUnapplied, 3, Drill::AddVoterAndLosePower),
         (DrillBug::UnappliedAcknowledged, 3, Drill::LaggingFollower),
         (DrillBug::EarlyResponseOfAnyTerm, 3, Drill::LoseRespondedEntry),
+        (DrillBug::AuthVersionNotForwarded, 3, Drill::ChangeAuth),
+        (DrillBug::IncarnationRepeated, 3, Drill::LoseDiskTwice),
+        (DrillBug::ListedIncarnationUntold, 3, Drill::RevertLeader),
+        (DrillBug::TransferWithoutDrain, 3, Drill::MoveLeaderUnderLoad),
     ];
 }
 
@@ -179,6 +201,7 @@ pub fn run_drills(
                     | Drill::DamageLeader
                     | Drill::LaggingFollower
                     | Drill::SlowLeader
+                    | Drill::SilenceLeader
                     | Drill::OvertakeLeader
                     | Drill::LoseRespondedEntry
             )

@@ -4,6 +4,7 @@ use mainstay_engine::message::Request;
 use mainstay_raft::Node;
 
 use super::operator::{ELECTION_US, STEP_US};
+use crate::host::Disk;
 use crate::world::{End, World};
 
 /// The batches that a leader has in flight to its own disk.
@@ -13,14 +14,51 @@ const DEPTH: u64 = 4;
 const ATTEMPTS: usize = 60;
 
 impl World {
-    pub(crate) fn put_older_copy_back(&mut self, leader: u64, id: u64) {
-        let incarnation = self.node(id, Node::incarnation).expect("it is up");
+    /// Returns the copy.
+    pub(crate) fn put_older_copy_back(&mut self, leader: u64, id: u64) -> Disk {
         self.crash(id);
         let copy = self.members[&id].disk.copy(&mut self.random);
         self.start(id);
         self.write_for(leader, 500_000);
         self.settle();
+        self.revert(id, &copy);
+        copy
+    }
+
+    pub(crate) fn revert_leader(&mut self, leader: u64, id: u64) {
+        let copy = self.put_older_copy_back(leader, id);
+        let (leader, _) = self.settle();
+        self.request(leader, Request::MoveLeader { to: id });
+        assert_eq!(self.settle().0, id, "the leader after a transfer");
+        self.revert(id, &copy);
+    }
+
+    pub(crate) fn lose_disk_twice(&mut self, leader: u64, followers: &[u64]) {
+        let (id, behind) = (followers[0], followers[1]);
         self.crash(id);
+        self.replace_disk(id);
+        self.settle();
+        self.crash(behind);
+        self.write_for(leader, 500_000);
+        self.member(leader).stays_down = true;
+        self.crash(leader);
+        self.crash(id);
+        self.start(behind);
+        self.replace_disk(id);
+        self.run_for(10 * ELECTION_US);
+        assert_eq!(self.leader(), None, "a member without its disk has voted");
+        let says_why = |world: &mut World| world.shared(id)?.obstacle();
+        assert!(
+            self.within(10 * ELECTION_US, says_why).is_some(),
+            "member {id} does not say why it waits"
+        );
+        self.member(leader).stays_down = false;
+    }
+
+    fn revert(&mut self, id: u64, copy: &Disk) {
+        let incarnation = self.node(id, Node::incarnation).expect("it is up");
+        self.crash(id);
+        let copy = copy.copy(&mut self.random);
         let member = self.member(id);
         (member.disk, member.is_rolled_back) = (copy, true);
         self.start(id);

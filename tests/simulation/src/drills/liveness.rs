@@ -165,6 +165,15 @@ impl World {
         let lease = i64::MAX - self.now_us() as i64;
         self.request(leader, Request::LeaseGrant { id: lease, ttl: 600, random: 0 });
         self.member(id).disk_is_stalled = true;
+        self.wait_for("the follower lags", |world| {
+            world.write_for(leader, 10 * STEP_US);
+            (world.shared(id)?.committed_index() + 10 < world.truth.model.index).then_some(())
+        });
+        let write = self.put(id, "lagging".to_owned(), 1);
+        assert!(
+            matches!(write, Some(Err(StoreError::TimedOut))),
+            "a write that is not applied gives {write:?}"
+        );
         self.wait_for("the follower says that it lags", |world| {
             world.write_for(leader, 10 * STEP_US);
             world.shared(id)?.obstacle()
@@ -175,10 +184,15 @@ impl World {
             matches!(renewal, Some(Ok(_))) && self.now_us() - sent_us < ELECTION_US,
             "a renewal waits for the follower"
         );
-        let write = self.put(id, "lagging".to_owned(), 1);
+        let write = self.put(id, "stuck".to_owned(), 1);
         assert!(
             matches!(write, Some(Err(StoreError::TimedOut))),
-            "a write that is not applied gives {write:?}"
+            "a stuck member's write gives {write:?}"
+        );
+        assert_eq!(
+            self.truth.model.at(b"stuck", self.truth.model.revision),
+            None,
+            "a stuck member commits"
         );
         self.member(id).disk_is_stalled = false;
     }

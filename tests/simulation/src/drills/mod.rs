@@ -6,6 +6,7 @@
 
 mod disks;
 mod follower_commit;
+mod leadership;
 mod liveness;
 pub(crate) mod operator;
 mod procedures;
@@ -18,7 +19,11 @@ use crate::world::World;
 /// The most voters that drills grow a cluster to.
 const VOTERS_MAX: usize = 5;
 
-const RANDOM: [Drill; 12] = [
+const RANDOM: [Drill; 16] = [
+    Drill::ChangeAuth,
+    Drill::MoveLeaderUnderLoad,
+    Drill::RevertLeader,
+    Drill::LoseDiskTwice,
     Drill::AddVoter,
     Drill::AddLearnerAndPromote,
     Drill::Remove,
@@ -46,11 +51,14 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::StallElectedLeader
         | Drill::OvertakeLeader
         | Drill::LoseRespondedEntry
+        | Drill::LoseDiskTwice
+        | Drill::SilenceLeader
         | Drill::LaggingFollower => voters == 3,
         Drill::Remove
         | Drill::ForceNewCluster
         | Drill::OlderCopy
         | Drill::HandOver
+        | Drill::MoveLeaderUnderLoad
         | Drill::StopLastMember => voters >= 2,
         Drill::Replace
         | Drill::StallLeaderDisk
@@ -58,6 +66,7 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::ReplaceEntries
         | Drill::LoseTail
         | Drill::SlowFollower
+        | Drill::RevertLeader
         | Drill::LoseDisk => voters >= 3,
         Drill::Restore
         | Drill::RestartAll
@@ -67,6 +76,7 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::LateWrites
         | Drill::FailedFlush
         | Drill::FillDisks
+        | Drill::ChangeAuth
         | Drill::Traffic => true,
     }
 }
@@ -98,7 +108,12 @@ impl World {
             Drill::StopLastMember => self.stop_last_member(leader, &followers),
             Drill::ForceNewCluster => self.force_new_cluster(&voters),
             Drill::Restore => self.restore_backup(&voters),
-            Drill::OlderCopy => self.put_older_copy_back(leader, followers[0]),
+            Drill::OlderCopy => _ = self.put_older_copy_back(leader, followers[0]),
+            Drill::RevertLeader => self.revert_leader(leader, followers[0]),
+            Drill::LoseDiskTwice => self.lose_disk_twice(leader, &followers),
+            Drill::ChangeAuth => self.change_auth_under_load(),
+            Drill::MoveLeaderUnderLoad => self.move_leader_under_load(&voters),
+            Drill::SilenceLeader => self.silence_leader(leader),
             Drill::StallLeaderDisk => self.stall_leader_disk(leader),
             Drill::DamageEntries => self.damage_entries(),
             Drill::ReplaceEntries => self.replace_entries(leader, &followers),

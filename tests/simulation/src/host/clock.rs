@@ -41,3 +41,26 @@ impl Clock {
         Clock { offset_us: self.offset_us + jump_us, ..self }
     }
 }
+
+/// A process's wall clock, on which nothing may depend.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum WallClock {
+    Right,
+    StandsStill,
+    /// It jumps eight hours ahead and back again at this interval.
+    Steps {
+        interval_us: u64,
+    },
+}
+
+impl WallClock {
+    pub(crate) fn read_us(self, now_us: u64) -> u64 {
+        match self {
+            WallClock::Right => now_us,
+            WallClock::StandsStill => 0,
+            WallClock::Steps { interval_us } => {
+                now_us + now_us / interval_us % 2 * 8 * 3_600_000_000
+            }
+        }
+    }
+}

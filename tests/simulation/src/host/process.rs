@@ -28,6 +28,7 @@ use mainstay_engine::shared::Shared;
 use mainstay_engine::{LeaseId, Record, Revision};
 use mainstay_raft::{EntriesWanted, Options};
 
+use super::clock::WallClock;
 use super::{Clock, Disk, Endpoint};
 use crate::planted::{Plant, Planter};
 use crate::random::Random;
@@ -57,6 +58,8 @@ pub(crate) enum Notice {
     SliceTaken,
     /// A snapshot that ends with this entry has arrived.
     Installing(u64),
+    /// It refuses writes for lack of space. That can begin and end within one poll, as Raft catches up on its ticks.
+    LacksSpace,
     /// For a planted bug: a message that core 0 did not send to this core.
     Forged(usize, Message),
 }
@@ -99,6 +102,7 @@ struct Exit(String);
 pub(crate) struct Process {
     now_us: Rc<Cell<u64>>,
     pub(crate) clock: Cell<Clock>,
+    wall_clock: WallClock,
     disk: Disk,
     swarm: Swarm,
     random: RefCell<Random>,
@@ -132,7 +136,13 @@ impl Process {
             _ => random.below(2 * swarm.drift_ppm + 1) as i64 - swarm.drift_ppm as i64,
         };
         let offset_us = 100_000_000 + random.below(1_000_000_000) as u64;
+        let interval_us = random.between(100_000, 20_000_000) as u64;
         Rc::new(Process {
+            wall_clock: random.pick(&[
+                WallClock::Right,
+                WallClock::StandsStill,
+                WallClock::Steps { interval_us },
+            ]),
             now_us: Rc::clone(now_us),
             clock: Cell::new(Clock::new(now_us.get(), offset_us, drift_ppm)),
             disk: disk.clone(),
@@ -236,7 +246,9 @@ impl Host for Process {
     }
 
     fn wall_clock(&self) -> SystemTime {
-        UNIX_EPOCH + Duration::from_secs(EPOCH_SECONDS) + Duration::from_micros(self.now_us.get())
+        UNIX_EPOCH
+            + Duration::from_secs(EPOCH_SECONDS)
+            + Duration::from_micros(self.wall_clock.read_us(self.now_us.get()))
     }
 
     fn wake_at(&self, due_us: u64, waker: Waker) {
@@ -263,6 +275,9 @@ impl Host for Process {
     }
 
     fn random(&self) -> u64 {
+        if self.swarm.plant == Some(Plant::IncarnationRepeated) {
+            return 1;
+        }
         self.random.borrow_mut().below(usize::MAX) as u64 >> 8
     }
 
@@ -350,6 +365,7 @@ impl Host for Process {
         let mut notices = self.notices.borrow_mut();
         let forged = self.planter.borrow_mut().in_output(shared, out);
         notices.extend(forged.into_iter().map(|message| Notice::Forged(core, message)));
+        notices.extend(shared.no_space().then_some(Notice::LacksSpace));
         for write in &out.writes {
             notices.extend(write.entries.iter().cloned().map(Notice::Submitted));
             notices.extend(write.repairs.first().map(|_| Notice::Repaired(write.repairs.len())));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use mainstay_engine::StoreError;
-use mainstay_engine::message::Response;
+use mainstay_engine::message::{Request, Response};
 use mainstay_engine::peer::{PeerMessage, PeerReleaseCondition};
 use mainstay_engine::runtime::peers::Handler;
 use mainstay_raft::{Body, Message};
@@ -82,6 +82,12 @@ impl World {
                 {
                     *index = PeerReleaseCondition::Committed { term: term + 1 }.encode();
                 }
+            }
+            PeerMessage::Request { request: Request::Document { name }, .. }
+                if self.has(Plant::ListedIncarnationUntold)
+                    && name.starts_with(b"disk/expected/") =>
+            {
+                return;
             }
             PeerMessage::Raft(_) if self.operator.loses_raft_messages_of == Some(from.member) => {
                 return;

@@ -235,6 +235,12 @@ impl World {
     }
 
     fn end(&mut self, id: u64, ending: Ending) {
+        if self
+            .node(id, |node| self.members[&id].known_membership.as_ref() != Some(node.membership()))
+            == Some(true)
+        {
+            self.member(id).known_membership = None;
+        }
         let sends =
             |node: &Node| node.peers().values().any(|peer| peer.state == PeerState::Snapshot);
         let is_sending = self.node(id, sends) == Some(true);
@@ -276,7 +282,7 @@ impl World {
         let keeps_flags = self.has(Plant::ComesBackAsItself);
         let member = self.member(id);
         (member.disk, member.is_affected, member.was_corrupted) = (disk, true, false);
-        member.has_hidden_damage = false;
+        (member.has_hidden_damage, member.known_membership) = (false, None);
         if !keeps_flags {
             member.initial_voters.clear();
         }

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use mainstay_engine::Revision;
+use mainstay_engine::auth_version::AuthVersion;
 use mainstay_engine::cluster::{ClusterOptions, Initial, MemberInfo, ids};
 use mainstay_engine::message::Request;
 use mainstay_engine::runtime::ClusterConfig;
@@ -63,6 +64,8 @@ pub(crate) struct Member {
     pub(crate) cores_before: Option<usize>,
     /// Its disk was lost or corrupted, and it has not recovered yet.
     pub(crate) is_affected: bool,
+    /// The membership that it was last seen to have applied, with all names.
+    pub(crate) known_membership: Option<Membership>,
 }
 
 /// The sender of a request to a core.
@@ -86,6 +89,8 @@ pub(crate) enum Requester {
 pub(crate) struct PendingRequest {
     pub(crate) request: Request,
     pub(crate) requester: Requester,
+    /// The version of the users and roles that its member had.
+    pub(crate) auth: Option<AuthVersion>,
     /// When it arrived, and the newest revision and log item that were committed then.
     pub(crate) at_us: u64,
     pub(crate) committed: Revision,
@@ -169,6 +174,7 @@ impl World {
             has_begun: false,
             cores_before: None,
             is_affected: false,
+            known_membership: None,
         };
         self.members.insert(id, member);
         id

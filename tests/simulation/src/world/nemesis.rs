@@ -1,8 +1,8 @@
 //! Injects faults that the cluster must survive.
 
+use mainstay_engine::auth_version::AUTH_DOCUMENT;
 use mainstay_engine::cluster::MemberChange;
 use mainstay_engine::message::Request;
-use mainstay_engine::runtime::simulated::Host;
 use mainstay_raft::{Membership, Node};
 
 use super::{End, Ending, Event, Requester, World};
@@ -32,6 +32,7 @@ impl World {
         if !self.has_faults() {
             return;
         }
+        self.note_known_memberships();
         match self.random.weighted(&self.swarm.fault_weights.weights()) {
             0 => self.crash_one(),
             1 => self.crash_all(),
@@ -50,6 +51,7 @@ impl World {
             14 => self.any_up().into_iter().for_each(|id| self.shrink_disk(id)),
             15 => self.fail_opens(),
             16 => self.flip_any_bit(),
+            17 => self.change_auth(),
             _ => {}
         }
     }
@@ -215,6 +217,19 @@ impl World {
         self.submit(leader, 0, Request::MoveLeader { to }, Requester::Operator);
     }
 
+    /// An operator changes users or roles through any member.
+    pub(crate) fn change_auth(&mut self) {
+        let Some(member) = self.any_up().filter(|id| !self.is_paused(*id)) else { return };
+        let (name, content) = (AUTH_DOCUMENT.into(), self.now_us().to_string().into());
+        let core = self.random.below(self.cores(member).expect("it is up"));
+        self.submit(
+            member,
+            core,
+            Request::PutDocument { name, content, expected: None },
+            Requester::Operator,
+        );
+    }
+
     /// An operator adds, promotes or removes a member.
     fn change_members(&mut self) {
         let Some(member) = self.leader().or_else(|| self.any_up()) else { return };
@@ -286,21 +301,31 @@ impl World {
         self.start(id);
     }
 
-    /// Picks a voter for a disk fault, such that fewer than half of the voters are affected, no
-    /// membership change is in progress, and all members know the current membership.
+    /// Records what each running member knows, which it will also know after a crash.
+    fn note_known_memberships(&mut self) {
+        for id in self.up() {
+            let membership = Some(self.membership(id)).filter(|own| self.knows(id, own));
+            self.member(id).known_membership = membership;
+        }
+    }
+
+    /// Picks a member for a disk fault, within the limits of docs/reference/replication.md: fewer than half of the
+    /// voters are affected, and every member, running or not, has learned of the last membership change.
     fn victim(&mut self) -> Option<u64> {
-        let membership = self.membership(self.leader()?);
+        self.note_known_memberships();
+        let observer = self.leader().or_else(|| self.any_up())?;
+        let membership = self.membership(observer);
         let members = membership.members();
-        if membership.is_joint() || !members.iter().all(|id| self.knows(*id, &membership)) {
+        let knows = |id: &u64| self.members[id].known_membership.as_ref() == Some(&membership);
+        if membership.is_empty() || membership.is_joint() || !members.iter().all(knows) {
             return None;
         }
-        let id = self.random.pick(&membership.voters);
-        // Incarnations count seconds, and no machine is replaced twice within one.
-        let is_recent = self.node(id, Node::incarnation) >= Some(self.wall_clock_seconds(id));
+        let id = self.random.pick(&members);
+        self.cores(id)?;
         // A removal that was requested may still take effect.
         let removed = members.iter().filter(|other| self.members[other].was_removed).count();
         let others = self.affected_besides(id, &membership).len() + removed;
-        (others < (membership.voters.len() - 1) / 2 && !is_recent).then_some(id)
+        (others < (membership.voters.len() - 1) / 2).then_some(id)
     }
 
     /// The other members that have not recovered from a disk fault.
@@ -318,10 +343,5 @@ impl World {
         }
         members.retain(|id| *id != own && self.members[id].is_affected);
         members
-    }
-
-    fn wall_clock_seconds(&self, id: u64) -> u64 {
-        let now = self.machine(id).expect("it is up").process.wall_clock();
-        now.duration_since(std::time::UNIX_EPOCH).map_or(0, |since| since.as_secs())
     }
 }

@@ -122,6 +122,7 @@ impl World {
                 self.single.faults.abandoned += 1;
                 self.lose_response(&pending);
             }
+            Notice::LacksSpace => self.ledger.full_us = Some(self.now_us()),
             Notice::LookedUp(keys) => self.single.looked_up += keys,
             Notice::Repaired(entries) => self.report.repaired += entries,
             // Writes between the slices make the snapshot fuzzy.
@@ -156,7 +157,14 @@ impl World {
             self.ledger.full_us = Some(self.now_us());
         }
         if self.node(id, Node::has_lost_entries) == Some(true) {
-            assert!(self.members[&id].is_rolled_back, "member {id} lacks acknowledged entries");
+            // An empty disk may have taken a lower incarnation than the one before it.
+            let is_superseded =
+                self.node(id, |node| node.newest_incarnation() > node.incarnation()) == Some(true);
+            assert!(
+                self.members[&id].is_rolled_back
+                    || (is_superseded && self.members[&id].is_affected),
+                "member {id} lacks acknowledged entries"
+            );
         }
         if leads != std::mem::replace(&mut self.machine_mut(id).leads, leads) {
             self.report.elections += usize::from(leads);
@@ -199,14 +207,20 @@ impl World {
             return;
         }
         let number = self.clients.next_number();
-        let pending = self.pending_request(request.clone(), requester);
-        self.machine_mut(id).pending.insert(number, pending);
         let is_client = matches!(requester, Requester::Client { .. }) && !self.healing;
+        // Clients of the etcd API carry a version, and the Kubernetes API carries none.
+        let auth = (is_client && self.random.chance(70))
+            .then(|| self.machine_mut(id).core(core).auth_version());
+        let pending = PendingRequest { auth, ..self.pending_request(request.clone(), requester) };
+        self.machine_mut(id).pending.insert(number, pending);
+        let auth =
+            auth.filter(|_| !self.has(Plant::AuthVersionNotForwarded) || self.leader() == Some(id));
         let is_abandoned = is_client && self.random.chance(self.swarm.abandoned);
         let limit = is_abandoned.then(|| Duration::from_micros(self.random.below(500) as u64));
         let (is_stale, prefers_get) = (self.has(Plant::StaleRead), self.random.chance(50));
         self.enter(id, |machine| {
             let (process, core) = (Rc::clone(&machine.process), machine.core(core).clone());
+            let core = auth.map_or_else(|| core.clone(), |auth| core.authorized_by(auth));
             let response = async move {
                 match request {
                     Request::Range(mut read) => {

@@ -1,0 +1,70 @@
+//! Drills of what makes the leader pause, and of requests that meet a change of leader.
+
+use mainstay_engine::StoreError;
+use mainstay_engine::message::{Request, Response};
+use mainstay_engine::peer::PeerMessage;
+use mainstay_raft::{Body, Message, Node};
+
+use super::operator::{ELECTION_US, STEP_US};
+use crate::planted::Plant;
+use crate::world::World;
+
+const ROUNDS: usize = 8;
+
+impl World {
+    /// Repeats `step` under dense traffic, in which no request may fail for want of a leader.
+    fn under_load(&mut self, mut step: impl FnMut(&mut World)) {
+        // The requests that met earlier faults end first.
+        self.run_for(8 * ELECTION_US);
+        let before = self.ledger.timeouts;
+        let think_us = std::mem::replace(&mut self.swarm.think_us, 10_000);
+        self.wake_clients();
+        for _ in 0..ROUNDS {
+            self.run_for(2 * STEP_US);
+            step(self);
+        }
+        self.swarm.think_us = think_us;
+        self.run_for(8 * ELECTION_US);
+        assert_eq!(self.ledger.timeouts, before, "requests fail without a fault");
+    }
+
+    pub(super) fn change_auth_under_load(&mut self) {
+        self.under_load(World::change_auth);
+    }
+
+    pub(super) fn move_leader_under_load(&mut self, voters: &[u64]) {
+        self.under_load(|world| {
+            let (from, to) =
+                (world.leader().expect("no fault is active"), world.random.pick(voters));
+            if world.has(Plant::TransferWithoutDrain) && from != to {
+                let term = world.node(from, Node::term).expect("it is up");
+                let message = Message { from, to, term, incarnation: 0, body: Body::TimeoutNow };
+                world.send(world.life(from), to, PeerMessage::Raft(message));
+                world.run_for(3 * ELECTION_US);
+                return;
+            }
+            let moved = world.request(from, Request::MoveLeader { to });
+            assert!(matches!(moved, Some(Ok(Response::Done))), "the transfer gives {moved:?}");
+        });
+    }
+
+    /// A renewal follows the next leader, and a write ends as soon as there is one.
+    pub(super) fn silence_leader(&mut self, leader: u64) {
+        let lease = i64::MAX - self.now_us() as i64;
+        self.request(leader, Request::LeaseGrant { id: lease, ttl: 600, random: 0 });
+        let write =
+            Request::PutDocument { name: "drill".into(), content: "".into(), expected: None };
+        for (request, error) in
+            [(Request::LeaseKeepAlive { id: lease }, None), (write, Some(StoreError::TimedOut))]
+        {
+            let (leader, voters) = self.settle();
+            let follower = voters.into_iter().find(|id| *id != leader).expect("there are three");
+            let sent_us = self.now_us();
+            self.member(leader).paused_until_us = sent_us + 10 * ELECTION_US;
+            let outcome = self.request(follower, request).expect("it has a response");
+            assert_eq!(outcome.err(), error);
+            assert!(self.now_us() - sent_us < 6 * ELECTION_US, "it has waited for its timeout");
+            self.run_for(10 * ELECTION_US);
+        }
+    }
+}
