@@ -8,8 +8,10 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::etcd::{self, Etcd};
+use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::simulation::random::Random;
+use mainstay_tests::users;
 use serde_json::{Value, json};
 
 use crate::support::wait_for;
@@ -270,4 +272,47 @@ fn writers_at_the_leader_do_not_starve_those_at_followers() {
         assert!(goes_on(), "the followers had to wait for the end of the leader's writes");
         is_done.store(true, Ordering::Relaxed);
     });
+}
+
+#[test]
+fn writers_at_the_leader_do_not_pause_for_a_slow_member() {
+    let _exclusive = one_at_a_time();
+    let (cluster, apis) = start(&[]);
+    let (space, (leader, followers)) = (prepare(&apis, 1), cluster.roles());
+    for (from, to) in [(leader, followers[0]), (followers[0], leader)] {
+        cluster.network().delay(from, to, Duration::from_millis(750));
+    }
+    let (path, mut near) = (space.path("configmaps/shared"), apis[leader].connect());
+    let is_claimed = || {
+        block_on(async {
+            let client = Client::connect(cluster.client(leader)).await;
+            users::read(&client, "/registry/writeclaims/", "/registry/writeclaims0")
+                .await
+                .unwrap()
+                .count
+                > 0
+        })
+    };
+    std::thread::scope(|threads| {
+        let far = threads.spawn(|| {
+            merge(
+                &mut apis[followers[0]].connect().patiently(),
+                &path,
+                &json!({"data": {"far": ""}}),
+            )
+        });
+        let (mut count, mut beside_claim) = (0, 0);
+        while beside_claim < 20 {
+            count += 1;
+            let written =
+                merge(&mut near, &path, &json!({"data": {"near": count.to_string()}})).json();
+            if far.is_finished() || !written["data"]["far"].is_null() {
+                break;
+            }
+            beside_claim += usize::from(is_claimed());
+        }
+        assert_eq!(beside_claim, 20, "the slow member's write came first");
+        assert_eq!(far.join().unwrap().status, 200);
+    });
+    wait_for("the claim ends with its write", || !is_claimed());
 }
