@@ -1,12 +1,12 @@
 //! A mock OpenTelemetry collector.
 
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
 
 use prost::Message;
 use tokio::net::TcpListener;
 
 use crate::mock::{Background, Outcome, Requests, Responses, serve_grpc};
+use crate::wait::wait_for;
 
 const EXPORT: &str = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
 
@@ -112,15 +112,10 @@ impl Collector {
     /// Waits for a span that `matches`.
     #[track_caller]
     pub fn find(&self, matches: impl Fn(&Span) -> bool) -> Span {
-        let deadline = Instant::now() + Duration::from_secs(60);
-        loop {
-            if let Some(span) = self.spans().into_iter().find(&matches) {
-                return span;
-            }
-            let names = || self.spans().into_iter().map(|span| span.name).collect::<Vec<_>>();
-            assert!(Instant::now() < deadline, "no such span among {:?}", names());
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        let names = || self.spans().into_iter().map(|span| span.name).collect::<Vec<_>>();
+        wait_for("such a span", || {
+            self.spans().into_iter().find(&matches).ok_or_else(|| names().join(", "))
+        })
     }
 }
 

@@ -60,6 +60,14 @@ pub(crate) mod transcript {
     pub use crate::transcript::Session as Place;
 }
 
+pub(crate) mod users {
+    #[doc(hidden)]
+    #[deprecated(note = "use `wait::wait_for_async`")]
+    pub async fn until<F: Future<Output = bool>>(what: &str, mut condition: impl FnMut() -> F) {
+        crate::wait::wait_for_async(what, async || condition().await).await;
+    }
+}
+
 impl crate::history::Run {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `wait_for_responses`")]

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use crate::wait::Wait;
 
 /// The CPU time of a process at one moment.
 #[derive(Debug)]
@@ -61,16 +63,12 @@ impl Reading {
 
 /// Waits until the process has had nothing to do for a moment.
 pub fn wait_until_idle(pid: u32) {
-    let deadline = Instant::now() + Duration::from_secs(120);
-    loop {
+    Wait::SLOW.eagerly().until("the server is idle", || {
         let before = Reading::of(pid);
         std::thread::sleep(Duration::from_millis(40));
         let is_busy = before.is_busy() || Reading::of(pid).is_busy();
-        if !is_busy && before.used_since() < Duration::from_micros(500) {
-            return;
-        }
-        assert!(Instant::now() < deadline, "the server stays busy");
-    }
+        !is_busy && before.used_since() < Duration::from_micros(500)
+    });
 }
 
 /// The CPU time that the process uses for `work`, including what follows in the background.

@@ -5,13 +5,11 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::cluster::free_port;
 use crate::tls::{Authority, Identity};
-
-/// How long a start may take on a busy machine.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
+use crate::wait::wait_for;
 
 /// Whether `etcd` and `etcdctl` are on PATH. Reports a skip otherwise.
 pub fn is_present(what: &str) -> bool {
@@ -93,16 +91,11 @@ impl Etcd {
     }
 
     fn wait(&mut self) {
-        let deadline = Instant::now() + START_TIMEOUT;
-        loop {
-            if is_healthy(&self.health) {
-                return;
-            }
+        wait_for("etcd starts", || {
             let ended = self.child.try_wait().expect("our own child");
             assert!(ended.is_none(), "etcd ended: {ended:?}: {}", self.stderr());
-            assert!(Instant::now() < deadline, "etcd does not start: {}", self.stderr());
-            std::thread::sleep(Duration::from_millis(50));
-        }
+            is_healthy(&self.health).then_some(()).ok_or_else(|| self.stderr())
+        });
     }
 
     /// Its standard error so far.

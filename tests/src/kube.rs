@@ -3,7 +3,6 @@
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
@@ -11,6 +10,7 @@ use serde_json::{Value, json};
 pub use crate::compat::kube::*;
 use crate::process::{Directory, Mainstay};
 use crate::tls::{self, Authority, Identity};
+use crate::wait::wait_for;
 
 /// The expiry year of valid certificates.
 pub const GOOD_YEAR: i32 = 2090;
@@ -208,11 +208,9 @@ impl TestServer {
             json!({"namespace": namespace, "verb": "get", "group": "test", "resource": marker});
         let review = json!({"spec": {"user": user, "resourceAttributes": attributes}});
         let reviews = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
-        let deadline = Instant::now() + Duration::from_secs(60);
-        while self.create(reviews, review.clone())["status"]["allowed"] != true {
-            assert!(Instant::now() < deadline, "the role of {user} has no effect");
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        wait_for(&format!("the role of {user} has effect"), || {
+            self.create(reviews, review.clone())["status"]["allowed"] == true
+        });
     }
 }
 

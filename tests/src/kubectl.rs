@@ -4,9 +4,11 @@ use std::io::{BufRead, BufReader, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
+
+use crate::wait::wait_for;
 
 #[doc(hidden)]
 pub use crate::compat::kubectl::*;
@@ -129,15 +131,10 @@ impl Kubectl {
         arguments: &[&str],
         condition: impl Fn(&CommandOutput) -> bool,
     ) -> CommandOutput {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
+        wait_for(&format!("other output of kubectl {arguments:?}"), || {
             let result = self.run_with(arguments, "");
-            if condition(&result) {
-                return result;
-            }
-            assert!(Instant::now() < deadline, "kubectl {arguments:?} still says {result:?}");
-            std::thread::sleep(Duration::from_millis(100));
-        }
+            if condition(&result) { Ok(result) } else { Err(format!("{result:?}")) }
+        })
     }
 
     /// Starts a long-running command, such as a watch.

@@ -29,6 +29,8 @@ pub mod tls;
 pub mod transcript;
 pub mod tunnel;
 pub mod users;
+#[doc(hidden)]
+pub mod wait;
 pub mod webhook;
 
 pub use mainstay_simulation as simulation;

@@ -8,15 +8,9 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::{OnceLock, mpsc};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-/// How long a start may take on a busy machine.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
-/// The timeout of a stop: the server's grace period and a margin.
-const STOP_TIMEOUT: Duration = Duration::from_secs(20);
-
-/// How long a line may take to reach the log on a busy machine.
-const LOG_TIMEOUT: Duration = Duration::from_secs(60);
+use crate::wait::{TIMEOUT, Wait, wait_for};
 
 /// The line that announces readiness.
 const READY: &str = "ready to serve client requests";
@@ -191,7 +185,7 @@ impl Mainstay {
             }
         });
         let mut server = Mainstay { child, etcd: String::new(), banner: String::new(), stderr };
-        let deadline = Instant::now() + START_TIMEOUT;
+        let deadline = Instant::now() + TIMEOUT;
         while !server.banner.contains(READY) {
             let left = deadline.saturating_duration_since(Instant::now());
             match received.recv_timeout(left) {
@@ -219,11 +213,7 @@ impl Mainstay {
     #[doc(hidden)]
     #[track_caller]
     pub fn wait_for_log(&self, text: &str) {
-        let deadline = Instant::now() + LOG_TIMEOUT;
-        while !self.stderr().contains(text) {
-            assert!(Instant::now() < deadline, "{text:?} is not logged");
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        wait_for(&format!("{text:?} is logged"), || self.stderr().contains(text));
     }
 
     /// Its process id.
@@ -266,14 +256,7 @@ impl Mainstay {
 
     /// Waits until it has stopped by itself.
     pub fn end(mut self) -> ExitStatus {
-        let deadline = Instant::now() + STOP_TIMEOUT;
-        loop {
-            if let Some(status) = self.child.try_wait().expect("our own child") {
-                return status;
-            }
-            assert!(Instant::now() < deadline, "does not stop; stderr: {}", self.stderr());
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        Wait::STOP.until("the server stops", || self.child.try_wait().expect("our own child"))
     }
 
     /// Ends it as a crash would.
@@ -342,10 +325,8 @@ pub fn deny_io_uring(command: &mut Command) {
 pub(crate) fn signal(child: &Child, name: &str) {
     let status = Command::new("kill").args([format!("-{name}"), child.id().to_string()]).status();
     assert!(status.expect("kill runs").success(), "kill -{name}");
-    let deadline = Instant::now() + STOP_TIMEOUT;
-    while name == "STOP" && !is_paused(child) {
-        assert!(Instant::now() < deadline, "process {} still runs after SIGSTOP", child.id());
-        std::thread::sleep(Duration::from_millis(1));
+    if name == "STOP" {
+        Wait::EAGER.until("the process is paused", || is_paused(child));
     }
 }
 

@@ -1,11 +1,11 @@
 //! etcd users and roles for tests, and clients authenticated as them.
 
-use std::time::{Duration, Instant};
-
 use bytes::Bytes;
 use mainstay_proto::{auth as proto, kv};
 use prost::Message;
 
+#[doc(hidden)]
+pub use crate::compat::users::*;
 use crate::etcdctl::Etcdctl;
 use crate::grpc::{Client, Failure};
 use crate::process::Mainstay;
@@ -121,12 +121,4 @@ pub async fn read(client: &Client, from: &str, to: &str) -> Result<kv::RangeResp
 
 pub fn failure<A>(result: Result<A, Failure>) -> String {
     result.err().map_or_else(String::new, |failure| failure.message)
-}
-
-pub async fn until<F: Future<Output = bool>>(what: &str, mut condition: impl FnMut() -> F) {
-    let deadline = Instant::now() + Duration::from_secs(20);
-    while !condition().await {
-        assert!(Instant::now() < deadline, "{what}");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
 }

@@ -5,11 +5,11 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::Mutex;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::{Duration, Instant};
 
 use mainstay_apiserver::testing::TestServer;
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::http;
+use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
 /// The targets of the descriptors, and the names of the threads.
@@ -93,14 +93,10 @@ fn dropped_servers_leave_no_descriptor_thread_or_memory() {
     let (before, bytes_before) = (resources(), HEAP.0.load(Relaxed));
     let left_by_each = || HEAP.0.load(Relaxed).saturating_sub(bytes_before) / SERVERS;
     (0..SERVERS).for_each(|number| run(1 + number % 2));
-    let deadline = Instant::now() + Duration::from_secs(60);
-    while resources().len() > before.len() || left_by_each() > 32 << 10 {
-        assert!(
-            Instant::now() < deadline,
-            "before: {before:?}, after: {:?} and {} bytes each",
-            resources(),
-            left_by_each()
-        );
-        std::thread::sleep(Duration::from_millis(100));
-    }
+    wait_for("everything is released", || {
+        let (after, bytes) = (resources(), left_by_each());
+        (after.len() <= before.len() && bytes <= 32 << 10)
+            .then_some(())
+            .ok_or_else(|| format!("before: {before:?}, after: {after:?} and {bytes} bytes each"))
+    });
 }

@@ -6,10 +6,10 @@ use std::net::{SocketAddr, TcpStream};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-/// The timeout of a stop: the server's grace period and a margin.
-const STOP_TIMEOUT: Duration = Duration::from_secs(20);
+use crate::wait::Wait;
+
 /// The timeout of a health check, which is a quorum read in etcd.
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(2);
 /// Lines of a log that go with a failure.
@@ -176,15 +176,10 @@ impl Member {
 
     pub(super) fn stop(&mut self) {
         self.signal("TERM");
-        let mut child = self.child.take().expect("it was started");
-        let deadline = Instant::now() + STOP_TIMEOUT;
-        while child.try_wait().expect("our own child").is_none() {
-            if Instant::now() > deadline {
-                let _ended_by_itself = child.kill();
-                panic!("{} does not stop within {STOP_TIMEOUT:?}:\n{}", self.name, self.log_end());
-            }
-            std::thread::sleep(Duration::from_millis(5));
-        }
+        let child = self.child.as_mut().expect("it was started");
+        Wait::STOP
+            .until(&format!("{} stops", self.name), || child.try_wait().expect("our own child"));
+        self.child = None;
     }
 
     /// Checks `/health`, as a load balancer would.

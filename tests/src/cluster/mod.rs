@@ -10,7 +10,7 @@ mod network;
 pub mod scenario;
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 pub use disk::{Frozen, SmallDisk};
 pub use faulty_disk::{FaultyDisk, Held};
@@ -25,19 +25,10 @@ use prost::Message;
 pub use crate::compat::cluster::*;
 use crate::grpc::{Client, Failure, block_on};
 use crate::process::Directory;
+use crate::wait::{TIMEOUT, wait_for};
 
-/// How long a cluster may take to become healthy on a busy machine.
-const HEALTH_TIMEOUT: Duration = Duration::from_secs(60);
-/// The timeout for agreeing on a leader: many elections.
-const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
-/// The timeout of one call to one member.
-const CALL_TIMEOUT: Duration = Duration::from_secs(3);
-/// The timeout of a call that must get a response.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
-/// The timeout for replicas to converge.
-const EQUAL_TIMEOUT: Duration = Duration::from_secs(30);
-/// The polling interval.
-const PAUSE: Duration = Duration::from_millis(25);
+/// How long a poll waits for the status of a member, which may be blocked or cut off.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 /// The most members that a test network has addresses for.
 pub const MEMBERS_MAX: usize = 7;
 
@@ -206,11 +197,7 @@ impl Cluster {
 
     /// Waits until a member has ended by itself, and returns the end of its log.
     pub fn wait_exit(&mut self, member: usize) -> String {
-        let deadline = Instant::now() + HEALTH_TIMEOUT;
-        while self.is_running(member) {
-            assert!(Instant::now() < deadline, "member {member} keeps running");
-            std::thread::sleep(PAUSE);
-        }
+        wait_for(&format!("member {member} ends"), || !self.is_running(member));
         self.kill(member);
         self.members[member].log_end()
     }
@@ -251,16 +238,10 @@ impl Cluster {
 
     /// Waits until this member is healthy.
     pub fn wait_member_healthy(&mut self, member: usize) {
-        let deadline = Instant::now() + HEALTH_TIMEOUT;
-        while !self.members[member].is_healthy() {
+        wait_for(&format!("member {member} is healthy"), || {
             assert!(self.members[member].is_running(), "member {member} has ended");
-            assert!(
-                Instant::now() < deadline,
-                "member {member} does not become healthy: {:#?}",
-                (0..self.size()).map(|member| self.status(member)).collect::<Vec<_>>()
-            );
-            std::thread::sleep(PAUSE);
-        }
+            self.members[member].is_healthy()
+        });
     }
 
     /// Makes a unary call to one member. Returns `None` if there is no response in time.
@@ -270,7 +251,7 @@ impl Cluster {
         path: &str,
         request: &Q,
     ) -> Option<Result<A, Failure>> {
-        self.ask_within(CALL_TIMEOUT, member, path, request)
+        self.ask_within(TIMEOUT, member, path, request)
     }
 
     fn ask_within<Q: Message, A: Message + Default>(
@@ -288,19 +269,14 @@ impl Cluster {
     }
 
     pub fn status(&self, member: usize) -> Option<StatusResponse> {
-        self.ask(member, "/etcdserverpb.Maintenance/Status", &StatusRequest {})?.ok()
+        let path = "/etcdserverpb.Maintenance/Status";
+        self.ask_within(STATUS_TIMEOUT, member, path, &StatusRequest {})?.ok()
     }
 
     /// Waits for a member to respond, and returns its ID in etcdctl's format.
     pub fn wait_member_id(&self, member: usize) -> String {
-        let deadline = Instant::now() + HEALTH_TIMEOUT;
-        loop {
-            if let Some(header) = self.status(member).and_then(|status| status.header) {
-                return format!("{:x}", header.member_id);
-            }
-            assert!(Instant::now() < deadline, "member {member} does not respond");
-            std::thread::sleep(PAUSE);
-        }
+        let header = wait_for(&format!("member {member} responds"), || self.status(member)?.header);
+        format!("{:x}", header.member_id)
     }
 
     /// Waits for a leader that a majority agrees on.
@@ -310,14 +286,9 @@ impl Cluster {
 
     /// Waits for a leader other than `not`, which may take an election.
     pub fn leader_other_than(&self, not: Option<usize>) -> usize {
-        let deadline = Instant::now() + LEADER_TIMEOUT;
-        loop {
-            if let Some(leader) = self.agreed_leader().filter(|leader| Some(*leader) != not) {
-                return leader;
-            }
-            assert!(Instant::now() < deadline, "no leader but {not:?} after {LEADER_TIMEOUT:?}");
-            std::thread::sleep(PAUSE);
-        }
+        wait_for(&format!("a leader other than {not:?}"), || {
+            self.agreed_leader().filter(|leader| Some(*leader) != not)
+        })
     }
 
     fn agreed_leader(&self) -> Option<usize> {
@@ -385,8 +356,7 @@ impl Cluster {
         let peer = format!("http://{}", addresses.peer_advertised);
         let request = MemberAddRequest { peer_urls: vec![peer], is_learner };
         let path = "/etcdserverpb.Cluster/MemberAdd";
-        let added: Option<Result<MemberAddResponse, Failure>> =
-            self.ask_within(RESPONSE_TIMEOUT, via, path, &request);
+        let added: Option<Result<MemberAddResponse, Failure>> = self.ask(via, path, &request);
         added.expect("a response").expect("a member is added");
         let data = self.directory.path().join(format!("m{number}"));
         let log = self.directory.path().join(format!("m{number}.log"));
@@ -396,21 +366,17 @@ impl Cluster {
 
     /// Waits until all members have reached `revision`, and compares their hashes.
     pub fn assert_replicas_equal(&self, revision: i64) {
-        let deadline = Instant::now() + EQUAL_TIMEOUT;
         let members = || 0..self.size();
-        let hashes: Vec<HashKvResponse> = loop {
-            if members().all(|member| self.has_reached(member, revision))
-                && let Some(hashes) = members().map(|member| self.hash(member, revision)).collect()
-            {
-                break hashes;
+        let what = format!("all members reach revision {revision}");
+        let hashes: Vec<HashKvResponse> = wait_for(&what, || {
+            if let Some(member) = members().find(|member| !self.has_reached(*member, revision)) {
+                return Err(format!("member {member}: {:?}", self.status(member)));
             }
-            assert!(
-                Instant::now() < deadline,
-                "not all members reach revision {revision}: {:?}",
-                members().map(|member| self.status(member)).collect::<Vec<_>>()
-            );
-            std::thread::sleep(PAUSE);
-        };
+            let hash = |member| {
+                self.hash(member, revision).ok_or_else(|| format!("member {member} is a learner"))
+            };
+            members().map(hash).collect()
+        });
         let of = |hash: &HashKvResponse| (hash.hash, hash.compact_revision);
         assert!(
             hashes.iter().all(|hash| of(hash) == of(&hashes[0])),
@@ -422,7 +388,7 @@ impl Cluster {
     fn hash(&self, member: usize, revision: i64) -> Option<HashKvResponse> {
         let path = "/etcdserverpb.Maintenance/HashKV";
         let response: Option<Result<HashKvResponse, Failure>> =
-            self.ask_within(RESPONSE_TIMEOUT, member, path, &HashKvRequest { revision });
+            self.ask(member, path, &HashKvRequest { revision });
         match response.expect("a response") {
             Err(failure) if failure.message == "etcdserver: rpc not supported for learner" => None,
             response => Some(response.expect("a hash")),

@@ -3,13 +3,13 @@
 use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use mainstay_proto::maintenance::{AlarmRequest, AlarmResponse, AlarmType};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::http;
 use mainstay_tests::migration::{text, tool};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::Wait;
 
 use crate::support::{
     files, flip_a_bit_of, get, get_at, id, marked, put, start, try_put, wait_for, wait_for_voters,
@@ -152,15 +152,6 @@ fn seal_a_segment(address: &str) -> i64 {
     revision
 }
 
-/// Waits for the scrubber, whose first pass may have come before the damage.
-fn wait_for_scrub(what: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(120);
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}: not after two passes");
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}
-
 #[test]
 fn scrubber_of_a_lone_server_saves_its_state_from_damaged_files() {
     let directory = Directory::new();
@@ -171,7 +162,7 @@ fn scrubber_of_a_lone_server_saves_its_state_from_damaged_files() {
 
     let server = Mainstay::store(data, &[]);
     flip_a_bit_of(data, "log", marked(0).as_bytes());
-    wait_for_scrub("a snapshot is taken", || !with_extension(data, "snap").is_empty());
+    Wait::SLOW.until("a snapshot is taken", || !with_extension(data, "snap").is_empty());
     wait_for("it is logged", || server.stderr().contains(".log is damaged at byte"));
     let metrics = http::get(&server.etcd, "/metrics").body;
     assert!(metrics.contains("\nmainstay_scrub_damaged_files 1\n"), "{metrics}");
@@ -185,7 +176,7 @@ fn scrubber_of_a_lone_server_saves_its_state_from_damaged_files() {
         let bytes = fs::read(path).unwrap_or_default();
         bytes.windows(value.len()).any(|window| window == value.as_bytes())
     };
-    wait_for_scrub("it is replaced", || with_extension(data, "snap").iter().any(has_value));
+    Wait::SLOW.until("it is replaced", || with_extension(data, "snap").iter().any(has_value));
     server.kill();
     assert_eq!(get(&Mainstay::store(data, &[]).etcd, "old"), Some(value));
 }
@@ -201,7 +192,7 @@ fn scrubber_of_a_member_fetches_a_damaged_entry() {
     cluster.start_member(member);
     cluster.wait_member_healthy(member);
     flip_a_bit_of(cluster.data(member), "log", marked(0).as_bytes());
-    wait_for_scrub("it is repaired", || cluster.log(member).contains("repaired entry"));
+    Wait::SLOW.until("it is repaired", || cluster.log(member).contains("repaired entry"));
     assert!(cluster.log(member).contains("scrub: "));
     assert_eq!(get_at(cluster.client(member), "old", revision).unwrap(), Some(marked(0)));
 }

@@ -2,7 +2,7 @@
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
 use mainstay_proto::lease::{LeaseKeepAliveRequest, LeaseKeepAliveResponse};
@@ -13,6 +13,7 @@ use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::http;
 use mainstay_tests::process::wrapped_server;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::{Wait, wait_for};
 
 fn start(directory: &Directory, kubernetes: bool) -> Cluster {
     let options =
@@ -27,14 +28,11 @@ struct Hold(TcpStream);
 impl Hold {
     fn begin(cluster: &Cluster, member: usize, ms: u16) -> Hold {
         let holds = || cluster.log(member).matches("blocking an executor").count();
-        let (before, deadline) = (holds(), Instant::now() + Duration::from_secs(60));
+        let before = holds();
         let mut stream = TcpStream::connect(cluster.client(member)).unwrap();
         let request = format!("GET /hold/{ms} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
         stream.write_all(request.as_bytes()).unwrap();
-        while holds() == before {
-            assert!(Instant::now() < deadline, "the hold does not begin");
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        Wait::EAGER.until("the hold begins", || holds() > before);
         Hold(stream)
     }
 
@@ -71,15 +69,13 @@ fn api(cluster: &Cluster, member: usize) -> ApiServer {
 }
 
 fn wait_until_live(cluster: &Cluster, member: usize) {
-    let deadline = Instant::now() + Duration::from_secs(60);
     let is_live = || {
         let connection = api(cluster, member).try_connect();
         connection.is_ok_and(|mut connection| connection.get("/livez").status == 200)
     };
-    while !(cluster.log(member).contains("Kubernetes:") && is_live()) {
-        assert!(Instant::now() < deadline, "member {member} is not live");
-        std::thread::sleep(Duration::from_millis(25));
-    }
+    wait_for(&format!("member {member} is live"), || {
+        cluster.log(member).contains("Kubernetes:") && is_live()
+    });
     assert_live(cluster, member);
 }
 
@@ -153,10 +149,10 @@ fn a_leader_that_stays_held_is_replaced() {
     let (leader, followers) = cluster.roles();
     let before = term(&cluster);
     let hold = Hold::begin(&cluster, leader, 60_000);
-    while cluster.status(followers[0]).is_none_or(|status| status.raft_term == before) {
-        assert!(hold.lasts(), "no election within a minute");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    wait_for("an election", || {
+        assert!(hold.lasts(), "no election during the hold");
+        cluster.status(followers[0]).is_some_and(|status| status.raft_term != before)
+    });
 }
 
 #[test]

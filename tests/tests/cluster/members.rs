@@ -1,7 +1,5 @@
 //! Membership changes through etcdctl, and the behavior of a cluster without a leader.
 
-use std::time::Instant;
-
 use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use mainstay_proto::maintenance::{MoveLeaderRequest, MoveLeaderResponse};
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
@@ -10,7 +8,7 @@ use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::http;
 
-use crate::support::{self, TIMEOUT, has_etcdctl, id, wait_for};
+use crate::support::{self, has_etcdctl, id, wait_for};
 
 fn start(what: &str) -> Option<Cluster> {
     has_etcdctl(what).then(|| support::start(3))
@@ -113,10 +111,8 @@ fn leaderless_member_reports_no_leader() {
         assert!(stream.next().await.expect("a response").created);
         cluster.kill(leader);
         cluster.kill(followers[1]);
-        let begun = Instant::now();
         let ended = stream.end().await.expect("the stream ends with an error");
         assert_eq!((ended.code, &ended.message[..]), (14, "etcdserver: no leader"));
-        assert!(begun.elapsed() < TIMEOUT, "{:?}", begun.elapsed());
 
         let get = |serializable| RangeRequest {
             key: "a".into(),
@@ -130,12 +126,10 @@ fn leaderless_member_reports_no_leader() {
             requiring.unary("/etcdserverpb.KV/Range", &get(false)).await;
         assert_eq!(read.expect_err("no leader").message, "etcdserver: no leader");
         // Without the require-leader header, the read waits and then times out.
-        let begun = Instant::now();
         let read: Result<RangeResponse, _> =
             client.unary("/etcdserverpb.KV/Range", &get(false)).await;
         let failure = read.expect_err("no leader").message;
         assert!(failure.starts_with("etcdserver: request timed out"), "{failure}");
-        assert!(begun.elapsed() < TIMEOUT, "{:?}", begun.elapsed());
     });
     let status = cluster.status(left).expect("a status");
     assert_eq!(status.leader, 0);

@@ -18,6 +18,7 @@ use mainstay_tests::cluster::scenario::{announce, is_long, judge, one_at_a_time,
 use mainstay_tests::cluster::{Cluster, NetworkKind};
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::history::{Clock, LeaseHolder, Load, Run};
+use mainstay_tests::wait::wait_for_async;
 
 /// Errors that etcd clients also see during restarts, and that a retry resolves.
 const RETRYABLE_ERRORS: [&str; 2] = ["the connection broke", "14: "];
@@ -165,20 +166,16 @@ async fn watches_are_served(client: &Client, member: usize) {
 
 /// Members publish their attributes shortly after they start, so this polls.
 async fn members_are_listed(client: &Client) {
-    let started = Instant::now();
-    loop {
+    wait_for_async("all members are listed", async || {
         let request = MemberListRequest { linearizable: true };
         let path = "/etcdserverpb.Cluster/MemberList";
         let list: MemberListResponse = client.unary(path, &request).await.expect("a list");
         let mut names: Vec<&str> = list.members.iter().map(|member| member.name.as_str()).collect();
         names.sort_unstable();
         let published = list.members.iter().all(|member| !member.client_urls.is_empty());
-        if names == ["m0", "m1", "m2"] && published {
-            return;
-        }
-        assert!(started.elapsed() < Duration::from_secs(10), "{list:?}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+        (names == ["m0", "m1", "m2"] && published).then_some(()).ok_or_else(|| format!("{list:?}"))
+    })
+    .await;
 }
 
 /// Keys live as long as their leases are renewed, across leader changes, and expire once renewals

@@ -4,28 +4,16 @@ use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use mainstay_proto::cluster::{MemberListRequest, MemberListResponse};
 use mainstay_proto::kv::{PutRequest, PutResponse, RangeRequest, RangeResponse};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::etcdctl;
 use mainstay_tests::grpc::{Client, Failure, block_on};
-
-/// Long enough for several elections.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) use mainstay_tests::wait::{TIMEOUT, wait_for};
 
 /// Enough for a member's preallocated log, plus some slack.
 pub(crate) const DISK_BYTES: u64 = 384 << 20;
-
-#[track_caller]
-pub(crate) fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}: not within {TIMEOUT:?}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
 
 /// Whether etcdctl is there. Reports a skip if it is not.
 pub(crate) fn has_etcdctl(what: &str) -> bool {
@@ -89,12 +77,7 @@ pub(crate) fn try_put(address: &str, key: &str, value: &str) -> Result<i64, Fail
 /// Writes a key, again if an election interferes, and returns the revision.
 #[track_caller]
 pub(crate) fn put(address: &str, key: &str, value: &str) -> i64 {
-    let mut revision = None;
-    wait_for("a write succeeds", || {
-        revision = try_put(address, key, value).ok();
-        revision.is_some()
-    });
-    revision.expect("just seen")
+    wait_for("a write succeeds", || try_put(address, key, value).map_err(|failure| failure.message))
 }
 
 /// Reads a key at a revision; 0 for the newest.

@@ -4,7 +4,8 @@ use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::tls::{self, Identity};
-use mainstay_tests::users::{BAD_TOKEN, DENIED, failure, log_in, read, set_up, until, write};
+use mainstay_tests::users::{BAD_TOKEN, DENIED, failure, log_in, read, set_up, write};
+use mainstay_tests::wait::wait_for_async;
 
 /// Three members start at once without a CA. They agree on one, and each accepts the certificates
 /// signed by the others.
@@ -75,7 +76,8 @@ fn token_is_valid_at_every_member() {
         cluster.kill(issuer);
         block_on(async {
             let other = Client::connect(cluster.client((issuer + 1) % 3)).await.with_token(&token);
-            until("the token is still good", || async { write(&other, "b").await.is_ok() }).await;
+            wait_for_async("the token is still good", async || write(&other, "b").await.is_ok())
+                .await;
         });
         cluster.start_member(issuer);
         cluster.wait_member_healthy(issuer);

@@ -6,9 +6,10 @@ use mainstay_tests::cluster::{Cluster, Kind, Options, free_port};
 use mainstay_tests::kubectl::Kubectl;
 use mainstay_tests::process::{Directory, binary};
 use mainstay_tests::tls::Authority;
+use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
-use super::{ctl, drop_in, has_kubectl, kubectl_with, start, wait_for};
+use super::{ctl, drop_in, has_kubectl, kubectl_with, start};
 
 const SERVE: &str = "serve --listen-client-urls=http://127.0.0.1:0";
 

@@ -4,8 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use mainstay_tests::process::{Directory, Mainstay, binary};
-
-use super::wait_for;
+use mainstay_tests::wait::wait_for;
 
 const CONFIGURATION: &str = include_str!("../../../tools/packaging/mainstay.yaml");
 

@@ -13,11 +13,12 @@ use mainstay_tests::process::{Directory, Mainstay, binary};
 use mainstay_tests::tls::Authority;
 use mainstay_tests::tunnel::Protocol::{ConnectTls, ConnectUnix, Konnectivity};
 use mainstay_tests::tunnel::{Protocol, Tunnel};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook, base64, verdict};
 use serde_json::{Value, json};
 
 use super::drop_in::{ACCOUNTS, admin, prepare};
-use super::{has_kubectl, kubectl_with, start, wait_for};
+use super::{has_kubectl, kubectl_with, start};
 
 #[test]
 fn konnectivity_leads_to_the_cluster() {

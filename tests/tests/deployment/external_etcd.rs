@@ -7,8 +7,9 @@ use mainstay_tests::cluster::free_port;
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::kubectl::Kubectl;
 use mainstay_tests::process::{Directory, binary};
+use mainstay_tests::wait::wait_for;
 
-use super::{command, drop_in, has_kubectl, start, wait_for};
+use super::{command, drop_in, has_kubectl, start};
 
 const STORE: &str = "store --listen-client-urls=http://127.0.0.1:0";
 const ENCRYPTION: &str = "kind: EncryptionConfiguration

@@ -4,10 +4,11 @@
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::process::{Directory, Mainstay, binary};
 use mainstay_tests::signer::{ExternalSigner, Key, TOKEN_SECONDS};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 use super::drop_in::{admin, prepare};
-use super::{has_kubectl, run, start, text, wait_for};
+use super::{has_kubectl, run, start, text};
 
 #[test]
 fn tokens_follow_the_keys_of_an_external_signer() {

@@ -19,7 +19,6 @@ mod supervision;
 
 use std::path::Path;
 use std::process::{Command, Output};
-use std::time::{Duration, Instant};
 
 use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::process::{Mainstay, mainstayctl};
@@ -65,13 +64,4 @@ fn has_kubectl(what: &str) -> bool {
         kubectl::skipped(what);
     }
     is_present
-}
-
-#[track_caller]
-fn wait_for(what: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    while !condition() {
-        assert!(Instant::now() < deadline, "timed out: {what}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
 }

@@ -10,8 +10,9 @@ use mainstay_tests::cluster::free_port;
 use mainstay_tests::http;
 use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay, binary, mainstay_bench, mainstayctl};
+use mainstay_tests::wait::wait_for;
 
-use super::{ctl, drop_in, has_kubectl, run, start, text, wait_for};
+use super::{ctl, drop_in, has_kubectl, run, start, text};
 
 fn project() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")

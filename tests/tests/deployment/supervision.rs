@@ -7,8 +7,9 @@ use std::process::{Child, Command};
 
 use mainstay_net::pki::bundle::Expiry;
 use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
+use mainstay_tests::wait::wait_for;
 
-use super::{command, ctl, wait_for};
+use super::{command, ctl};
 
 const PROGRAMS: [&str; 4] = ["kubelet", "kube-proxy", "kube-scheduler", "kube-controller-manager"];
 

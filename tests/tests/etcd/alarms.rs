@@ -1,7 +1,5 @@
 //! Alarms and the quota.
 
-use std::time::{Duration, Instant};
-
 use bytes::Bytes;
 use mainstay_proto::kv::*;
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
@@ -10,6 +8,7 @@ use mainstay_tests::grpc::{Client, Failure, block_on};
 use mainstay_tests::http::{get, post};
 use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::{wait_for, wait_for_async};
 use serde_json::json;
 
 use crate::support::{COMPACT, DELETE, RANGE, delete, failure, put, status};
@@ -160,11 +159,8 @@ fn a_quota_refuses_growth_and_nothing_else() {
         for number in 1..keys / 2 {
             delete(&client, &format!("q/{number}")).await;
         }
-        let begun = Instant::now();
-        while put(&client, "again", 1000).await.is_err() {
-            assert!(begun.elapsed() < Duration::from_secs(10), "the alarm stays");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        wait_for_async("the alarm clears", async || put(&client, "again", 1000).await.is_ok())
+            .await;
         assert_eq!(status(&client).await.errors, [""; 0]);
     });
     server.wait_for_log("writes are accepted again");
@@ -265,17 +261,12 @@ fn kubernetes_writes_over_quota_raise_the_alarm() {
     let output = refused.expect("the quota holds nobody up").stderr;
     assert!(output.contains("etcdserver: mvcc: database space exceeded"), "{output}");
     assert!(kubectl.run_with(&["get", "namespaces"], "").success, "reads go on");
-    let begun = Instant::now();
-    loop {
+    let page = wait_for("the alarm", || {
         let page = get(&server.etcd, "/metrics").body;
         let alarm = page.lines().find(|line| line.contains("alarm_type=\"NOSPACE\""));
-        if alarm.is_some_and(|line| line.ends_with(" 1")) {
-            assert!(page.contains("\nmainstay_store_no_space 1\n"), "{page}");
-            break;
-        }
-        assert!(begun.elapsed() < Duration::from_secs(30), "no alarm: {page}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
+        if alarm.is_some_and(|line| line.ends_with(" 1")) { Ok(page) } else { Err(page) }
+    });
+    assert!(page.contains("\nmainstay_store_no_space 1\n"), "{page}");
 }
 
 #[test]

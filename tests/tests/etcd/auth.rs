@@ -8,8 +8,9 @@ use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::users::{
     Anything, BAD_TOKEN, DENIED, FLAGS, NOBODY, as_user, auth, call, clients, failure, grant,
-    log_in, permission, read, revocation, set_up, until, user, write,
+    log_in, permission, read, revocation, set_up, user, write,
 };
+use mainstay_tests::wait::wait_for_async;
 
 #[test]
 fn etcdctl_with_users_and_roles_through_restarts() {
@@ -217,7 +218,7 @@ fn signed_tokens() {
     block_on(async {
         let anonymous = Client::connect(&server.etcd).await;
         let bob = anonymous.with_token(&log_in(&anonymous, "bob", "bp").await.expect("a token"));
-        until("the token does not run out", || async {
+        wait_for_async("the token does not run out", async || {
             failure(read(&bob, "b", "").await) == BAD_TOKEN
         })
         .await;

@@ -5,8 +5,9 @@ use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::users::{
     BAD_TOKEN, DENIED, FLAGS, NOBODY, auth, call, clients, failure, key, permission, put, read,
-    revocation, until, write,
+    revocation, write,
 };
+use mainstay_tests::wait::wait_for_async;
 
 type WatchStream = mainstay_tests::grpc::Stream<watch::WatchRequest, watch::WatchResponse>;
 
@@ -173,7 +174,7 @@ fn enabling_auth_ends_anonymous_streams() {
                 call(&stands, election, campaign()).await;
             failure(response)
         });
-        until("both stand in line", async || {
+        wait_for_async("both stand in line", async || {
             read(&early, "a", "m").await.expect("read").kvs.len() == 4
         })
         .await;
@@ -181,7 +182,7 @@ fn enabling_auth_ends_anonymous_streams() {
         let (_nobody, root, _bob) = clients(&server).await;
         assert_eq!(lock.await.expect("a response"), NOBODY);
         assert_eq!(candidate.await.expect("a response"), NOBODY);
-        until("they have left the lines", async || {
+        wait_for_async("they have left the lines", async || {
             read(&root, "a", "m").await.expect("read").kvs.len() == 2
         })
         .await;

@@ -1,13 +1,11 @@
 //! Certificate reloading and client certificate restrictions of the etcd API.
 
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Authority, Identity};
-
-/// Longer than the file reload interval.
-const TIMEOUT: Duration = Duration::from_secs(20);
+use mainstay_tests::wait::wait_for;
 
 struct Setup {
     directory: Directory,
@@ -60,15 +58,6 @@ impl Setup {
     }
 }
 
-#[track_caller]
-fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !holds() {
-        assert!(Instant::now() < deadline, "{what}");
-        std::thread::sleep(Duration::from_millis(200));
-    }
-}
-
 #[test]
 fn certificates_are_replaced_without_a_restart() {
     let setup = Setup::new();
@@ -82,7 +71,7 @@ fn certificates_are_replaced_without_a_restart() {
     let other = Authority::new("another CA");
     let next = other.sign("server", &["localhost"], 2);
     setup.write("tls.crt", &next.certificate);
-    eventually("the mistake is told", || {
+    wait_for("the mistake is told", || {
         assert_eq!(served_certificate(&setup.authority.pem).expect("still served"), first);
         server.stderr().contains("the certificates that were served so far stay")
     });
@@ -92,7 +81,7 @@ fn certificates_are_replaced_without_a_restart() {
 
     // With both files replaced, new connections get the new certificate.
     setup.write("tls.key", &next.key);
-    eventually("the new pair is served", || served_certificate(&other.pem).is_ok());
+    wait_for("the new pair is served", || served_certificate(&other.pem).is_ok());
     assert_ne!(served_certificate(&other.pem).expect("served"), first);
     assert!(served_certificate(&setup.authority.pem).is_err());
     server.wait_for_log("new certificates taken");
@@ -111,11 +100,11 @@ fn revoked_certificates_are_refused_from_then_on() {
     assert!(setup.serves(&server, Some(&good)) && setup.serves(&server, Some(&bad)));
     assert!(!setup.serves(&server, None));
     setup.write("revoked.pem", &setup.authority.revoke(&[10, 30]));
-    eventually("the list is read again", || !setup.serves(&server, Some(&bad)));
+    wait_for("the list is read again", || !setup.serves(&server, Some(&bad)));
     assert!(setup.serves(&server, Some(&good)));
     // An invalid revocation list is ignored, and the previous one stays in effect.
     setup.write("revoked.pem", "nonsense");
-    eventually("it is told", || {
+    wait_for("it is told", || {
         assert!(!setup.serves(&server, Some(&bad)));
         server.stderr().contains("revocation list can't be used")
     });
@@ -131,7 +120,7 @@ fn client_ca_is_reloaded() {
     let server = setup.start(&[&setup.flag("trusted-ca-file", "ca.crt")]);
     assert!(setup.serves(&server, Some(&ours)) && !setup.serves(&server, Some(&theirs)));
     setup.write("ca.crt", &other.pem);
-    eventually("the authority is read again", || setup.serves(&server, Some(&theirs)));
+    wait_for("the authority is read again", || setup.serves(&server, Some(&theirs)));
     assert!(!setup.serves(&server, Some(&ours)));
     assert!(server.stop().success());
 }
@@ -186,14 +175,12 @@ fn kubernetes_api_reloads_certificates() {
     let address =
         line.expect("a Kubernetes address").trim().strip_prefix("https://").expect("a URL");
     let live = |trusted: &str| tls::get(address, "/livez", trusted, None);
-    eventually("it has started", || {
-        live(&setup.authority.pem).expect("served").0.contains("200 OK")
-    });
+    wait_for("it has started", || live(&setup.authority.pem).expect("served").0.contains("200 OK"));
     let other = Authority::new("another CA");
     let next = other.sign("server", &["localhost"], 2);
     setup.write("tls.crt", &next.certificate);
     setup.write("tls.key", &next.key);
-    eventually("the new pair is served", || live(&other.pem).is_ok());
+    wait_for("the new pair is served", || live(&other.pem).is_ok());
     assert!(live(&setup.authority.pem).is_err());
     assert!(server.stop().success());
 }

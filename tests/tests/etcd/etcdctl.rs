@@ -1,9 +1,8 @@
 //! Tests the etcd API with the real etcdctl.
 
-use std::time::Duration;
-
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 
 /// Starts a server and an etcdctl client for it. Returns `None` if etcdctl is missing.
 fn start(what: &str) -> Option<(Directory, Mainstay, Etcdctl)> {
@@ -105,12 +104,7 @@ fn leases() {
     let granted = etcdctl.ok(&["lease", "grant", "6"]);
     let id = granted.split_whitespace().nth(1).expect("an id").to_owned();
     etcdctl.ok(&["put", "short", "x", &format!("--lease={id}")]);
-    let mut seconds = 0;
-    while !etcdctl.ok(&["get", "short"]).is_empty() {
-        seconds += 1;
-        assert!(seconds < 30, "the lease does not expire");
-        std::thread::sleep(Duration::from_secs(1));
-    }
+    wait_for("the lease expires", || etcdctl.ok(&["get", "short"]).is_empty());
 }
 
 #[test]

@@ -2,9 +2,10 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 
 /// The response timeout, generous for a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -142,9 +143,5 @@ fn a_watch_ends_with_its_client() {
     let watchers = "etcd_debugging_mvcc_watcher_total";
     assert_eq!(metric(&server, watchers), "1");
     drop(stream);
-    let deadline = Instant::now() + TIMEOUT;
-    while metric(&server, watchers) != "0" {
-        assert!(Instant::now() < deadline, "the watcher stays");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    wait_for("the watcher is gone", || metric(&server, watchers) == "0");
 }

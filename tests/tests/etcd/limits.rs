@@ -1,13 +1,12 @@
 //! The memory budget, and reads whose cost must grow no faster than the data.
 
-use std::time::{Duration, Instant};
-
 use bytes::Bytes;
 use mainstay_proto::kv::*;
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_tests::cpu_time::{Reading, cpu_time_of, wait_until_idle};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for_async;
 
 use crate::support::{DELETE, RANGE, failure, put, status};
 
@@ -239,18 +238,11 @@ fn data_above_the_budget_opens_and_its_memory_is_returned() {
         assert_eq!(few.prev_kvs.len(), 10);
         let full = server.memory_bytes();
         assert_eq!(delete_all(&client, b'a').await, 11_990);
-        let deadline = Instant::now() + Duration::from_secs(60);
-        while server.memory_bytes() > full - 80 * MIB {
-            assert!(
-                Instant::now() < deadline,
-                "{} of {full} bytes are kept",
-                server.memory_bytes()
-            );
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-        while put(&client, "b", 1).await.is_err() {
-            assert!(Instant::now() < deadline, "writes stay refused");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+        wait_for_async("memory is released", async || {
+            let kept = server.memory_bytes();
+            (kept <= full - 80 * MIB).then_some(()).ok_or_else(|| format!("{kept} of {full} bytes"))
+        })
+        .await;
+        wait_for_async("writes are accepted", async || put(&client, "b", 1).await.is_ok()).await;
     });
 }

@@ -6,13 +6,13 @@ use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
 
 use mainstay_proto::kv::{PutRequest, PutResponse, RangeRequest, RangeResponse};
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay, binary};
 use mainstay_tests::tls;
+use mainstay_tests::wait::wait_for;
 use rustls::StreamOwned;
 
 const PUT: &str = "/etcdserverpb.KV/Put";
@@ -117,9 +117,7 @@ fn only_a_socket_that_nobody_listens_on_is_replaced() {
     refused("Another process listens there");
     drop(other_listener);
     // A child that another test has forked holds the socket until it calls exec.
-    while UnixStream::connect(&socket).is_ok() {
-        std::thread::sleep(Duration::from_millis(1));
-    }
+    wait_for("the socket is closed", || UnixStream::connect(&socket).is_err());
     // A stale socket is replaced. A killed server leaves one behind.
     let listen = format!("--listen-client-urls=unix://{}", socket.display());
     for round in 0..2 {

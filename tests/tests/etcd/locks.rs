@@ -2,9 +2,10 @@
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 /// The response timeout, generous for a busy machine.
@@ -56,16 +57,11 @@ fn revoke(server: &Mainstay, lease: &Value) {
 
 /// Waits until exactly `count` keys exist.
 fn wait_for_keys(server: &Mainstay, count: &str) {
-    let deadline = Instant::now() + TIMEOUT;
     let all = json!({ "key": "AA==", "range_end": "AA==", "count_only": true });
-    loop {
+    wait_for(&format!("{count} keys"), || {
         let found = call(server, "/v3/kv/range", &all);
-        if found["count"].as_str().unwrap_or("0") == count {
-            return;
-        }
-        assert!(Instant::now() < deadline, "not {count} keys but {found}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
+        (found["count"].as_str().unwrap_or("0") == count).then_some(()).ok_or(found)
+    });
 }
 
 #[test]

@@ -7,6 +7,7 @@ use mainstay_proto::kv::*;
 use mainstay_proto::maintenance::*;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for_async;
 
 use crate::support::{COMPACT, RANGE, failure, put, status};
 
@@ -17,26 +18,22 @@ fn history_is_compacted_by_time() {
         Mainstay::store(directory.path(), &["--cores=2", "--auto-compaction-retention=1s"]);
     block_on(async {
         let client = Client::connect(&server.etcd).await;
-        let begun = Instant::now();
         let request = |revision| RangeRequest { key: "k".into(), revision, ..Default::default() };
         let compacted = failure(11, "etcdserver: mvcc: required revision has been compacted");
         let mut writes = Vec::new();
-        loop {
+        wait_for_async("a compaction", async || {
             let sent = Instant::now();
             let header = put(&client, "k", 1).await.expect("a put").header.expect("a header");
             writes.push((header.revision, sent));
             let old: Result<RangeResponse, _> = client.unary(RANGE, &request(2)).await;
-            if old == Err(compacted.clone()) {
-                // Revisions younger than one second are retained.
-                for (revision, sent) in writes {
-                    let read = client.unary::<_, RangeResponse>(RANGE, &request(revision)).await;
-                    let age = sent.elapsed();
-                    assert!(read.is_ok() || age > Duration::from_millis(900), "{age:?}: {read:?}");
-                }
-                break;
-            }
-            assert!(begun.elapsed() < Duration::from_secs(15), "nothing is compacted: {old:?}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            old == Err(compacted.clone())
+        })
+        .await;
+        // Revisions younger than one second are retained.
+        for (revision, sent) in writes {
+            let read = client.unary::<_, RangeResponse>(RANGE, &request(revision)).await;
+            let age = sent.elapsed();
+            assert!(read.is_ok() || age > Duration::from_millis(900), "{age:?}: {read:?}");
         }
     });
 }

@@ -1,10 +1,9 @@
 //! What /metrics reports, and where it is served.
 
-use std::time::{Duration, Instant};
-
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::http::get;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 
 use crate::support::{put, status};
 
@@ -28,11 +27,10 @@ fn the_size_on_disk_counts_everything_that_is_there() {
     // A file that looks like a snapshot from an earlier run.
     std::fs::write(directory.path().join("member/snap/unknown"), [0; 12_345]).expect("written");
     // Spare segments are preallocated in the background.
-    let begun = Instant::now();
-    while reported() != on_disk() {
-        assert!(begun.elapsed() < Duration::from_secs(20), "{} and not {}", reported(), on_disk());
-        std::thread::sleep(Duration::from_millis(100));
-    }
+    wait_for("the size on disk is reported", || {
+        let sizes = (reported(), on_disk());
+        (sizes.0 == sizes.1).then_some(()).ok_or_else(|| format!("{sizes:?}"))
+    });
     assert!(reported() > 12_345);
     let size = block_on(async { status(&Client::connect(&server.etcd).await).await.db_size });
     assert!(size > 12_345, "{size}");

@@ -6,6 +6,7 @@ use mainstay_proto::kv::*;
 use mainstay_proto::maintenance::*;
 use mainstay_tests::grpc::{Client, Failure, Stream, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for_async;
 use prost::Message;
 
 use crate::support::{RANGE, delete, failure, put};
@@ -130,10 +131,7 @@ fn unread_snapshot_releases_its_slot() {
             stream.end().await
         };
         assert_eq!(refused().await, Some(failure(8, "etcdserver: too many requests")));
-        while refused().await.is_some() {
-            assert!(begun.elapsed() < Duration::from_secs(60), "the places stay taken");
-            tokio::time::sleep(Duration::from_millis(500)).await;
-        }
+        wait_for_async("a place is free", async || refused().await.is_none()).await;
         assert!(begun.elapsed() > Duration::from_secs(25), "they have their time");
         let mut failures = Vec::new();
         for (_client, stream) in stalled {

@@ -1,7 +1,5 @@
 //! A server and a few helpers for tests that speak plain HTTP to it.
 
-use std::time::{Duration, Instant};
-
 use mainstay_tests::api::{ApiServer, Connection, Response};
 use mainstay_tests::kube::TestServer;
 use mainstay_tests::process::{Directory, Mainstay};
@@ -42,16 +40,6 @@ pub(crate) fn metric(client: &mut Connection, name: &str, label: &str) -> Vec<us
     let page = client.get("/metrics").text();
     let lines = page.lines().filter(|line| line.starts_with(name) && line.contains(label));
     lines.map(|line| line.rsplit(' ').next().unwrap().parse().unwrap()).collect()
-}
-
-/// Polls a condition for up to a minute.
-#[track_caller]
-pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    while !holds() {
-        assert!(Instant::now() < deadline, "timed out waiting until {what}");
-        std::thread::sleep(Duration::from_millis(25));
-    }
 }
 
 /// Reads a chunked watch response from its first chunk on, until it has this many events.

@@ -9,6 +9,7 @@ use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion}
 use mainstay_tests::grpc::{self, Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::raw::{self, Bystander, Raw, flag, kind};
+use mainstay_tests::wait::wait_for;
 
 const PUT: &str = "/etcdserverpb.KV/Put";
 const RANGE: &str = "/etcdserverpb.KV/Range";
@@ -158,11 +159,7 @@ fn excess_connections_get_an_error() {
         String::from_utf8_lossy(&raw.rest(TIMEOUT).expect("an end")).into_owned()
     };
     assert!(ask(plain).starts_with("HTTP/1.1 503 "), "{}", ask(plain));
-    let deadline = Instant::now() + TIMEOUT;
-    while !server.stderr().contains("no room for more clients") {
-        assert!(Instant::now() < deadline, "{}", server.stderr());
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    server.wait_for_log("no room for more clients");
     // Each listener has its own limit. Excess TLS connections are closed without a response.
     let trusted = std::fs::read_to_string(directory.path().join("pki/ca.crt")).expect("a CA");
     let connections = [(); 4].map(|()| {
@@ -173,11 +170,7 @@ fn excess_connections_get_an_error() {
     });
     assert_eq!(ask(encrypted), "");
     drop((held, connections));
-    let begun = Instant::now();
-    while !ask(plain).starts_with("HTTP/1.1 200 ") {
-        assert!(begun.elapsed() < TIMEOUT, "there is room again");
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    wait_for("there is room again", || ask(plain).starts_with("HTTP/1.1 200 "));
     assert!(server.stop().success());
 }
 
@@ -348,18 +341,12 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
         std::iter::from_fn(|| raw.next(Duration::from_millis(10)).ok()?)
             .any(|frame| is_shed(&frame))
     };
-    let begun = Instant::now();
-    while !connections.iter_mut().step_by(2).any(has_lost_one) {
-        assert!(begun.elapsed() < TIMEOUT, "unread responses are reset when memory is short");
-    }
+    wait_for("unread responses are reset when memory is short", || {
+        connections.iter_mut().step_by(2).any(has_lost_one)
+    });
     // New clients are served once the others are gone.
     drop(connections);
-    let begun = Instant::now();
-    block_on(async {
-        while Client::try_connect(&server.etcd).await.is_none() {
-            assert!(begun.elapsed() < TIMEOUT, "there is room again");
-        }
-    });
+    wait_for("there is room again", || block_on(Client::try_connect(&server.etcd)).is_some());
     assert!(server.stop().success());
 }
 

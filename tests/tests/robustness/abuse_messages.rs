@@ -13,6 +13,7 @@ use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion,
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::raw::{self, Bystander, Raw, flag, kind};
+use mainstay_tests::wait::wait_for_async;
 
 const PUT: &str = "/etcdserverpb.KV/Put";
 const RANGE: &str = "/etcdserverpb.KV/Range";
@@ -76,13 +77,11 @@ fn watchers_hold_no_more_than_the_process_may() {
         assert_eq!(stream.next().await.expect("an event").watch_id, 7);
         // Closing the stream frees its budget.
         drop(stream);
-        let deadline = std::time::Instant::now() + Duration::from_secs(20);
-        let mut number = 1;
-        while number < 100 {
-            match watch(&mut small, number, KEY_BYTES).await.canceled {
-                false => number += 1,
-                true => assert!(std::time::Instant::now() < deadline, "there is room again"),
-            }
+        for number in 1..100 {
+            wait_for_async("there is room again", async || {
+                !watch(&mut small, number, KEY_BYTES).await.canceled
+            })
+            .await;
         }
     });
     bystander.assert_fine("beside them");

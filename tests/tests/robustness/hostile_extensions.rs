@@ -5,6 +5,7 @@ use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
 use mainstay_tests::kube::TestServer;
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 const CORE: &str = "/api/v1/namespaces/default";
@@ -95,18 +96,13 @@ fn expressions_end_however_they_are_written() {
     api.create(&format!("{group}/validatingadmissionpolicybindings"), binding);
     let data: serde_json::Map<String, Value> =
         (0..200).map(|number| (format!("k{number}"), "v".into())).collect();
-    let deadline = Instant::now() + REJECTION_TIMEOUT;
-    for number in 0.. {
-        let map = json!({"metadata": {"name": format!("m{number}")}, "data": data}).to_string();
+    // Each core learns about the policy independently.
+    let map = json!({"metadata": {"generateName": "m"}, "data": data}).to_string();
+    let refusal = wait_for("the policy applies", || {
         let begun = Instant::now();
         let response = api.ask(api.admin(), "POST", &format!("{CORE}/configmaps"), &map);
         assert!(begun.elapsed() < REJECTION_TIMEOUT, "{:?}", begun.elapsed());
-        if response.code == 422 {
-            assert!(response.text.contains("cost limit exceeded"), "{}", response.text);
-            break;
-        }
-        // Each core learns about the policy independently.
-        assert!(Instant::now() < deadline, "{}", response.text);
-        std::thread::sleep(Duration::from_millis(100));
-    }
+        if response.code == 422 { Ok(response.text) } else { Err(response.text) }
+    });
+    assert!(refusal.contains("cost limit exceeded"), "{refusal}");
 }

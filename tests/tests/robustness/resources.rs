@@ -8,6 +8,7 @@ use mainstay_proto::kv::{PutRequest, PutResponse, Request, RequestOp, TxnRequest
 use mainstay_proto::maintenance::{SnapshotRequest, SnapshotResponse};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay, binary};
+use mainstay_tests::wait::wait_for_async;
 use mainstay_tests::{http, users};
 
 async fn put(client: &Client, key: &str, bytes: usize) {
@@ -40,7 +41,7 @@ fn idle_connections_leave_descriptors_for_the_wal_and_for_probes() {
         server.wait_for_log("ulimit -n");
         let open =
             || std::fs::read_dir(format!("/proc/{}/fd", server.pid())).expect("it runs").count();
-        users::until("the reserve is free again", || async { open() < 204 }).await;
+        wait_for_async("the reserve is free again", async || open() < 204).await;
         assert_eq!(http::get(&server.etcd, "/livez").status, 200);
     });
     assert!(server.stop().success());
@@ -122,7 +123,7 @@ fn the_wal_waits_for_a_descriptor() {
             }
         };
         let raising = async {
-            users::until("the WAL waits", || async {
+            wait_for_async("the WAL waits", async || {
                 server.stderr().contains("no file descriptor is free")
             })
             .await;

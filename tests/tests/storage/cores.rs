@@ -10,6 +10,7 @@ use mainstay_proto::watch::{
 };
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 
 const CORES: usize = 8;
 
@@ -75,11 +76,10 @@ fn connections_are_spread_evenly() {
             clients.push(client);
         }
         // The kernel does not list a receive while it is running, or a ring while it is locked.
-        let (started, mut added) = (Instant::now(), Vec::new());
-        while added != [3; CORES - 1] && started.elapsed() < Duration::from_secs(20) {
-            added = connections(&server, &before);
-        }
-        assert_eq!(added, [3; CORES - 1], "the serial core has no clients");
+        wait_for("only the serial core has no clients", || {
+            let added = connections(&server, &before);
+            (added == [3; CORES - 1]).then_some(()).ok_or_else(|| format!("{added:?}"))
+        });
     });
 }
 

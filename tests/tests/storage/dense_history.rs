@@ -2,12 +2,12 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
 
 use mainstay_proto::kv::{PutRequest, PutResponse, RangeRequest, RangeResponse};
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
+use mainstay_tests::wait::wait_for;
 
 /// The writes of a lone client that fill the first two segments, of 1 and 4 MiB.
 const SEALED_WRITES: u64 = 1280;
@@ -36,12 +36,12 @@ fn small_writes_are_packed_and_stay_readable() {
             let _: PutResponse = client.unary("/etcdserverpb.KV/Put", &put).await.unwrap();
         }
     });
-    let started = Instant::now();
-    while sealed_bytes(directory.path()) > SEALED_WRITES * BYTES_PER_WRITE {
+    wait_for("the sealed segments are packed", || {
         let bytes = sealed_bytes(directory.path());
-        assert!(started.elapsed() < Duration::from_secs(60), "they take {bytes} bytes");
-        std::thread::sleep(Duration::from_millis(10));
-    }
+        (bytes <= SEALED_WRITES * BYTES_PER_WRITE)
+            .then_some(())
+            .ok_or_else(|| format!("{bytes} bytes"))
+    });
     server.kill();
 
     let mut verify = Command::new(mainstayctl());

@@ -5,12 +5,13 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use mainstay_proto::{kv, watch};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::Wait;
 
 const KILLS: usize = 30;
 /// The number of cores changes with every restart.
@@ -18,8 +19,6 @@ const CORES: [&str; 4] = ["--cores=1", "--cores=2", "--cores=4", "--cores=8"];
 const WRITERS: usize = 8;
 /// Keys that all writers overwrite, in addition to their write-once keys.
 const HOT_KEYS: usize = 4;
-/// The timeout for a round's first acknowledgement on a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Everything that the server has reported as committed.
 #[derive(Default)]
@@ -66,11 +65,9 @@ fn kill_repeatedly(backend: &str) {
         check(&found, &promises.lock().expect("no panic"), round);
         let writing = Arc::clone(&promises);
         let clients = std::thread::spawn(move || block_on(write(&address, round, writing)));
-        let started = Instant::now();
-        while promises.lock().expect("no panic").acknowledged == written {
-            assert!(started.elapsed() < TIMEOUT, "round {round}: nothing was acknowledged");
-            std::thread::sleep(Duration::from_millis(1));
-        }
+        Wait::EAGER.until(&format!("a write in round {round}"), || {
+            promises.lock().expect("no panic").acknowledged != written
+        });
         // Vary the moment of the kill.
         std::thread::sleep(Duration::from_millis((round as u64 * 37) % 160));
         server.kill();

@@ -2,13 +2,14 @@
 //! ordinary user.
 
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_proto::kv::{PutRequest, PutResponse, RangeRequest, RangeResponse};
 use mainstay_tests::cluster::FaultyDisk;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, Mainstay, binary};
+use mainstay_tests::wait::wait_for;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -33,15 +34,6 @@ fn start(disk: &FaultyDisk, (backend, user): (&str, u32), flags: &[&str]) -> Mai
     command.arg("store").arg("--data-dir").arg(disk.path().join("data"));
     command.args(["--listen-client-urls=http://127.0.0.1:0", "--io-backend", backend]).args(flags);
     Mainstay::spawn(command)
-}
-
-#[track_caller]
-fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}: not within {TIMEOUT:?}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
 }
 
 /// Returns whether the write was acknowledged.

@@ -20,6 +20,7 @@ use mainstay_tests::migration::{
 };
 use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
 use mainstay_tests::tls::Authority;
+use mainstay_tests::wait::Wait;
 use serde_json::Value;
 
 /// Only ends a test that hangs.
@@ -46,19 +47,18 @@ impl Follower {
 
     #[track_caller]
     fn until(&mut self, condition: impl Fn(&Value, &str) -> bool) -> Value {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
+        Wait::SLOW.until("the import reaches the state", || {
             let arguments = ["import", "--status", "-o", "json", "--data-dir", text(&self.data)];
             let output = Command::new(mainstayctl()).args(arguments).output().unwrap();
             let status = serde_json::from_slice(&output.stdout).unwrap_or(Value::Null);
             assert_eq!(output.status.success(), status["state"] == "ready", "{status}");
             if condition(&status, &self.log()) {
-                return status;
+                return Ok(status);
             }
-            let is_running = self.child.try_wait().unwrap().is_none();
-            assert!(is_running && Instant::now() < deadline, "{status}: {}", self.log());
-            std::thread::sleep(Duration::from_millis(50));
-        }
+            let found = format!("{status}: {}", self.log());
+            assert!(self.child.try_wait().unwrap().is_none(), "{found}");
+            Err(found)
+        })
     }
 
     #[track_caller]

@@ -2,7 +2,6 @@
 //! without snapshot support.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use mainstay_bbolt::etcd::write::{Chunks, Contents, DatabaseMetadata, KeyVersion};
@@ -12,6 +11,7 @@ use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, Response, block_on};
 use mainstay_tests::migration::{delete, fill, keys_at, look, look_at, refused, text, tool};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::Wait;
 use tokio::net::TcpListener;
 
 /// A key version for a constructed database.
@@ -334,15 +334,11 @@ fn from_a_data_directory_with_a_snapshot_of_its_own() {
                 client.unary("/etcdserverpb.KV/Put", &request).await.expect("a put");
         }
         let folder = data.path().join("member/snap");
-        let deadline = Instant::now() + Duration::from_secs(120);
         let has_snapshot = || {
             let mut entries = folder.read_dir().into_iter().flatten().flatten();
             entries.any(|entry| entry.path().extension().is_some_and(|end| end == "snap"))
         };
-        while !has_snapshot() {
-            assert!(Instant::now() < deadline, "no snapshot");
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+        Wait::SLOW.until_async("a snapshot", async || has_snapshot()).await;
         // Add a change after the snapshot.
         delete(&client, "/fill/2", "").await;
         look(&client).await

@@ -11,6 +11,7 @@ use bytes::Bytes;
 use mainstay_proto::kv;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::Wait;
 
 const KILLS: usize = 16;
 const WRITERS: usize = 8;
@@ -19,8 +20,6 @@ const KEYS: usize = 20;
 const VALUE_BYTES: usize = 64 << 10;
 /// Revisions that each compaction retains.
 const RETAINED_REVISIONS: i64 = 100;
-/// The timeout for a round's first acknowledgement on a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The acknowledged writes and the requested compactions.
 #[derive(Default)]
@@ -44,11 +43,9 @@ fn kills_during_snapshots_lose_nothing() {
         let writing = Arc::clone(&acknowledged);
         let before = acknowledged.lock().expect("no panic").writes.len();
         let clients = std::thread::spawn(move || block_on(work(&address, round, writing)));
-        let started = Instant::now();
-        while acknowledged.lock().expect("no panic").writes.len() == before {
-            assert!(started.elapsed() < TIMEOUT, "round {round}: nothing was acknowledged");
-            std::thread::sleep(Duration::from_millis(1));
-        }
+        Wait::EAGER.until(&format!("a write in round {round}"), || {
+            acknowledged.lock().expect("no panic").writes.len() != before
+        });
         // Every other round ends during or just after a snapshot.
         let started = Instant::now();
         let wait = Duration::from_millis(300 + (round as u64 * 137) % 900);

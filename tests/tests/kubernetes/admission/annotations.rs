@@ -4,11 +4,12 @@ use std::path::PathBuf;
 
 use mainstay_tests::api::{Connection, Response};
 use mainstay_tests::process::Directory;
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Value, json};
 
 use super::scope::{bind, register, rules};
-use crate::support::{Server, until};
+use crate::support::Server;
 
 const CORE: &str = "/api/v1/namespaces/default";
 const POLICY: &str = "
@@ -73,7 +74,7 @@ fn policies_annotate_every_kind_of_write_even_if_it_is_denied() {
         json!({"validationActions": ["Deny", "Audit"]}),
     );
     let token = format!("{CORE}/serviceaccounts/a/token");
-    until("the policy is in force", || audited.client.post(&token, &json!({})).status == 422);
+    wait_for("the policy is in force", || audited.client.post(&token, &json!({})).status == 422);
 
     let binding = json!({"metadata": {"name": "p"}, "target": {"name": "n"}});
     for (method, path, body, operation) in [
@@ -137,7 +138,7 @@ fn webhooks_annotate_and_their_patches_need_the_request_level() {
     for kind in ["mutating", "validating"] {
         register(&mut audited.client, kind, &webhook, &["configmaps", "secrets"]);
         let key = format!("{kind}.example.com/note");
-        until(&key, || audited.post(&path("secrets"), &named).1[&key] == "seen");
+        wait_for(&key, || audited.post(&path("secrets"), &named).1[&key] == "seen");
     }
     for (plural, has_patch) in [("configmaps", true), ("secrets", false)] {
         let (_, annotations) = audited.post(&path(plural), &named);
@@ -153,7 +154,7 @@ fn a_mutating_webhook_that_denies_is_recorded_in_the_text_of_kube_apiserver() {
     let webhook = Webhook::start(&["127.0.0.1"], |_, review| verdict(review, false, &json!({})));
     register(&mut audited.client, "mutating", &webhook, &["configmaps"]);
     let (path, map) = (format!("{CORE}/configmaps?dryRun=All"), json!({"metadata": {"name": "m"}}));
-    until("the webhook is called", || audited.client.post(&path, &map).status != 201);
+    wait_for("the webhook is called", || audited.client.post(&path, &map).status != 201);
     assert_eq!(
         audited.post(&path, &map).1["mutation.webhook.admission.k8s.io/round_0_index_0"],
         r#"{"configuration":"w","webhook":"mutating.example.com","mutated":false}"#

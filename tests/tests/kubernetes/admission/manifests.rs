@@ -3,10 +3,11 @@
 use std::process::Command;
 
 use mainstay_tests::process::{Directory, binary};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Value, json};
 
-use crate::support::{Server, metric, until};
+use crate::support::{Server, metric};
 
 const VERSION: &str = "admissionregistration.k8s.io/v1";
 const POLICY: &str = "ValidatingAdmissionPolicy";
@@ -91,7 +92,7 @@ fn a_policy_guards_other_policies_and_follows_its_file() {
         })
     };
     assert_eq!(statuses(), [422, 201]);
-    until("both failures are audited", || {
+    wait_for("both failures are audited", || {
         std::fs::read_to_string(&log)
             .unwrap()
             .lines()
@@ -114,9 +115,9 @@ fn a_policy_guards_other_policies_and_follows_its_file() {
         [1]
     );
     write(&directory, POLICY, &refusing("b"));
-    until("the new policy holds", || statuses() == [201, 422]);
+    wait_for("the new policy holds", || statuses() == [201, 422]);
     write(&directory, POLICY, "");
-    until("no policy holds", || statuses() == [201, 201]);
+    wait_for("no policy holds", || statuses() == [201, 201]);
 }
 
 #[test]

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook, base64, verdict};
 use serde_json::json;
 
 use super::scope::register;
-use crate::support::{MERGE, Server, patch, until};
+use crate::support::{MERGE, Server, patch};
 
 #[test]
 fn mutating_webhooks_see_an_update_as_sent_and_validating_ones_as_stored() {
@@ -27,7 +28,7 @@ fn mutating_webhooks_see_an_update_as_sent_and_validating_ones_as_stored() {
     let body = json!({"spec": {"minAvailable": 2}, "status": {"expectedPods": 3}});
     // The spec, status and generation that each webhook sees.
     for (suffix, expected) in [("/status", [[2, 3, 1], [1, 3, 1]]), ("", [[2, 3, 1], [2, 0, 2]])] {
-        until("both webhooks are called", || {
+        wait_for("both webhooks are called", || {
             webhook.forget();
             let path = format!("{budgets}/b{suffix}?dryRun=All");
             patch(&mut client, &path, MERGE, &body).status == 200 && webhook.asked().len() == 2
@@ -46,7 +47,7 @@ fn a_write_that_times_out_is_not_to_be_repeated() {
     let mut client = server.api.connect();
     let webhook = Webhook::start(&["127.0.0.1"], |_, _| Act::Hang(Duration::from_secs(30)));
     register(&mut client, "mutating", &webhook, &["secrets"]);
-    until("a request times out", || {
+    wait_for("a request times out", || {
         let path = "/api/v1/namespaces/default/secrets?dryRun=All&timeout=200ms";
         let response = client.post(path, &json!({"metadata": {"name": "s"}}));
         assert_eq!(response.header("retry-after"), None, "{}", response.text());

@@ -4,9 +4,10 @@ use mainstay_tests::api::ApiServer;
 use mainstay_tests::cpu_time::cpu_time_of;
 use mainstay_tests::kube::TestServer;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, patch, until};
+use crate::support::{MERGE, Server, patch};
 
 const CORE: &str = "/api/v1/namespaces/default";
 
@@ -119,7 +120,7 @@ fn a_pod_counts_with_what_it_has_until_its_deletion_is_overdue() {
         client.ask("DELETE", &format!("{first}?gracePeriodSeconds=1"), "", None).status,
         200
     );
-    until("the pod no longer counts", || client.post(&pods, &pod("b", "3")).status == 201);
+    wait_for("the pod no longer counts", || client.post(&pods, &pod("b", "3")).status == 201);
     assert_eq!(client.get(&first).status, 200);
 }
 

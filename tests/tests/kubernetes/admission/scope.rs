@@ -1,10 +1,11 @@
 //! Which requests policies and webhooks see, and what they are told of those that store nothing.
 
 use mainstay_tests::api::Connection;
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Value, json};
 
-use crate::support::{Server, until};
+use crate::support::Server;
 
 pub(super) const GROUP: &str = "/apis/admissionregistration.k8s.io/v1";
 const MAPS: &str = "/api/v1/namespaces/default/configmaps?dryRun=All";
@@ -69,7 +70,7 @@ fn policies_guard_webhook_configurations_but_not_reviews_or_themselves() {
         policy["matchConstraints"] = json!({"resourceRules": rules(&["*"])});
         bind(&mut client, kind, policy, binding);
         let named = json!({"metadata": {"name": "x"}});
-        until("the policy is in force", || client.post(MAPS, &named).status != 201);
+        wait_for("the policy is in force", || client.post(MAPS, &named).status != 201);
 
         for hooks in ["mutating", "validating"] {
             let refused = client.post(&format!("{GROUP}/{hooks}webhookconfigurations"), &named);
@@ -97,7 +98,7 @@ fn webhooks_see_reviews_and_bindings_and_their_warnings_arrive() {
     });
     register(&mut client, "mutating", &webhook, &["*"]);
     let named = json!({"metadata": {"name": "x"}});
-    until("the webhook is called", || client.post(MAPS, &named).header("warning").is_some());
+    wait_for("the webhook is called", || client.post(MAPS, &named).header("warning").is_some());
 
     let binding = json!({"metadata": {"name": "p"}, "target": {"name": "n"}});
     let bindings = "/api/v1/namespaces/default/bindings".to_owned();

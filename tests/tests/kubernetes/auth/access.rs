@@ -3,19 +3,18 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use mainstay_gate::signer::Signer;
 use mainstay_gate::{discovery, jwt};
 use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::Directory;
 use mainstay_tests::tls;
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
 
 const SELF: &str = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
-/// How long a changed file may take to reach all cores on a busy machine.
-const RELOAD_TIMEOUT: Duration = Duration::from_secs(20);
 
 fn write(directory: &Directory, name: &str, content: &Value) -> PathBuf {
     tls::replace(&directory.path().join(name), &content.to_string())
@@ -45,11 +44,7 @@ fn who(kube_api: &TestServer, caller: &Caller) -> Value {
 
 #[track_caller]
 fn wait_for_reload(what: &str, happens: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !happens() {
-        assert!(begun.elapsed() < RELOAD_TIMEOUT, "{what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
+    wait_for(what, happens);
     // Each core reloads files independently.
     std::thread::sleep(Duration::from_millis(1500));
 }

@@ -1,8 +1,9 @@
 //! Kubernetes' security advisories, as far as no other test covers them. SECURITY.md lists all.
 
+use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
-use crate::support::{MERGE, Server, patch, until};
+use crate::support::{MERGE, Server, patch};
 
 /// CVE-2025-4563
 #[test]
@@ -43,14 +44,14 @@ fn network_policies_outlast_the_pods_of_a_deleted_namespace() {
     });
     client.create(&format!("{NAMESPACE}/pods"), &pod);
     assert_eq!(client.ask("DELETE", NAMESPACE, "", None).status, 200);
-    until("the controller has made a pass", || {
+    wait_for("the controller has made a pass", || {
         client.get(NAMESPACE).text().contains("SomeResourcesRemain")
     });
     assert_eq!(client.get(&format!("{POLICIES}/deny")).status, 200);
 
     let released = json!({"metadata": {"finalizers": null}});
     assert_eq!(patch(&mut client, &format!("{NAMESPACE}/pods/p"), MERGE, &released).status, 200);
-    until("the policy is gone", || client.get(&format!("{POLICIES}/deny")).status == 404);
+    wait_for("the policy is gone", || client.get(&format!("{POLICIES}/deny")).status == 404);
 }
 
 /// CVE-2025-30204

@@ -1,11 +1,12 @@
 //! Audit events, written to a file and sent to a webhook.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::kube::TestServer;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
 
@@ -26,19 +27,16 @@ rules:
 
 /// Waits for `count` events for `uri` and returns them.
 fn events(log: &Path, uri: &str, count: usize) -> Vec<Value> {
-    let deadline = Instant::now() + Duration::from_secs(20);
-    loop {
+    let found = wait_for(&format!("{count} events for {uri}"), || {
         let text = std::fs::read_to_string(log).expect("the log is there");
         // The last line may still be being written.
         let lines = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
         let all = lines.map(|line| serde_json::from_str(line).expect("JSON"));
         let found: Vec<Value> = all.filter(|event: &Value| event["requestURI"] == uri).collect();
-        if found.len() >= count || Instant::now() > deadline {
-            assert_eq!(found.len(), count, "{found:?}");
-            return found;
-        }
-        std::thread::sleep(Duration::from_millis(20));
-    }
+        if found.len() >= count { Ok(found) } else { Err(format!("{found:?}")) }
+    });
+    assert_eq!(found.len(), count, "{found:?}");
+    found
 }
 
 #[test]
@@ -207,14 +205,6 @@ fn batches(webhook: &Webhook) -> Vec<Vec<String>> {
     all.collect()
 }
 
-fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(20);
-    while !is_so() {
-        assert!(Instant::now() < deadline, "{what}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
-}
-
 fn map(name: &str, bytes: usize) -> Value {
     json!({"metadata": {"name": name}, "data": {"text": "x".repeat(bytes)}})
 }
@@ -242,7 +232,7 @@ fn batches_are_retried_until_accepted() {
         administrator.create(MAPS, &map(name, bytes));
     }
     // The batch is retried until it is accepted. The fourth event waits for a full batch.
-    until("the third time", || webhook.asked().len() == 3);
+    wait_for("the third time", || webhook.asked().len() == 3);
     assert!(batches(&webhook).iter().all(|batch| batch == &["a", "b", "c"]));
     let events = webhook.asked()[2].1["items"].clone();
     assert_eq!(events[0]["responseObject"]["data"]["text"], "x".repeat(10));

@@ -1,9 +1,10 @@
 //! Who may write which part of a ResourceClaim's status.
 
 use mainstay_tests::kube::{Caller, Response, TestServer};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, until};
+use crate::support::MERGE;
 
 const CLAIMS: &str = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims";
 
@@ -63,7 +64,7 @@ fn a_driver_writes_only_its_devices_on_its_node() {
         let driver = server.admin().clone().saying("Impersonate-User", DRIVER);
         driver.saying("Impersonate-Extra-authentication.kubernetes.io%2Fnode-name", node)
     };
-    until("the role applies", || patch_status(&server, &on("n"), &json!({})).code == 200);
+    wait_for("the role applies", || patch_status(&server, &on("n"), &json!({})).code == 200);
 
     assert_invalid(&patch_status(&server, &on("n"), &allocated(false)), "resourceclaims/binding");
     assert_eq!(patch_status(&server, server.admin(), &allocated(false)).code, 200);

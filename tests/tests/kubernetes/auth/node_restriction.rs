@@ -1,11 +1,10 @@
 //! What a kubelet may read and write, by the Node authorizer and the NodeRestriction plugin. The
 //! expected codes are those of kube-apiserver.
 
-use std::time::{Duration, Instant};
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use mainstay_tests::kube::{Caller, Response, TestServer};
+use mainstay_tests::wait::wait_for;
 use rcgen::{CertificateParams, DnType, KeyPair};
 use serde_json::{Value, json};
 
@@ -48,11 +47,9 @@ impl Cluster {
     /// Repeats a read until it has `code`, because each core's index follows asynchronously.
     #[track_caller]
     fn expect_read(&self, path: &str, code: u16) {
-        let deadline = Instant::now() + Duration::from_secs(20);
-        while self.server.get(&self.kubelet, path).code != code {
-            assert!(Instant::now() < deadline, "{path} never returned {code}");
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        wait_for(&format!("{path} returns {code}"), || {
+            self.server.get(&self.kubelet, path).code == code
+        });
     }
 }
 

@@ -8,10 +8,11 @@ use mainstay_gate::{discovery, jwt};
 use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::Directory;
 use mainstay_tests::tls::Authority;
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook};
 use serde_json::{Value, json};
 
-use crate::support::{samples, until};
+use crate::support::samples;
 
 const RELOADS: &str = "apiserver_authentication_config_controller_automatic_reloads_total";
 const KEY_SETS: &str = "apiserver_authentication_jwt_authenticator_jwks_fetch_last_key_set_info";
@@ -100,13 +101,13 @@ fn a_new_issuer_replaces_the_old_one_only_once_it_responds() {
     let draft = directory.path().join("draft");
     std::fs::write(&draft, new.configuration()).unwrap();
     std::fs::rename(draft, directory.path().join("authentication")).unwrap();
-    until("the reload fails", || samples(&server, RELOADS, "failure") == [1.0]);
+    wait_for("the reload fails", || samples(&server, RELOADS, "failure") == [1.0]);
     assert_eq!(server.get(&old.caller(900), "/apis").code, 200);
 
     new.set_up(true);
-    until("the reload succeeds", || samples(&server, RELOADS, "success") == [1.0]);
-    until("the old issuer's series are gone", || samples(&server, KEY_SETS, "").is_empty());
-    until("the new issuer counts", || server.get(&new.caller(600), "/apis").code == 200);
-    until("the old issuer does not", || server.get(&old.caller(1200), "/apis").code == 401);
+    wait_for("the reload succeeds", || samples(&server, RELOADS, "success") == [1.0]);
+    wait_for("the old issuer's series are gone", || samples(&server, KEY_SETS, "").is_empty());
+    wait_for("the new issuer counts", || server.get(&new.caller(600), "/apis").code == 200);
+    wait_for("the old issuer does not", || server.get(&old.caller(1200), "/apis").code == 401);
     assert_eq!(samples(&server, RELOADS, "failure"), [1.0]);
 }

@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
-
-use crate::support::until;
 
 /// Group, resource or path, and verb.
 type Rights = BTreeSet<(String, String, String)>;
@@ -90,7 +89,7 @@ fn default_roles_allow_what_they_should() {
         let path = format!("/apis/{group}/v1/namespaces/{NAMESPACE}/rolebindings");
         administrator.create(&path, &binding);
         let pods = format!("/api/v1/namespaces/{NAMESPACE}/pods");
-        until("the binding applies", || api.connect_as(role, &[]).get(&pods).status == 200);
+        wait_for("the binding applies", || api.connect_as(role, &[]).get(&pods).status == 200);
     }
     let account = format!("system:serviceaccount:{NAMESPACE}:default");
     let of_accounts = format!("system:serviceaccounts:{NAMESPACE}");

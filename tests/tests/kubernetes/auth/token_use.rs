@@ -6,9 +6,8 @@ use mainstay_gate::jwt;
 use mainstay_gate::signer::Signer;
 use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::Directory;
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
-
-use crate::support::until;
 
 const CORE: &str = "/api/v1/namespaces/default";
 const ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
@@ -32,7 +31,7 @@ fn secret_based_and_stale_tokens_are_marked() {
     let marks = |id: &str, token: &str| {
         server.get(&Caller::bearer(token).saying("Audit-ID", id), "/apis");
         let mut found = None;
-        until("the event is logged", || {
+        wait_for("the event is logged", || {
             let text = std::fs::read_to_string(&log).unwrap();
             let mut events = text.lines().filter_map(|line| serde_json::from_str(line).ok());
             found = events.find(|event: &Value| event["auditID"] == id);

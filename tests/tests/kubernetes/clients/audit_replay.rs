@@ -14,7 +14,7 @@ use mainstay_tests::process::{Directory, Mainstay, mainstay_bench};
 use mainstay_tests::tls::{self, Authority};
 use serde_json::{Value, json};
 
-use super::programs::{APPS, CORE, Node, Program, objects, until};
+use super::programs::{APPS, CORE, Node, Program, objects, wait_for_object};
 
 const WHAT: &str = "a replay of kube-apiserver's audit log";
 const POLICY: &str = "apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [
@@ -94,7 +94,7 @@ fn start_kubernetes(programs: &Path, directory: &Path, etcd: &Etcd) -> (Vec<Prog
         let stream = tls::connect(&address, &authority.pem, None, rustls::ALL_VERSIONS);
         stream.and_then(|mut stream| stream.conn.complete_io(&mut stream.sock)).is_ok()
     });
-    until(&api, "/readyz", "ready", |status, _| status == 200);
+    wait_for_object(&api, "/readyz", "ready", |status, _| status == 200);
     let flags = [
         file("service-account-private-key-file", "server.key"),
         "--use-service-account-credentials=true".to_owned(),
@@ -116,9 +116,11 @@ fn run_workloads(api: &Api, kubelet: &Api) {
     let lease = create(kubelet, leases, &json!({"metadata": {"name": "pretended"}}));
     assert_eq!(kubelet.put(&format!("{leases}/pretended"), &lease).status, 200);
     create(api, "/api/v1/namespaces", &json!({"metadata": {"name": "work"}}));
-    until(api, &format!("{CORE}/serviceaccounts/default"), "there", |status, _| status == 200);
+    wait_for_object(api, &format!("{CORE}/serviceaccounts/default"), "there", |status, _| {
+        status == 200
+    });
     objects().iter().for_each(|(path, object)| drop(create(api, path, object)));
-    until(api, &format!("{APPS}/statefulsets/data"), "ready", |_, set| {
+    wait_for_object(api, &format!("{APPS}/statefulsets/data"), "ready", |_, set| {
         set["status"]["readyReplicas"] == 2
     });
     let eviction =
@@ -132,9 +134,12 @@ fn run_workloads(api: &Api, kubelet: &Api) {
     assert_eq!(api.delete(webhooks).status, 200);
     // The pod is on no node, so nothing is dialed.
     assert_eq!(api.post(&format!("{CORE}/pods/large/exec?command=true"), &Value::Null).status, 400);
-    until(api, &format!("{CORE}/pods?labelSelector=app%3Dweb"), "scaled down", |_, list| {
-        list["items"].as_array().is_some_and(|pods| pods.len() == 1)
-    });
+    wait_for_object(
+        api,
+        &format!("{CORE}/pods?labelSelector=app%3Dweb"),
+        "scaled down",
+        |_, list| list["items"].as_array().is_some_and(|pods| pods.len() == 1),
+    );
 }
 
 /// Replays `log` against the server in `directory`, and checks what that server logged of it.
@@ -201,7 +206,7 @@ fn replay(log: &Path, directory: &Path) {
         "/apis/rbac.authorization.k8s.io/v1/clusterroles",
         "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings",
     ] {
-        until(&api, path, "clean", |status, list| {
+        wait_for_object(&api, path, "clean", |status, list| {
             status == 200 && !list.to_string().contains(prefix)
         });
     }

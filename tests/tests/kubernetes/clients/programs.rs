@@ -10,14 +10,12 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::Wait;
 use serde_json::{Value, json};
-
-/// The timeout for each state. Controllers retry with exponential backoff.
-const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Errors that the programs may log, and why they are not the server's fault.
 const EXPECTED_ERRORS: [(&str, &str); 10] = [
@@ -70,11 +68,9 @@ impl Program {
 
     /// Polls until the condition holds, and shows the program's log if it does not.
     pub(super) fn wait_until(&self, condition: impl Fn() -> bool) {
-        let deadline = Instant::now() + TIMEOUT;
-        while !condition() {
-            assert!(Instant::now() < deadline, "{:?}", std::fs::read_to_string(&self.log));
-            thread::sleep(Duration::from_millis(200));
-        }
+        let log = || std::fs::read_to_string(&self.log).unwrap_or_default();
+        Wait::SLOW
+            .until("the program has done its work", || condition().then_some(()).ok_or_else(log));
     }
 
     /// The unexpected error lines in the program's log.
@@ -273,16 +269,16 @@ fn expected_state() -> Vec<(String, &'static str, Value)> {
 }
 
 /// Polls `path` until the condition holds.
-pub(super) fn until(api: &Api, path: &str, what: &str, condition: impl Fn(u16, &Value) -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
+pub(super) fn wait_for_object(
+    api: &Api,
+    path: &str,
+    what: &str,
+    condition: impl Fn(u16, &Value) -> bool,
+) {
+    Wait::SLOW.until(&format!("{path} is {what}"), || {
         let reply = api.get(path);
-        if condition(reply.status, &reply.body) {
-            return;
-        }
-        assert!(Instant::now() < deadline, "{path} is not yet {what}: {}", reply.body);
-        thread::sleep(Duration::from_millis(200));
-    }
+        condition(reply.status, &reply.body).then_some(()).ok_or_else(|| reply.body.to_string())
+    });
 }
 
 #[test]
@@ -309,18 +305,20 @@ fn controllers_and_scheduler_do_their_work() {
     ];
     for name in ["kube-controller-manager", "kube-scheduler"] {
         let lease = format!("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}");
-        until(&api, &lease, "held", |status, _| status == 200);
+        wait_for_object(&api, &lease, "held", |status, _| status == 200);
     }
     let _node = Node::join(&api);
     let made = api.post("/api/v1/namespaces", &json!({"metadata": {"name": "work"}}));
     assert_eq!(made.status, 201, "{}", made.message());
-    until(&api, &format!("{CORE}/serviceaccounts/default"), "there", |status, _| status == 200);
+    wait_for_object(&api, &format!("{CORE}/serviceaccounts/default"), "there", |status, _| {
+        status == 200
+    });
     for (path, object) in objects() {
         let made = api.post(&path, &object);
         assert_eq!(made.status, 201, "{path}: {}", made.message());
     }
     for (path, field, expected) in expected_state() {
-        until(&api, &path, &format!("at {field} {expected}"), |_, object| {
+        wait_for_object(&api, &path, &format!("at {field} {expected}"), |_, object| {
             object.pointer(field).is_some_and(|value| expected.is_null() || *value == expected)
         });
     }
@@ -330,7 +328,7 @@ fn controllers_and_scheduler_do_their_work() {
     let deployment = format!("{APPS}/deployments/web");
     let patched = api.call("PATCH", &deployment, "application/json-patch+json", &image);
     assert_eq!(patched.status, 200, "{}", patched.message());
-    until(&api, &deployment, "rolled out", |_, object| {
+    wait_for_object(&api, &deployment, "rolled out", |_, object| {
         let status = &object["status"];
         status["observedGeneration"] == object["metadata"]["generation"]
             && status["updatedReplicas"] == 2
@@ -341,9 +339,11 @@ fn controllers_and_scheduler_do_their_work() {
     // Deleting the Deployment removes its pods, and deleting the namespace removes the rest.
     assert_eq!(api.delete(&deployment).status, 200);
     let pods = format!("{CORE}/pods?labelSelector=app%3Dweb");
-    until(&api, &pods, "empty", |_, list| list["items"].as_array().is_some_and(Vec::is_empty));
+    wait_for_object(&api, &pods, "empty", |_, list| {
+        list["items"].as_array().is_some_and(Vec::is_empty)
+    });
     assert_eq!(api.delete(CORE).status, 200);
-    until(&api, CORE, "gone", |status, _| status == 404);
+    wait_for_object(&api, CORE, "gone", |status, _| status == 404);
     let errors: Vec<String> = programs.iter().flat_map(Program::errors).collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }

@@ -1,11 +1,12 @@
 //! Writes through several versions of one resource: ownership, responses and status writes.
 
 use mainstay_tests::api::{Connection, Response};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook, base64, verdict};
 use serde_json::{Value, json};
 
 use crate::admission::scope::register;
-use crate::support::{APPLY, MERGE, Server, patch, until};
+use crate::support::{APPLY, MERGE, Server, patch};
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
@@ -162,7 +163,7 @@ fn lamp(server: &Server, fields: [Value; 2], webhook: Option<&Webhook>) -> Objec
     });
     let mut client = server.api.connect();
     client.create(DEFINITIONS, &definition(fields, conversion));
-    until("lamps are served", || client.get("/apis/example.com/v2/lamps").status == 200);
+    wait_for("lamps are served", || client.get("/apis/example.com/v2/lamps").status == 200);
     Object(client, ["example.com", "lamps", "Lamp"])
 }
 
@@ -260,7 +261,7 @@ fn an_object_of_a_former_storage_version_gets_the_defaults_of_that_version() {
     versions[1]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["power"] =
         number_or(25);
     ok(patch(&mut lamp.0, &path, MERGE, &json!({"spec": {"versions": versions}})));
-    until("the default is read", || lamp.read("v2")["spec"]["power"] == 25);
+    wait_for("the default is read", || lamp.read("v2")["spec"]["power"] == 25);
 }
 
 #[test]
@@ -271,10 +272,10 @@ fn a_definition_with_a_bad_ca_bundle_is_established_once_that_is_replaced() {
     let url = format!("https://127.0.0.1:{}/", webhook.port);
     client.create(DEFINITIONS, &definition([json!({}), json!({})], by_webhook(&url, "\n")));
     let path = format!("{DEFINITIONS}/lamps.example.com");
-    until("the bundle is reported", || client.get(&path).text().contains("InvalidCABundle"));
+    wait_for("the bundle is reported", || client.get(&path).text().contains("InvalidCABundle"));
     let repaired = json!({"spec": {"conversion": by_webhook(&url, &webhook.authority)}});
     ok(patch(&mut client, &path, MERGE, &repaired));
-    until("it is established", || client.get(&path).text().contains("InitialNamesAccepted"));
+    wait_for("it is established", || client.get(&path).text().contains("InitialNamesAccepted"));
 }
 
 #[test]
@@ -325,7 +326,7 @@ fn an_object_gets_no_defaults_when_it_is_converted_for_admission() {
     let path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/w";
     ok(patch(&mut lamp.0, path, "application/json-patch+json", &only_v2));
     let seen = || webhook.asked().pop().unwrap_or_default().1["request"]["object"].take();
-    until("the webhook gets v2", || {
+    wait_for("the webhook gets v2", || {
         ok(lamp.apply("v1", "a&dryRun=All", json!({})));
         seen()["apiVersion"] == "example.com/v2"
     });
@@ -370,7 +371,7 @@ fn a_scale_finds_the_managers_of_the_replicas_in_each_version() {
     ok(patch(&mut lamp.0, &path, "application/json-patch+json", &scales.collect()));
     ok(lamp.apply("v1", "a", json!({"watts": 40})));
     let path = lamp.path("v2") + "/scale";
-    until("it has a scale", || lamp.0.get(&path).status == 200);
+    wait_for("it has a scale", || lamp.0.get(&path).status == 200);
 
     let scale = json!({
         "apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "x"}, "spec": {"replicas": 2},

@@ -4,6 +4,7 @@
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
 
@@ -149,7 +150,7 @@ fn each_version_is_converted_once_for_all_watches_lists_and_cached_gets() {
     let webhook = Webhook::start(&["127.0.0.1"], act);
     let serving = || {
         let mut client = api.connect();
-        crate::support::until("the resource is served", || client.get(V2).status == 200);
+        wait_for("the resource is served", || client.get(V2).status == 200);
         client
     };
     api.connect().create(DEFINITIONS, &definition(&webhook));

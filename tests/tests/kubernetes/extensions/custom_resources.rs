@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 pub(crate) const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -64,8 +65,7 @@ impl Session {
                 let hash = || self.document_url();
                 let before = hash();
                 let reply = self.api.send("PATCH", &definition, [MERGE, JSON], argument);
-                self.api
-                    .until(|_| reply.status != 200 || hash() != before, |api| api.get("/livez"));
+                wait_for("the change is published", || reply.status != 200 || hash() != before);
                 summary(&reply, false)
             }
             "create" => {

@@ -8,6 +8,7 @@ use mainstay_tests::etcdctl;
 use mainstay_tests::kube::TestServer;
 use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 use crate::extensions::custom_resources::{APPLY, DEFINITIONS};
@@ -77,7 +78,7 @@ fn a_watch_ends_instead_of_using_an_outdated_schema() {
     thread::scope(|scope| {
         let begun = Instant::now();
         let watch = scope.spawn(|| api.get(&format!("{THINGS}?watch=1&timeoutSeconds=60")));
-        api.until(|_| watches(&api.text("/metrics")), |api| api.get("/livez"));
+        wait_for("the watch begins", || watches(&api.text("/metrics")));
         define(&api, &[version("v1", true, &json!({"type": "integer"}))]);
         assert_eq!(api.post(THINGS, &thing("a", &json!(1))).status, 201);
         assert_eq!(watch.join().unwrap().body, Value::Null, "no event");
@@ -178,10 +179,7 @@ fn creating_by_apply_or_put_needs_the_verb_create() {
         json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "a"}});
     let (path, body) = (format!("{leases}/a?fieldManager=m"), lease.to_string());
     let applier = editor.clone().saying("Content-Type", APPLY);
-    let begun = Instant::now();
-    while server.get(&editor, &path).code != 404 {
-        assert!(begun.elapsed() < Duration::from_secs(30), "the role has no effect");
-    }
+    wait_for("the role has effect", || server.get(&editor, &path).code == 404);
     assert_eq!(server.ask(&applier, "PATCH", &path, &body).code, 403);
     assert_eq!(server.ask(&editor, "PUT", &path, &body).code, 403);
     server.create(leases, lease);
@@ -228,17 +226,17 @@ fn a_terminating_definition_reports_its_progress() {
     for path in [&path, &format!("{THINGS}/a")] {
         assert_eq!(api.merge(path, &finalizers(json!(["example.com/a"]))).status, 200);
     }
-    let wait_for = |reason: &str| {
+    let wait_for_reason = |reason: &str| {
         api.until(
             |reply| condition(&reply.body, "Terminating", "reason") == reason,
             |api| api.get(&path),
         )
     };
     api.delete(&path);
-    wait_for("InstanceDeletionInProgress");
+    wait_for_reason("InstanceDeletionInProgress");
     assert_eq!(api.merge(&path, &json!({"metadata": {"labels": {"a": "b"}}})).status, 200);
     assert_eq!(api.merge(&format!("{THINGS}/a"), &finalizers(Value::Null)).status, 200);
-    let ended = wait_for("InstanceDeletionCompleted").body;
+    let ended = wait_for_reason("InstanceDeletionCompleted").body;
     assert_eq!(ended["metadata"]["finalizers"], json!(["example.com/a"]));
 }
 
@@ -290,7 +288,7 @@ fn a_stored_definition_reports_why_it_is_not_structural() {
     let key = "/registry/apiextensions.k8s.io/customresourcedefinitions/things.example.com";
     etcdctl::Etcdctl::new(&server.etcd).ok(&["put", key, &stored.to_string()]);
     let path = format!("{DEFINITIONS}/things.example.com");
-    let wait_for = |message: Value| {
+    let wait_for_reason = |message: Value| {
         let has_it = |reply: &Reply| {
             reply.status == 200
                 && condition(&reply.body, "NonStructuralSchema", "message") == message
@@ -299,10 +297,10 @@ fn a_stored_definition_reports_why_it_is_not_structural() {
     };
     let preserves = "spec.preserveUnknownFields: Invalid value: true: must be false";
     let untyped = "spec.versions[0].schema.openAPIV3Schema.type: Required value: must not be empty at the root";
-    wait_for(format!("[{preserves}, {untyped}]").into());
+    wait_for_reason(format!("[{preserves}, {untyped}]").into());
     let versions = [version("v1", true, &json!({"type": "string"}))];
     assert_eq!(api.merge(&path, &json!({"spec": {"versions": versions}})).status, 200);
-    wait_for(preserves.into());
+    wait_for_reason(preserves.into());
     assert_eq!(api.merge(&path, &json!({"spec": {"preserveUnknownFields": false}})).status, 200);
-    wait_for(Value::Null);
+    wait_for_reason(Value::Null);
 }

@@ -1,9 +1,10 @@
 //! Discovery when built-in resources, custom resources and aggregated servers share a group version.
 
 use mainstay_tests::api::Connection;
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{Server, until};
+use crate::support::Server;
 
 /// Defines a resource in `v1` and `v9`.
 fn define(client: &mut Connection, group: &str, plural: &str) {
@@ -20,7 +21,7 @@ fn define(client: &mut Connection, group: &str, plural: &str) {
         },
     });
     client.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &definition);
-    until("it is discovered", || client.get(&format!("/apis/{group}/v9")).status == 200);
+    wait_for("it is discovered", || client.get(&format!("/apis/{group}/v9")).status == 200);
 }
 
 /// A version in aggregated discovery.
@@ -64,7 +65,7 @@ fn an_aggregated_server_replaces_a_custom_version_and_is_listed_at_the_root() {
         client.create("/apis/apiregistration.k8s.io/v1/apiservices", &service);
     }
     define(&mut client, "a.test", "shadows");
-    until("both are discovered", || client.get("/apis/b.test").status == 200);
+    wait_for("both are discovered", || client.get("/apis/b.test").status == 200);
     let stale = json!({"version": "v1", "freshness": "Stale"});
     assert_eq!(discovered(&mut client, "a.test", "v1"), stale);
     assert_eq!(discovered(&mut client, "a.test", "v9")["freshness"], "Current");

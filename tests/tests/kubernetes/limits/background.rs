@@ -1,10 +1,11 @@
 //! A large write runs on the background executor, under the same rules as on its core.
 
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Map, Value, json};
 
 use super::MAPS;
-use crate::support::{MERGE, Server, metric, patch, until};
+use crate::support::{MERGE, Server, metric, patch};
 
 fn wide() -> Map<String, Value> {
     (0..9000).map(|key| (format!("k{key}"), json!(""))).collect()
@@ -47,7 +48,7 @@ fn a_write_leaves_the_core_whatever_makes_it_large() {
 
     // The garbage collector and the deletion of a collection meet large objects too.
     assert_eq!(client.ask("DELETE", &format!("{MAPS}/small"), "", None).status, 200);
-    until("the dependent is gone", || client.get(&format!("{MAPS}/body")).status == 404);
+    wait_for("the dependent is gone", || client.get(&format!("{MAPS}/body")).status == 404);
     assert_eq!(client.ask("DELETE", MAPS, "", None).status, 200);
     assert_eq!(client.get(&format!("{MAPS}/grown")).status, 404);
 }
@@ -66,7 +67,7 @@ fn a_large_write_is_validated_by_the_current_definition() {
         }})
     };
     client.create(DEFINITIONS, &definition(1));
-    until("things are served", || client.get(THINGS).status == 200);
+    wait_for("things are served", || client.get(THINGS).status == 200);
     let thing = json!({"apiVersion": "example.com/v1", "kind": "Thing", "metadata": {"generateName": "a"}, "text": "x".repeat(200_000)});
     for (length, status) in [(200_000, 201), (10, 422), (300_000, 201)] {
         let changed = patch(

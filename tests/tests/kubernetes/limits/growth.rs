@@ -2,10 +2,11 @@
 
 use mainstay_tests::api::Connection;
 use mainstay_tests::cpu_time::{cpu_time_of, wait_until_idle};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 use super::{MAPS, RBAC, config_map};
-use crate::support::{Server, until};
+use crate::support::Server;
 
 const ADMISSION: &str = "/apis/admissionregistration.k8s.io/v1";
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -213,7 +214,7 @@ fn deletions_after_a_new_definition(objects: usize) -> i64 {
         |object: &Value| object["metadata"]["resourceVersion"].as_str().unwrap().parse::<i64>();
     let served =
         version(&client.get(&format!("{DEFINITIONS}/things.new.example.com")).json()).unwrap();
-    until("the old definition is gone", || client.get(&path).status == 404);
+    wait_for("the old definition is gone", || client.get(&path).status == 404);
     let gone = version(&client.get(&new).json()).unwrap();
     gone - served
 }

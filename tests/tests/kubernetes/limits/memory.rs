@@ -5,10 +5,11 @@ use std::process::Command;
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, Mainstay, binary};
+use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
 use super::{MAPS, config_map, metric};
-use crate::support::{MERGE, Server, patch, until};
+use crate::support::{MERGE, Server, patch};
 
 const CAP_KIB: usize = 300 << 10;
 const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
@@ -70,7 +71,7 @@ fn a_capped_server_refuses_growth_and_restarts_and_recovers() {
     process.kill();
     let server = start_capped(directory);
     let mut client = server.api.connect();
-    until("the server is ready", || client.get("/readyz").status == 200);
+    wait_for("the server is ready", || client.get("/readyz").status == 200);
     renew(&mut client, 2);
     assert_ne!(client.post(MAPS, &config_map("more", 1)).status, 201);
     for number in 0..4 {
@@ -168,7 +169,7 @@ fn the_selectors_of_watches_are_charged_to_their_user() {
     assert!((2..40).contains(&watches.len()), "{} watches", watches.len());
     admin.create(MAPS, &config_map("a", 100_000));
     drop(watches);
-    until("their memory is released", || watch(0).is_some());
+    wait_for("their memory is released", || watch(0).is_some());
 }
 
 #[test]

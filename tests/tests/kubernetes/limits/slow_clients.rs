@@ -3,10 +3,11 @@
 use mainstay_tests::api::Connection;
 use mainstay_tests::cpu_time::wait_until_idle;
 use mainstay_tests::raw::{self, flag, kind};
+use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
 use super::{MAPS, config_map, metric};
-use crate::support::{Server, until};
+use crate::support::Server;
 
 const BUDGET: usize = 32 << 20;
 const OBJECT_BYTES: usize = 900_000;
@@ -82,7 +83,7 @@ fn the_user_who_holds_most_is_refused_and_others_are_served() {
     let leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
     tenant.create(leases, &json!({"metadata": {"name": "leader"}}));
     assert!(metric(&server, "mainstay_held_bytes") <= BUDGET as f64);
-    until("the tenant loses a stream", || {
+    wait_for("the tenant loses a stream", || {
         server.process.stderr().contains("system:serviceaccount:shop")
     });
     assert!(metric(&server, "mainstay_shed_responses_total") > 0.0);
@@ -104,7 +105,7 @@ fn a_paused_list_gives_up_its_seats_and_goes_on() {
     let mut paused = server.api.connect_as("reader", &[]);
     paused.begin("GET", &format!("{PATH}?timeout=5s"), "", 0).unwrap();
     for expected in [1, 0] {
-        crate::support::until("the list begins, and then gives up its seats", || {
+        wait_for("the list begins, and then gives up its seats", || {
             let name = "apiserver_flowcontrol_current_executing_requests";
             crate::support::metric(&mut client, name, "global-default").iter().sum::<usize>()
                 == expected

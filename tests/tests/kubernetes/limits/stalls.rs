@@ -1,10 +1,11 @@
 //! Wide and large requests of users with few rights do not hold an executor.
 
 use mainstay_tests::cpu_time::{Reading, wait_until_idle};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 use super::{MAPS, RBAC, metric};
-use crate::support::{Server, until};
+use crate::support::Server;
 
 /// In CPU time. It leaves room for a debug build, in which these requests took seconds.
 const LONGEST_STALL_SECONDS: f64 = 0.3;
@@ -33,7 +34,9 @@ fn a_wide_role_is_judged_quickly() {
         "subjects": [{"kind": "User", "name": "tenant"}],
     });
     admin.create(&format!("{RBAC}/namespaces/default/rolebindings"), &binding);
-    until("the binding applies", || tenant.post(&roles, &role("empty", json!([]))).status == 201);
+    wait_for("the binding applies", || {
+        tenant.post(&roles, &role("empty", json!([]))).status == 201
+    });
 
     tenant.create(&roles, &role("held", json!([wide(&many("held", 299))])));
     let refused = tenant.post(&roles, &role("other", json!([wide(&many("other", 300))])));

@@ -2,10 +2,11 @@
 
 use mainstay_tests::api::Connection;
 use mainstay_tests::http;
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, patch, until};
+use crate::support::{MERGE, Server, patch};
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const THINGS: &str = "/apis/example.com/v1/things";
@@ -23,7 +24,7 @@ fn define_things(client: &mut Connection, spec: Value) {
         "versions": [{"name": "v1", "served": true, "storage": true, "schema": schema}],
     }});
     assert_eq!(client.post(DEFINITIONS, &definition).status, 201);
-    until("things are served", || client.get(THINGS).status == 200);
+    wait_for("things are served", || client.get(THINGS).status == 200);
 }
 
 fn thing(spec: Value) -> Value {

@@ -13,9 +13,10 @@ use mainstay_tests::fuzz::mutate::Random;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::history::seed;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, until};
+use crate::support::MERGE;
 
 const DIRECTORY: &str = "/registry/podtemplates/";
 const NAMESPACES: [&str; 2] = ["default", "kube-public"];
@@ -379,7 +380,7 @@ fn check(
     eprintln!("MAINSTAY_TEST_SEED={seed} repeats it");
     for server in &servers {
         let is_ready = |mut connection: Connection| connection.get("/readyz").status == 200;
-        until("the server is ready", || server.try_connect().is_ok_and(is_ready));
+        wait_for("the server is ready", || server.try_connect().is_ok_and(is_ready));
     }
     // A creation in this namespace is a transaction on two keys.
     let quota =
@@ -393,7 +394,7 @@ fn check(
                 let mut user = user(100 + part as u64);
                 for number in (part..2 * NAMES).step_by(10) {
                     let (namespace, name) = (NAMESPACES[number % 2], format!("t{}", number / 2));
-                    until("it is created", || user.create(namespace, &name, COLORS[number % 3]));
+                    wait_for("it is created", || user.create(namespace, &name, COLORS[number % 3]));
                 }
             });
         }
@@ -424,7 +425,7 @@ fn check(
         let informers: Vec<_> = informers.collect();
         let advance = || {
             let goals = [&run.writes, &run.reads].map(|count| (count, count.load(SeqCst) + STEPS));
-            until("the clients make progress", || {
+            wait_for("the clients make progress", || {
                 assert!(!run.has_failed.load(SeqCst), "a client has failed");
                 goals.iter().all(|(count, goal)| count.load(SeqCst) >= *goal)
             });
@@ -436,7 +437,7 @@ fn check(
         let mut seen: Vec<Seen> = clients.into_iter().flat_map(|one| one.join().unwrap()).collect();
         for (namespace, color) in NAMESPACES.iter().flat_map(|one| COLORS.map(|color| (one, color)))
         {
-            until("it is created", || main.create(namespace, &format!("{LAST}-{color}"), color));
+            wait_for("it is created", || main.create(namespace, &format!("{LAST}-{color}"), color));
         }
         seen.extend(informers.into_iter().flat_map(|one| one.join().unwrap()));
         seen
@@ -500,7 +501,7 @@ fn reads_of_one_member_agree_with_the_history_across_a_crash() {
 fn reads_of_three_members_and_a_read_replica_agree_with_the_history_across_failures() {
     let mut cluster = start(3, true);
     let replica = cluster.add_read_replica(cluster.leader());
-    until("the replica has its certificates", || {
+    wait_for("the replica has its certificates", || {
         cluster.data(replica).join("admin.kubeconfig").exists()
     });
     let servers = servers_of(&cluster);
@@ -509,7 +510,7 @@ fn reads_of_three_members_and_a_read_replica_agree_with_the_history_across_failu
         replace_leader(cluster, advance);
         cluster.join_member(replica);
         let lists = |mut one: Connection| one.get(&Scope::default().url("limit=1")).status == 200;
-        until("the replica serves again", || servers[replica].try_connect().is_ok_and(lists));
+        wait_for("the replica serves again", || servers[replica].try_connect().is_ok_and(lists));
         assert!(cluster.status(replica).is_none_or(|status| status.is_learner));
     });
 }

@@ -5,9 +5,10 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use mainstay_tests::api::Connection;
 use mainstay_tests::grpc::block_on;
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, metric, patch, read_events, until};
+use crate::support::{MERGE, Server, metric, patch, read_events};
 
 /// Four cores serve clients, beside the serial core.
 const FLAGS: [&str; 2] = ["--cores=5", "--controllers=-*"];
@@ -71,7 +72,7 @@ fn change_is_read_once_and_encoded_once_per_format_on_four_cores() {
         }
     });
     watches.iter_mut().for_each(|watch| expect_updates(watch, 0));
-    until("all events are sent", || {
+    wait_for("all events are sent", || {
         let sent = metric(&mut client, "apiserver_watch_events_total", "configmaps");
         sent == [2 * WATCHES * UPDATES]
     });
@@ -93,16 +94,16 @@ fn resources_are_spread_over_the_cores_and_a_change_wakes_no_other_watch() {
             idle.push(watch(&server, &path, "application/json"));
         }
     });
-    until("all changes are read", || work(&mut client)[0] == UPDATES);
+    wait_for("all changes are read", || work(&mut client)[0] == UPDATES);
     assert_eq!(work(&mut client), [UPDATES, 0, 0]);
     let mut sizes = || metric(&mut client, "mainstay_watch_cache_resources", "");
-    until("each core has two resources", || sizes() == [2; 4]);
+    wait_for("each core has two resources", || sizes() == [2; 4]);
     drop(idle);
     // A feed without watches ends at its next change. Each kind ignores the fields of the others.
     let spec = json!({"containers": [{"name": "c", "image": "i"}], "ports": [{"port": 80}]});
     let object = json!({"metadata": {"generateName": "x-"}, "spec": spec});
     let mut writer = server.api.connect();
-    until("the cache is empty", || {
+    wait_for("the cache is empty", || {
         for plural in "configmaps secrets pods services endpoints serviceaccounts".split(' ') {
             writer.post(&format!("/api/v1/namespaces/default/{plural}"), &object);
         }
@@ -210,7 +211,7 @@ fn equal_http2_watches_get_each_event_once_however_fast_they_read() {
         expect_http2_updates(late).await;
         writing.await.unwrap()
     });
-    until("all events are counted", || {
+    wait_for("all events are counted", || {
         metric(&mut client, "apiserver_watch_events_total", "configmaps") == [WATCHES * UPDATES]
     });
 }

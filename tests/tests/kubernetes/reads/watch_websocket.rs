@@ -1,9 +1,10 @@
 //! Watches over WebSocket, as browsers make them.
 
 use mainstay_tests::api::{Connection, Response};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{Server, until};
+use crate::support::Server;
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const TEXT: u8 = 0x81;
@@ -84,5 +85,5 @@ fn either_side_ends_the_watch() {
     assert!(is_watched());
     socket.send([CLOSE, 0x80, 0, 0, 0, 0]).unwrap();
     assert_eq!(frame(&mut socket).0, CLOSE);
-    until("the watch is released", || !is_watched());
+    wait_for("the watch is released", || !is_watched());
 }

@@ -5,10 +5,11 @@ use std::time::Instant;
 
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, binary};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
-use crate::support::{Server, until};
+use crate::support::Server;
 
 const SERVICES: &str = "/api/v1/namespaces/default/services";
 const ADDRESSES: &str = "/apis/networking.k8s.io/v1/ipaddresses";
@@ -48,9 +49,9 @@ fn allocations_are_committed_with_their_service_and_repaired_at_startup() {
     let mut client = server.api.connect();
     assert_eq!(client.get("/readyz").status, 200);
     assert_eq!(client.get(&format!("{SERVICES}/kubernetes")).status, 200);
-    until("the bitmap is restored", || etcd(&server, "range", &keys[1])["kvs"].is_array());
+    wait_for("the bitmap is restored", || etcd(&server, "range", &keys[1])["kvs"].is_array());
     assert_eq!(client.get(&format!("{ADDRESSES}/{address}")).status, 200);
-    until("the repairs have their Events", || {
+    wait_for("the repairs have their Events", || {
         let events = client.get("/api/v1/namespaces/default/events").text();
         events.contains("ClusterIPNotAllocated") && events.contains("PortNotAllocated")
     });

@@ -2,10 +2,11 @@
 
 use mainstay_tests::api::{ApiServer, Connection, Response};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
 
-use crate::support::{APPLY, MERGE, Server, patch, until};
+use crate::support::{APPLY, MERGE, Server, patch};
 
 const CLIENTS: usize = 48;
 const DEFAULT: &str = "/api/v1/namespaces/default";
@@ -71,7 +72,7 @@ fn every_verb_succeeds(servers: &[ApiServer]) {
     // Admission reads each server's cache, which a write through another server reaches later.
     let probe = json!({"metadata": {"name": "probe"}, "spec": {"limits": []}});
     for server in servers {
-        until("the server knows the quota", || {
+        wait_for("the server knows the quota", || {
             let response =
                 server.connect().post(&format!("{DEFAULT}/limitranges?dryRun=All"), &probe);
             response.text().contains("exceeded quota")
@@ -125,7 +126,7 @@ fn concurrent_writers_all_succeed_on_two_servers_that_share_a_store() {
 fn concurrent_evictions_use_a_budget_exactly() {
     let server = Server::start(&[]);
     let mut client = server.api.connect();
-    until("the service account exists", || {
+    wait_for("the service account exists", || {
         client.get(&format!("{DEFAULT}/serviceaccounts/default")).status == 200
     });
     let running = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}});
@@ -191,7 +192,7 @@ fn collections_and_dependents_of_several_pages_are_deleted() {
         client.ask("DELETE", &format!("{owner}?propagationPolicy=Foreground"), "", None).status,
         200
     );
-    until("the owner is gone", || client.get(&owner).status == 404);
+    wait_for("the owner is gone", || client.get(&owner).status == 404);
     assert_eq!(count(client.get(&secrets)), 0);
 }
 
@@ -216,7 +217,7 @@ fn a_queued_write_is_given_up_at_its_deadline() {
     let hooks = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
     client.create(hooks, &json!({"metadata": {"name": "slow"}, "webhooks": [webhook]}));
     let key = |name: String| json!({"stringData": {name: "v"}});
-    until("the webhook is called", || {
+    wait_for("the webhook is called", || {
         patch(&mut client, &format!("{secret}?dryRun=All"), MERGE, &key("probe".to_owned()));
         !hook.asked().is_empty()
     });

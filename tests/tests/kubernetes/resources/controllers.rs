@@ -4,9 +4,10 @@ use std::thread;
 
 use mainstay_tests::kubectl::{self, CommandOutput, Kubectl};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, patch, until};
+use crate::support::{MERGE, Server, patch};
 
 /// Starts a server with all controllers and a kubectl client. Returns `None` if kubectl is missing.
 fn start(what: &str) -> Option<(Directory, Mainstay, Kubectl)> {
@@ -144,7 +145,7 @@ fn a_quota_lets_in_as_many_as_it_says_and_no_more() {
     assert_eq!((made, there), (QUOTA, QUOTA));
 
     assert_eq!(admin.ask("DELETE", SECRETS, "", None).status, 200);
-    until("the quota is free", || {
+    wait_for("the quota is free", || {
         admin.get(&format!("{QUOTAS}/few")).json()["status"]["used"]["count/secrets"] == "0"
     });
 }
@@ -213,5 +214,5 @@ fn lease_is_collected_with_its_node() {
     let adoption = json!({"metadata": {"ownerReferences": owners}});
     assert_eq!(patch(&mut client, &format!("{leases}/adopted"), MERGE, &adoption).status, 200);
     assert_eq!(client.ask("DELETE", "/api/v1/nodes/n", "", None).status, 200);
-    until("both leases are gone", || client.get(leases).json()["items"] == json!([]));
+    wait_for("both leases are gone", || client.get(leases).json()["items"] == json!([]));
 }

@@ -6,10 +6,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use mainstay_tests::api::Connection;
 use mainstay_tests::process::{self, Directory};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, metric, patch, until};
+use crate::support::{MERGE, Server, metric, patch};
 
 const NAMESPACES: &str = "/api/v1/namespaces";
 const SECRETS: &str = "/api/v1/namespaces/a/secrets";
@@ -34,7 +35,7 @@ fn delete(client: &mut Connection, path: &str) {
 }
 
 fn until_gone(client: &mut Connection, path: &str) {
-    until(&format!("{path} is gone"), || client.get(path).status == 404);
+    wait_for(&format!("{path} is gone"), || client.get(path).status == 404);
 }
 
 fn guard_secrets(client: &mut Connection, operation: &str, webhook: &Webhook) {
@@ -51,7 +52,7 @@ fn define_lamps(client: &mut Connection, properties: &Value) {
         "group": "example.com", "scope": "Cluster", "names": {"plural": "lamps", "kind": "Lamp"},
         "versions": [{"name": "v1", "served": true, "storage": true, "schema": schema}],
     }}));
-    until("lamps are served", || client.get(LAMPS).status == 200);
+    wait_for("lamps are served", || client.get(LAMPS).status == 200);
 }
 
 #[test]
@@ -77,7 +78,7 @@ fn a_cluster_is_left_to_its_controller_manager_until_the_operator_says_otherwise
     const ACCOUNT: &str = "/api/v1/namespaces/later/serviceaccounts/default";
     let (server, mut client) = start(&[]);
     client.create(LEASES, &named("kube-controller-manager"));
-    until("the pause is recorded", || client.get(RECORD).json()["data"]["state"] == "paused");
+    wait_for("the pause is recorded", || client.get(RECORD).json()["data"]["state"] == "paused");
     delete(&mut client, &format!("{LEASES}/kube-controller-manager"));
     client.create(NAMESPACES, &named("later"));
     assert!(server.process.stop().success());
@@ -91,7 +92,7 @@ fn a_cluster_is_left_to_its_controller_manager_until_the_operator_says_otherwise
         patch(&mut client, RECORD, MERGE, &json!({"data": {"state": "running"}})).status,
         200
     );
-    until("the controllers resume", || client.get(ACCOUNT).status == 200);
+    wait_for("the controllers resume", || client.get(ACCOUNT).status == 200);
     assert_eq!(metric(&mut client, "mainstay_controllers_state", "running"), [1]);
 }
 
@@ -121,7 +122,7 @@ fn dependents_outlast_a_refusal_and_their_owners_kind_under_the_collectors_name(
     client.create(SECRETS, &json!({"metadata": {"name": "s", "ownerReferences": [owner]}}));
     delete(&mut client, &format!("{DEFINITIONS}/lamps.example.com"));
     until_gone(&mut client, LAMPS);
-    until("an Event names the webhook", || {
+    wait_for("an Event names the webhook", || {
         client.get("/api/v1/events").text().contains("guard.example.com")
     });
     let groups =
@@ -132,7 +133,7 @@ fn dependents_outlast_a_refusal_and_their_owners_kind_under_the_collectors_name(
     );
     delete(&mut client, &format!("{WEBHOOKS}/guard"));
     until_gone(&mut client, &format!("{SECRETS}/s"));
-    until("the deletion is audited", || {
+    wait_for("the deletion is audited", || {
         std::fs::read_to_string(&log)
             .unwrap()
             .lines()
@@ -149,14 +150,14 @@ fn owners_and_namespaces_wait_for_an_aggregated_server_and_say_so() {
         "group": "example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1,
         "service": {"namespace": "default", "name": "absent"},
     }}));
-    until("it is routed", || client.get("/apis/example.com/v1").status == 503);
+    wait_for("it is routed", || client.get("/apis/example.com/v1").status == 503);
     client.create(OWNERS, &named("o"));
     delete(&mut client, &format!("{OWNERS}/o?propagationPolicy=Orphan"));
     delete(&mut client, &format!("{NAMESPACES}/a"));
-    until("an Event names the APIService", || {
+    wait_for("an Event names the APIService", || {
         client.get("/api/v1/events").text().contains("v1.example.com")
     });
-    until("a condition does", || {
+    wait_for("a condition does", || {
         client.get(&format!("{NAMESPACES}/a")).text().contains("1 failing: example.com/v1")
     });
     assert_eq!(client.get(&format!("{OWNERS}/o")).status, 200);
@@ -172,7 +173,7 @@ fn a_foreground_deletion_can_be_repeated() {
     client.create(SECRETS, &json!({"metadata": {"name": "s", "finalizers": finalizers}}));
     for _ in 0..2 {
         delete(&mut client, &format!("{SECRETS}/s?propagationPolicy=Foreground"));
-        until("the collector is done", || {
+        wait_for("the collector is done", || {
             client.get(&format!("{SECRETS}/s")).json()["metadata"]["finalizers"] == finalizers
         });
     }
@@ -185,13 +186,13 @@ fn a_slow_creation_is_not_left_to_the_next_namespace_of_that_name() {
     let flag = is_waiting.clone();
     let webhook = Webhook::start(&["127.0.0.1"], move |_, review| {
         flag.store(true, Ordering::SeqCst);
-        until("the namespace is replaced", || !flag.load(Ordering::SeqCst));
+        wait_for("the namespace is replaced", || !flag.load(Ordering::SeqCst));
         verdict(review, true, &json!({}))
     });
     guard_secrets(&mut client, "CREATE", &webhook);
     let mut slow = server.api.connect();
     let creation = std::thread::spawn(move || slow.post(SECRETS, &named("late")).status);
-    until("the webhook is called", || is_waiting.load(Ordering::SeqCst));
+    wait_for("the webhook is called", || is_waiting.load(Ordering::SeqCst));
     delete(&mut client, &format!("{NAMESPACES}/a"));
     until_gone(&mut client, &format!("{NAMESPACES}/a"));
     client.create(NAMESPACES, &named("a"));

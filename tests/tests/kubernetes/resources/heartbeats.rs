@@ -1,17 +1,17 @@
 //! The heartbeat fast path behaves like the general update path: only one of two concurrent writers
 //! wins, and a revoked permission applies to open connections.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{Server, until};
+use crate::support::Server;
 
 const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 const LEASE: &str = "/apis/coordination.k8s.io/v1/namespaces/default/leases/l";
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn renewed(lease: &Value, micros: usize) -> Value {
     let mut lease = lease.clone();
@@ -68,17 +68,13 @@ fn revoked_permission_applies_to_open_connections() {
     let (mut admin, mut holder) = (api.connect(), api.connect_as("holder", &[]));
     let (mut lease, mut micros) = (create(&mut admin), 0..);
     let mut renew_until = |status: u16| {
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
+        wait_for(&format!("a renewal gets {status}"), || {
             let response = holder.put(LEASE, &renewed(&lease, micros.next().unwrap()));
             if response.status == 200 {
                 lease = response.json();
             }
-            if response.status == status {
-                return;
-            }
-            assert!(Instant::now() < deadline, "not {status}: {}", response.text());
-        }
+            (response.status == status).then_some(()).ok_or_else(|| response.text())
+        });
     };
     let binding = json!({"metadata": {"name": "b"}, "subjects": [{"kind": "User", "name": "holder"}],
         "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}});
@@ -120,7 +116,7 @@ fn heartbeats_hold_no_seat_while_they_wait_for_their_commit() {
         "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}});
     admin.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", &binding);
     let mut holder = server.api.connect_as("holder", &[]);
-    until("the binding applies", || holder.get(LEASES).status == 200);
+    wait_for("the binding applies", || holder.get(LEASES).status == 200);
     let mut nodes = [0, 1, 2, 3, 4, 5, 6, 7].map(|number| {
         let first = holder
             .create(LEASES, &renewed(&json!({"metadata": {"name": format!("l{number}")}}), 0));

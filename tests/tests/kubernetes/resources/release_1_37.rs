@@ -1,9 +1,10 @@
 //! More of what 1.37 does by default, beside 1.36. The expected values are from its sources.
 
 use mainstay_tests::api::Connection;
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{APPLY, MERGE, Server, patch, until};
+use crate::support::{APPLY, MERGE, Server, patch};
 
 const DEFAULT: &str = "/api/v1/namespaces/default";
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -34,7 +35,7 @@ fn definition(properties: Value, rule: &str) -> Value {
 
 fn define(client: &mut Connection, properties: Value, rule: &str) {
     client.create(DEFINITIONS, &definition(properties, rule));
-    until("things are served", || client.get(THINGS).status == 200);
+    wait_for("things are served", || client.get(THINGS).status == 200);
 }
 
 fn thing(value: Value) -> Value {
@@ -89,7 +90,7 @@ fn a_stored_rule_with_includes_still_runs_after_a_downgrade() {
         server.process.kill();
         server = Server::start_in(server.directory, &["--cores=1", release]);
         let client = &mut server.api.connect();
-        until("things are served", || client.get(THINGS).status == 200);
+        wait_for("things are served", || client.get(THINGS).status == 200);
         assert_eq!([json!([1, 2]), json!([1])].map(|value| try_thing(client, value)), [201, 422]);
     }
 }
@@ -241,7 +242,7 @@ fn moving_cpu_between_containers_takes_no_quota() {
         let quotas = format!("{DEFAULT}/resourcequotas");
         client.create(&quotas, &json!({"metadata": {"name": "q"}, "spec": {"hard": {"cpu": "9"}}}));
         let mut used = || client.get(&format!("{quotas}/q")).json()["status"]["used"]["cpu"].take();
-        until("the quota is counted", || !used().is_null());
+        wait_for("the quota is counted", || !used().is_null());
         assert_eq!(used(), if is_new { "4" } else { "6" });
     });
 }
@@ -271,7 +272,7 @@ fn a_bound_claim_says_whether_a_pod_uses_it() {
             client.get(&format!("{claims}/{name}")).json()["status"]["conditions"][0]["status"]
                 .clone()
         };
-        until(&format!("Unused is {unused}"), || json!(names.map(&mut status)) == unused);
+        wait_for(&format!("Unused is {unused}"), || json!(names.map(&mut status)) == unused);
     };
     expect(client, json!([null, "True", "False", "True"]));
     client.create(

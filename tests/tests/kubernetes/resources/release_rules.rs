@@ -1,10 +1,11 @@
 //! The rules in which releases differ. Those of 1.37 are from its changelog and its published types.
 
 use mainstay_tests::kube::TestServer;
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Value, json};
 
-use crate::support::{Server, until};
+use crate::support::Server;
 
 const PODS: &str = "/api/v1/namespaces/default/pods";
 const TEMPLATES: &str = "/api/v1/namespaces/default/podtemplates";
@@ -169,14 +170,14 @@ fn certificate_signers(server: &TestServer, is_new: bool) {
         let path = format!("{group}/namespaces/default/podcertificaterequests");
         server.ask(&node, "POST", &path, &request.to_string()).code
     };
-    until("the node may ask its pod's signer", || code("a.example/own") == 422);
+    wait_for("the node may ask its pod's signer", || code("a.example/own") == 422);
     assert_eq!(code("a.example/other"), if is_new { 403 } else { 422 });
     let rule = json!({
         "apiGroups": ["certificates.k8s.io"], "resources": ["a.example:other"], "resourceNames": ["a"],
         "verbs": ["request-serviceaccounts-podcertificate-signer"],
     });
     server.allow("system:node:a", "default", json!([rule]));
-    until("the other signer is granted", || code("a.example/other") == 422);
+    wait_for("the other signer is granted", || code("a.example/other") == 422);
 }
 
 fn definitions_table(server: &TestServer, is_new: bool) {
@@ -208,7 +209,7 @@ fn definitions_table(server: &TestServer, is_new: bool) {
     };
     let admin =
         server.admin().clone().saying("Accept", "application/json;as=Table;v=v1;g=meta.k8s.io");
-    until("the row", || server.get(&admin, path).json()["rows"][0]["cells"] == expected);
+    wait_for("the row", || server.get(&admin, path).json()["rows"][0]["cells"] == expected);
 }
 
 fn reviews(server: &TestServer, is_new: bool) {
@@ -225,7 +226,7 @@ fn reviews(server: &TestServer, is_new: bool) {
     server.create(hooks, json!({"metadata": {"name": "a"}, "webhooks": [hook]}));
     let (secrets, secret) =
         ("/api/v1/namespaces/default/secrets", json!({"metadata": {"generateName": "a"}}));
-    until("the webhook is called", || send(server, "POST", secrets, &secret).0 != 201);
+    wait_for("the webhook is called", || send(server, "POST", secrets, &secret).0 != 201);
     let review = json!({"spec": {"token": "a"}});
     let (code, _) = send(server, "POST", "/apis/authentication.k8s.io/v1/tokenreviews", &review);
     assert_eq!(code == 201, is_new, "{code}");
@@ -238,7 +239,7 @@ fn type_checks(server: &TestServer, is_new: bool) {
     let path = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
     server.create(path, json!({"metadata": {"name": "a"}, "spec": spec}));
     let status = || server.get(server.admin(), &format!("{path}/a")).json()["status"].take();
-    until("the policy is checked", || status()["observedGeneration"] == 1);
+    wait_for("the policy is checked", || status()["observedGeneration"] == 1);
     assert_eq!(status()["typeChecking"]["expressionWarnings"].is_null(), is_new);
 }
 

@@ -104,7 +104,7 @@ fn objects_survive_moves_between_releases() {
 
     let (server, api) = start(&directory, &["--emulated-version=1.34"]);
     let kept = "1 stored devicetaintrules.resource.k8s.io are kept, but are not served";
-    api.until(|_| server.stderr().contains(kept), |api| api.get("/version"));
+    server.wait_for_log(kept);
     let label = json!({"metadata": {"labels": {"a": "b"}}});
     for path in [&path, &class, "/api/v1/namespaces/default/services/1st"] {
         let reply = api.merge(&format!("{path}?fieldValidation=Strict"), &label);

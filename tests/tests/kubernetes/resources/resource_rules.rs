@@ -1,9 +1,10 @@
 //! Rules of single resources for rare input. The expected values are those of kube-apiserver 1.36.
 
 use mainstay_tests::api::{Connection, Response};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, patch, until};
+use crate::support::{MERGE, Server, patch};
 
 const CORE: &str = "/api/v1/namespaces/default";
 
@@ -126,7 +127,7 @@ fn refusals_name_their_cause() {
     let server = Server::start(&[]);
     let mut client = server.api.connect();
     let pods = format!("{CORE}/pods");
-    until("the service account exists", || {
+    wait_for("the service account exists", || {
         client.get(&format!("{CORE}/serviceaccounts/default")).status == 200
     });
     let mut invalid = pod("p");

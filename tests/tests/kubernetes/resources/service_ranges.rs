@@ -2,6 +2,7 @@
 
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
 use crate::support::Server;
@@ -84,7 +85,5 @@ fn the_stored_range_can_be_replaced() {
     for path in ["/apis/networking.k8s.io/v1/servicecidrs/kubernetes", &own] {
         assert_eq!(api.ask("DELETE", path, "", None).status, 200);
     }
-    crate::support::until("the Service has moved", || {
-        api.get(&own).json()["spec"]["clusterIP"] == "fd00::1"
-    });
+    wait_for("the Service has moved", || api.get(&own).json()["spec"]["clusterIP"] == "fd00::1");
 }

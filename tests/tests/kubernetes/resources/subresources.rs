@@ -1,9 +1,10 @@
 //! `status`, `scale`, `eviction` and reviews behave as in kube-apiserver.
 
 use mainstay_tests::api::Connection;
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{APPLY, MERGE, Server, patch, until};
+use crate::support::{APPLY, MERGE, Server, patch};
 
 const WIDGETS: &str = "/apis/example.com/v1/namespaces/default/widgets";
 const DEPLOYMENTS: &str = "/apis/apps/v1/namespaces/default/deployments";
@@ -25,7 +26,7 @@ fn define_widgets(client: &mut Connection) {
             "names": {"plural": "widgets", "kind": "Widget"}, "versions": [version],
         }}),
     );
-    until("widgets are served", || client.get(WIDGETS).status == 200);
+    wait_for("widgets are served", || client.get(WIDGETS).status == 200);
 }
 
 fn widget(metadata: Value, rest: Value) -> Value {
@@ -41,7 +42,7 @@ fn template() -> Value {
 
 fn create_pod(client: &mut Connection, name: &str) -> Value {
     let account = "/api/v1/namespaces/default/serviceaccounts/default";
-    until("the service account exists", || client.get(account).status == 200);
+    wait_for("the service account exists", || client.get(account).status == 200);
     let mut pod = template();
     (pod["metadata"]["name"], pod["spec"]["nodeName"]) = (name.into(), "n".into());
     client.create(PODS, &pod)
@@ -249,6 +250,6 @@ fn apply_needs_the_create_permission_to_create() {
         let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
         patch(&mut user, &format!("{maps}/{name}?fieldManager=m"), APPLY, &map).status
     };
-    until("the user may patch", || apply("old") == 200);
+    wait_for("the user may patch", || apply("old") == 200);
     assert_eq!(apply("new"), 403);
 }

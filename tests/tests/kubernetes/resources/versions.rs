@@ -1,12 +1,8 @@
 //! API versions and features that are off by default, and Service addresses from several ranges.
 
-use std::time::{Duration, Instant};
-
 use mainstay_tests::kube::TestServer;
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
-
-/// The timeout for controllers on a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn list(version: &str, plural: &str, namespaced: bool) -> String {
     let scope = if namespaced { "namespaces/default/" } else { "" };
@@ -15,16 +11,11 @@ fn list(version: &str, plural: &str, namespaced: bool) -> String {
 
 /// Polls an object until the condition holds.
 #[track_caller]
-fn until(api: &TestServer, path: &str, condition: impl Fn(&Value) -> bool) -> Value {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
+fn wait_for_object(api: &TestServer, path: &str, condition: impl Fn(&Value) -> bool) -> Value {
+    wait_for(path, || {
         let object = api.get(api.admin(), path).json();
-        if condition(&object) {
-            return object;
-        }
-        assert!(Instant::now() < deadline, "{path} stays {object}");
-        std::thread::sleep(Duration::from_millis(200));
-    }
+        if condition(&object) { Ok(object) } else { Err(object) }
+    })
 }
 
 #[test]
@@ -133,10 +124,11 @@ fn services_have_addresses_of_both_families_and_of_further_ranges() {
     let range = json!({"metadata": {"name": "more"}, "spec": {"cidrs": ["192.168.0.0/29"]}});
     api.create(RANGES, range);
     let path = format!("{RANGES}/more");
-    until(&api, &path, |range| range["status"]["conditions"][0]["status"] == "True");
+    wait_for_object(&api, &path, |range| range["status"]["conditions"][0]["status"] == "True");
     api.create(SERVICES, elsewhere);
     // The range is not deleted while a Service uses it.
     api.delete(&path);
-    let held = until(&api, &path, |range| range["status"]["conditions"][0]["status"] == "False");
+    let held =
+        wait_for_object(&api, &path, |range| range["status"]["conditions"][0]["status"] == "False");
     assert_eq!(held["status"]["conditions"][0]["reason"], "Terminating");
 }

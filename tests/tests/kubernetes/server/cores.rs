@@ -5,9 +5,10 @@ use std::process::Command;
 
 use mainstay_tests::api::Connection;
 use mainstay_tests::process::{Directory, mainstay_bench};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, metric, patch, until};
+use crate::support::{MERGE, Server, metric, patch};
 
 const FLAGS: [&str; 2] = ["--cores=4", "--controllers=-*"];
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
@@ -94,7 +95,7 @@ fn an_acknowledged_policy_or_definition_applies_on_every_core() {
     let spec = json!({"group": "a.example", "scope": "Cluster", "names": names, "versions": versions(&[])});
     clients[0]
         .create(definitions, &json!({"metadata": {"name": "things.a.example"}, "spec": spec}));
-    until("it is established", || clients.iter_mut().all(|one| one.get(things).status == 200));
+    wait_for("it is established", || clients.iter_mut().all(|one| one.get(things).status == 200));
     let switch = |writer: &mut Connection, on| {
         let change = json!({"spec": {"versions": versions(if on { &["a"] } else { &[] })}});
         let path = format!("{definitions}/things.a.example");
@@ -115,7 +116,7 @@ fn the_writes_of_one_busy_connection_use_other_cores_and_are_audited_once() {
         .map(|(flag, path)| format!("--audit-{flag}={}", path.display()));
     let server = Server::start_in(directory, &[FLAGS[0], FLAGS[1], &audit[0], &audit[1]]);
     let mut client = server.api.connect();
-    until("creations are handed over", || {
+    wait_for("creations are handed over", || {
         let output = Command::new(mainstay_bench())
             .args(["kube", "--quiet", "--mix=pod-create", "--connections=1", "--clients=64"])
             .args(["--objects=64", "--warmup=0s", "--duration=300ms", "--keep-data"])
@@ -127,7 +128,7 @@ fn the_writes_of_one_busy_connection_use_other_cores_and_are_audited_once() {
     });
     let mut events: Vec<Value> = Vec::new();
     let is_complete = |event: &&Value| event["stage"] == "ResponseComplete";
-    until("each request has its two events", || {
+    wait_for("each request has its two events", || {
         let text = std::fs::read_to_string(&log).unwrap();
         events = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
         !events.is_empty() && 2 * events.iter().filter(is_complete).count() == events.len()

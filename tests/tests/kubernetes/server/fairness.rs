@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
@@ -66,9 +67,7 @@ fn leases_are_renewed_while_lists_storm() {
                 }
             });
         }
-        while lists.load(Ordering::Relaxed) < CLIENTS as u32 {
-            std::thread::sleep(Duration::from_millis(5));
-        }
+        wait_for("the lists begin", || lists.load(Ordering::Relaxed) >= CLIENTS as u32);
         took.extend((0..RENEWALS).map(|renewal| renew(RENEWALS + renewal)));
         over.store(true, Ordering::Relaxed);
     });
@@ -108,13 +107,9 @@ fn a_level_without_seats_refuses_in_the_end() {
     let schema = administrator.create(SCHEMAS, &schema);
     let mut prisoner = kube_api.connect_as("prisoner", &["system:authenticated"]);
     // Each core learns about the change independently.
-    let deadline = Instant::now() + Duration::from_secs(10);
-    let response = loop {
-        let response = prisoner.get("/version");
-        if response.status != 200 || Instant::now() > deadline {
-            break response;
-        }
-    };
+    let response = wait_for("the schema applies", || {
+        Some(prisoner.get("/version")).filter(|response| response.status != 200)
+    });
     assert_eq!(response.status, 429, "{response:?}");
     assert_eq!(response.text(), "Too many requests, please try again later.\n");
     assert_eq!(response.header("retry-after").as_deref(), Some("1"));

@@ -4,10 +4,9 @@ use mainstay_tests::collector::{Collector, Span};
 use mainstay_tests::grpc::{self, Client};
 use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Value, json};
-
-use crate::support::until;
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const PARENT_ID: &str = "b7ad6b7169203331";
@@ -50,7 +49,7 @@ fn an_administrators_trace_continues_through_webhooks_and_the_store() {
     assert_eq!(server.get(&alice, "/version").code, 200);
     let map = json!({"metadata": {"generateName": "a", "labels": {"traced": "yes"}}}).to_string();
     let mut trace = 1;
-    until("the webhook is called", || {
+    wait_for("the webhook is called", || {
         trace += 1;
         let admin = server.admin().clone().saying("traceparent", &traceparent(trace));
         assert_eq!(server.ask(&admin, "POST", MAPS, &map).code, 201);
@@ -170,7 +169,7 @@ fn status_and_flags_are_served_without_secrets() {
         assert_eq!(server.get(&Caller::nobody(), path).code, 403);
         assert_eq!(server.get(&server.user("alice", &[]), path).code, 403);
         let monitor = server.user("monitor", &["system:monitoring"]);
-        until("the monitoring role", || server.get(&monitor, path).code == 200);
+        wait_for("the monitoring role", || server.get(&monitor, path).code == 200);
     }
 }
 
@@ -197,12 +196,12 @@ fn the_metrics_of_watches_are_as_clusterloader2_queries_them() {
     assert_eq!(value("watch_list_duration_seconds_count", &scope), Some(1));
     // The cache follows a resource for as long as it has a watch, and a while longer.
     let revision = last["metadata"]["resourceVersion"].as_str().unwrap().parse().ok();
-    until("the watch cache has the last change", || {
+    wait_for("the watch cache has the last change", || {
         server.get(server.admin(), &format!("{TEMPLATES}?watch=1&timeoutSeconds=1"));
         value("watch_cache_resource_version", "") >= revision
     });
     for name in ["initializations_total", "initialization_duration_seconds_count"] {
-        until(name, || value(&format!("watch_cache_{name}"), version) >= Some(1));
+        wait_for(name, || value(&format!("watch_cache_{name}"), version) >= Some(1));
     }
 }
 

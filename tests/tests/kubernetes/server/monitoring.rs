@@ -7,9 +7,10 @@ use std::process::{Command, Stdio};
 
 use mainstay_tests::http;
 use mainstay_tests::kube::{Caller, TestServer};
+use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
-use crate::support::{Server, until};
+use crate::support::Server;
 
 fn shipped(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../tools/monitoring").join(name)
@@ -93,12 +94,12 @@ fn lists_and_watch_events_are_timed() {
     for _ in 0..3 {
         assert_eq!(client.get(path).status, 200);
     }
-    until("each list is counted once", || count("storage_list", r#"streamed="false""#) == 3);
+    wait_for("each list is counted once", || count("storage_list", r#"streamed="false""#) == 3);
 
     let mut watch = server.api.connect();
     watch.send(format!("GET {path}?watch=1 HTTP/1.1\r\nHost: localhost\r\n\r\n")).unwrap();
     let template = json!({"spec": {"containers": [{"name": "a", "image": "a"}]}});
-    until("both stages are counted", || {
+    wait_for("both stages are counted", || {
         client.create(path, &json!({"metadata": {"generateName": "a"}, "template": template}));
         [r#"stage="storage_to_cache""#, r#"stage="total""#]
             .iter()
@@ -140,7 +141,7 @@ fn the_status_page_shows_live_figures() {
         "--max-memory-bytes=3221225472",
         "--quota-backend-bytes=104857600",
     ]);
-    until("there is a backup", || {
+    wait_for("there is a backup", || {
         !api.get(api.admin(), "/metrics").text.contains("backup_last_success_timestamp_seconds 0")
     });
     http::get_as(&api.server.etcd, "/version", "User-Agent: <i>agent\r\n");

@@ -4,10 +4,11 @@ use std::fs::File;
 use std::process::{Child, Command};
 
 use mainstay_tests::http;
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 use super::monitoring::is_installed;
-use crate::support::{Server, until};
+use crate::support::Server;
 
 const PROTOBUF: &str =
     "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited";
@@ -57,7 +58,7 @@ impl Prometheus {
         let mut prometheus = Prometheus { process, address: String::new() };
         let log = || std::fs::read_to_string(file("prometheus.log")).unwrap();
         let listening = "\"Listening on\" address=";
-        until("Prometheus is ready", || {
+        wait_for("Prometheus is ready", || {
             log().contains("Server is ready") && log().contains(listening)
         });
         prometheus.address = log().split_once(listening).unwrap().1.lines().next().unwrap().into();
@@ -92,7 +93,7 @@ fn prometheus_finds_a_latency_to_within_one_bucket() {
         assert_eq!(server.api.connect().get(path).status, 404);
     }
     let prometheus = Prometheus::scraping(&server);
-    until("a scrape succeeds", || prometheus.number("up") == Some(1.0));
+    wait_for("a scrape succeeds", || prometheus.number("up") == Some(1.0));
     let number = |query: &str| prometheus.number(query).expect(query);
 
     for name in ["apiserver_request_duration_seconds", "apiserver_request_sli_duration_seconds"] {

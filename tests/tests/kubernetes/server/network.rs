@@ -4,7 +4,7 @@ use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::process::Command;
 use std::sync::{Arc, Mutex, mpsc};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
@@ -13,6 +13,7 @@ use mainstay_gate::signer::Signer;
 use mainstay_tests::kube::{Caller, GOOD_YEAR, TestServer};
 use mainstay_tests::process::{Directory, Mainstay, binary};
 use mainstay_tests::tls::{self, Authority};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook};
 use serde_json::{Value, json};
 
@@ -27,14 +28,6 @@ fn token(signer: &Signer, issuer: &str) -> String {
     let message =
         [json!({"alg": "ES256"}), claims].map(|part| BASE64.encode(part.to_string())).join(".");
     format!("{message}.{}", BASE64.encode(signer.sign(message.as_bytes()).unwrap()))
-}
-
-fn eventually(what: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(40);
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
 }
 
 #[test]
@@ -85,7 +78,7 @@ fn certificates_from_plain_openssl_commands_are_verified() {
         ));
         assert_eq!(status, expected, "{bits} bits, {signing} {options}");
     }
-    eventually("the weak key is logged", || api.server.stderr().contains("1024 bits is too weak"));
+    wait_for("the weak key is logged", || api.server.stderr().contains("1024 bits is too weak"));
 }
 
 #[test]
@@ -141,7 +134,7 @@ fn oidc_keys_are_fetched_again_when_none_fits() {
         let keys = discovery::key_set(&[signer.public_key().clone()]).to_string();
         *state.lock().unwrap() = (issuer.clone(), keys.parse().unwrap());
         let caller = Caller::bearer(&token(&signer, &issuer));
-        eventually("the key is accepted", || (0..8).all(|_| api.get(&caller, "/apis").code == 200));
+        wait_for("the key is accepted", || (0..8).all(|_| api.get(&caller, "/apis").code == 200));
     }
 }
 
@@ -192,7 +185,7 @@ fn webhooks_are_routed_to_endpoints_on_request() {
     });
     let path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
     api.create(path, json!({"metadata": {"name": "w"}, "webhooks": [hook]}));
-    eventually("the endpoints are looked up", || {
+    wait_for("the endpoints are looked up", || {
         let path = "/api/v1/namespaces/default/secrets?dryRun=All";
         let response = api.ask(api.admin(), "POST", path, r#"{"metadata":{"name":"s"}}"#);
         response.text.contains("no endpoints available for service")

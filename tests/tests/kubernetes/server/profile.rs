@@ -4,10 +4,11 @@ use std::io::Read as _;
 
 use mainstay_tests::http;
 use mainstay_tests::kube::{Caller, TestServer};
+use mainstay_tests::wait::wait_for;
 use prost::Message;
 use serde_json::json;
 
-use crate::support::{Server, until};
+use crate::support::Server;
 
 const PROFILE: &str = "/debug/pprof/profile";
 
@@ -56,7 +57,7 @@ fn a_profile_names_the_callers_of_busy_code_and_disturbs_no_request() {
     let (mut admin, mut load) = (server.api.connect(), server.api.connect());
     let map = json!({"metadata": {"generateName": "a"}, "data": {"a": "b"}});
     // A busy machine may give the server too little CPU time for one to have a sample.
-    until("a profile shows a request", || {
+    wait_for("a profile shows a request", || {
         let response = std::thread::scope(|scope| {
             let profile = scope.spawn(|| admin.get(&format!("{PROFILE}?seconds=1")));
             while !profile.is_finished() {
@@ -84,7 +85,7 @@ fn one_profile_runs_at_a_time_and_ends_with_its_client_or_the_server() {
     let begin = || {
         let mut client = server.api.connect();
         client.begin("GET", &format!("{PROFILE}?seconds=300"), "", 0).unwrap();
-        until("it samples", || pipes() > idle);
+        wait_for("it samples", || pipes() > idle);
         client
     };
     let first = begin();
@@ -94,8 +95,8 @@ fn one_profile_runs_at_a_time_and_ends_with_its_client_or_the_server() {
     assert_eq!(admin.get(&format!("{PROFILE}?seconds=301")).status, 400);
     assert_eq!(admin.get("/debug/pprof/heap").status, 404);
     drop(first);
-    until("the next may begin", || admin.get(&format!("{PROFILE}?seconds=1")).status == 200);
-    until("its pipes are closed", || pipes() <= idle);
+    wait_for("the next may begin", || admin.get(&format!("{PROFILE}?seconds=1")).status == 200);
+    wait_for("its pipes are closed", || pipes() <= idle);
 
     let mut last = begin();
     server.process.signal("TERM");

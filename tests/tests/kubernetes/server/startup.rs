@@ -2,9 +2,9 @@
 
 use std::net::TcpStream;
 use std::thread;
-use std::time::{Duration, Instant};
 
 use mainstay_tests::kubernetes::Api;
+use mainstay_tests::wait::Wait;
 use serde_json::{Value, json};
 
 use crate::extensions::custom_resources::DEFINITIONS;
@@ -39,11 +39,7 @@ fn custom_resources_are_never_missing_after_a_restart() {
     process.stop();
     thread::scope(|scope| {
         let first = scope.spawn(|| {
-            let deadline = Instant::now() + Duration::from_secs(60);
-            while TcpStream::connect(listening).is_err() {
-                assert!(Instant::now() < deadline, "the server does not listen");
-                thread::sleep(Duration::from_millis(1));
-            }
+            Wait::EAGER.until("the server listens", || TcpStream::connect(listening).is_ok());
             address.connect().get(&last).status
         });
         let _server = Server::start_in(directory, &flags);

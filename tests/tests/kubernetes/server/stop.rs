@@ -7,12 +7,12 @@ use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::raw::{self, flag, kind};
+use mainstay_tests::wait::{Wait, wait_for};
 use serde_json::json;
 
-use crate::support::{Server, read_events, until};
+use crate::support::{Server, read_events};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 #[test]
 fn early_readiness_check_waits_for_startup() {
@@ -20,12 +20,9 @@ fn early_readiness_check_waits_for_startup() {
     let (address, flag) = (format!("127.0.0.1:{port}"), format!("--secure-port={port}"));
     std::thread::scope(|scope| {
         let starting = scope.spawn(|| Mainstay::serve(directory.path(), &["--cores=1", &flag]));
-        let begun = Instant::now();
         let has_certificates = || directory.path().join("admin.kubeconfig").exists();
-        while !has_certificates() || TcpStream::connect(&address).is_err() {
-            assert!(begun.elapsed() < TIMEOUT, "it listens");
-            std::thread::sleep(Duration::from_millis(1));
-        }
+        Wait::EAGER
+            .until("it listens", || has_certificates() && TcpStream::connect(&address).is_ok());
         let mut connection = ApiServer::at(&address, directory.path()).connect();
         let sent_at = Instant::now();
         let response = connection.get("/readyz");
@@ -52,21 +49,13 @@ fn graceful_shutdown_drains_requests() {
 
     let begun = Instant::now();
     server.signal("TERM");
-    while reader.get("/readyz").status == 200 {
-        assert!(begun.elapsed() < TIMEOUT, "load balancers are told");
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    wait_for("load balancers are told", || reader.get("/readyz").status != 200);
     assert_eq!(reader.get(MAPS).status, 200, "and everybody is served as before");
 
     // After the delay, new requests are rejected.
-    let refused = loop {
-        let response = reader.get(MAPS);
-        if response.status != 200 {
-            break response;
-        }
-        assert!(begun.elapsed() < TIMEOUT, "nothing new begins");
-        std::thread::sleep(Duration::from_millis(50));
-    };
+    let refused = wait_for("nothing new begins", || {
+        Some(reader.get(MAPS)).filter(|response| response.status != 200)
+    });
     assert!(begun.elapsed() > Duration::from_millis(4900), "{:?}", begun.elapsed());
     assert_eq!(refused.status, 429, "{refused:?}");
     assert_eq!(refused.text(), "The apiserver is shutting down, please try again later.\n");
@@ -92,7 +81,7 @@ fn assert_running_request_finishes(server: Mainstay, api: &ApiServer) {
     let address = reader.peer_address();
 
     server.signal("TERM");
-    until("the listener is closed", || TcpStream::connect(address).is_err());
+    wait_for("the listener is closed", || TcpStream::connect(address).is_err());
     let refused = reader.get(MAPS);
     assert_eq!((refused.status, refused.header("retry-after").as_deref()), (503, Some("1")));
     // Longer than the three seconds that connections get at the very end.

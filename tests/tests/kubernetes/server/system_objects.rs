@@ -2,11 +2,12 @@
 
 use mainstay_tests::api::Connection;
 use mainstay_tests::process::Directory;
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook};
 use serde_json::{Value, json};
 
 use crate::admission::scope::register;
-use crate::support::{MERGE, Server, patch, until};
+use crate::support::{MERGE, Server, patch};
 
 const RANGE: &str = "/apis/networking.k8s.io/v1/servicecidrs/kubernetes";
 const TRUST: &str = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication";
@@ -31,7 +32,7 @@ fn deleted_system_objects_are_created_again() {
         LEASES,
     ];
     let before = paths.map(|path| {
-        until(path, || client.get(path).status == 200);
+        wait_for(path, || client.get(path).status == 200);
         let before =
             (client.get(path).json()["metadata"]["uid"].clone(), content(&mut client, path));
         assert_eq!(client.ask("DELETE", path, "", None).status, 200, "{path}");
@@ -41,13 +42,13 @@ fn deleted_system_objects_are_created_again() {
     assert_eq!(client.put(&format!("{LEASES}/finalize"), &finalized).status, 200);
 
     for (path, (uid, expected)) in paths.into_iter().zip(before) {
-        until(path, || {
+        wait_for(path, || {
             let response = client.get(path);
             response.status == 200 && response.json()["metadata"]["uid"] != uid
         });
         assert_eq!(content(&mut client, path), expected, "{path}");
     }
-    until("the ServiceCIDR is ready", || {
+    wait_for("the ServiceCIDR is ready", || {
         client.get(RANGE).json()["status"]["conditions"][0]["status"] == "True"
     });
 }
@@ -60,7 +61,7 @@ fn a_removed_client_ca_is_published_again() {
     assert!(published.is_string());
     let emptied = json!({"data": {"client-ca-file": null}});
     assert_eq!(patch(&mut client, TRUST, MERGE, &emptied).status, 200);
-    until("the CA is back", || client.get(TRUST).json()["data"]["client-ca-file"] == published);
+    wait_for("the CA is back", || client.get(TRUST).json()["data"]["client-ca-file"] == published);
 }
 
 #[test]
@@ -85,7 +86,7 @@ fn a_broken_webhook_does_not_keep_a_server_from_becoming_ready() {
     let server =
         Server::start_in(server.directory, &["--cores=1", "--advertise-address=192.0.2.2"]);
     let mut client = server.api.connect();
-    until("it is ready", || client.get("/readyz").status == 200);
+    wait_for("it is ready", || client.get("/readyz").status == 200);
     server.process.wait_for_log("a system object was refused");
 }
 
@@ -121,7 +122,7 @@ fn a_server_has_a_lease_and_deletes_the_expired_ones_of_others() {
     const LABEL: &str = "apiserver.kubernetes.io/identity";
     let own = |client: &mut Connection| {
         let path = format!("{ALL}?labelSelector={LABEL}%3Dkube-apiserver,kubernetes.io/hostname");
-        until("the server has a Lease", || client.get(&path).json()["items"] != json!([]));
+        wait_for("the server has a Lease", || client.get(&path).json()["items"] != json!([]));
         client.get(&path).json()["items"][0].take()
     };
     let server = Server::start(&["--cores=1"]);
@@ -144,7 +145,7 @@ fn a_server_has_a_lease_and_deletes_the_expired_ones_of_others() {
     assert!(server.process.stop().success());
     let server = Server::start_in(server.directory, &["--cores=1"]);
     let mut client = server.api.connect();
-    until("the expired Lease is gone", || client.get(&format!("{ALL}/gone")).status == 404);
+    wait_for("the expired Lease is gone", || client.get(&format!("{ALL}/gone")).status == 404);
     assert_ne!(own(&mut client)["spec"]["renewTime"], old["renewTime"]);
     for kept in ["alive", "foreign"] {
         assert_eq!(client.get(&format!("{ALL}/{kept}")).status, 200, "{kept}");
@@ -156,13 +157,13 @@ fn token_tracking_keeps_its_first_valid_date() {
     let mut server = Server::start(&["--cores=1"]);
     for (written, is_kept) in [("2020-02-30", false), ("2020-02-20", true)] {
         let mut client = server.api.connect();
-        until("tokens are tracked", || client.get(TRACKING).status == 200);
+        wait_for("tokens are tracked", || client.get(TRACKING).status == 200);
         let change = json!({"data": {"since": written}});
         assert_eq!(patch(&mut client, TRACKING, MERGE, &change).status, 200);
         assert!(server.process.stop().success());
         server = Server::start_in(server.directory, &["--cores=1"]);
         let mut client = server.api.connect();
-        until(written, || (client.get(TRACKING).json()["data"]["since"] == written) == is_kept);
+        wait_for(written, || (client.get(TRACKING).json()["data"]["since"] == written) == is_kept);
     }
 }
 

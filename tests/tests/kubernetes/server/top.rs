@@ -6,10 +6,11 @@ use mainstay_tests::api::Connection;
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::{http, users};
 use serde_json::{Value, json};
 
-use crate::support::{Server, read_events, until};
+use crate::support::{Server, read_events};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const MASTERS: &[&str] = &["system:masters"];
@@ -47,7 +48,7 @@ fn requests_bytes_watches_and_stored_size_go_to_their_user_agent_and_resource() 
     let mut watch = server.api.connect_as("watcher", MASTERS);
     let path = format!("{MAPS}?watch=1&fieldSelector=metadata.name=large");
     watch.begin("GET", &path, "User-Agent: informer\r\n", 0).unwrap();
-    until("it watches", || report(&mut admin, "by=user")["total"]["watches"] == 1);
+    wait_for("it watches", || report(&mut admin, "by=user")["total"]["watches"] == 1);
     let body = json!({"metadata": {"name": "large"}, "data": {"a": "a".repeat(100_000)}});
     let mut writer = server.api.connect_as("writer", MASTERS);
     let lines = "User-Agent: deployer\r\nContent-Type: application/json\r\n";
@@ -64,7 +65,7 @@ fn requests_bytes_watches_and_stored_size_go_to_their_user_agent_and_resource() 
     assert!((100_000.0..102_000.0).contains(&figure(wrote, "writtenBytes")), "{wrote}");
     row(&all, json!({"user": "writer", "resource": "deployments.apps", "requests": 1}));
     // The watch's core may count the event after the client has it.
-    until("the event is counted", || {
+    wait_for("the event is counted", || {
         let all = report(&mut admin, "by=user,agent");
         let watched = row(&all, json!({"user": "watcher", "agent": "informer", "watches": 1}));
         figure(watched, "sentBytes") > 100_000.0 && figure(watched, "cpuSeconds") > 0.0
@@ -81,7 +82,7 @@ fn requests_bytes_watches_and_stored_size_go_to_their_user_agent_and_resource() 
     let has_written = |row: &Value| row["user"] == "writer" && row["writtenBytes"] != 0;
     assert!(!rows(&period).iter().any(has_written), "{period}");
     drop(watch);
-    until("the watch is closed", || report(&mut admin, "by=user")["total"]["watches"] == 0);
+    wait_for("the watch is closed", || report(&mut admin, "by=user")["total"]["watches"] == 0);
 }
 
 #[test]
@@ -144,12 +145,12 @@ fn the_command_needs_permission_and_escapes_names() {
     let config = json!({"clusters": [{"cluster": cluster}], "users": [{"user": {"token": token}}]});
     std::fs::write(&file, config.to_string()).unwrap();
     let viewer = format!("--kubeconfig={} --total -o json", file.display());
-    until("it is refused", || {
+    wait_for("it is refused", || {
         top(&viewer).unwrap_err().contains("needs `get` on the non-resource URL")
     });
     let rules = json!([{"nonResourceURLs": ["/debug/top"], "verbs": ["get"]}]);
     api.allow("system:serviceaccount:default:viewer", "", rules);
-    until("it is allowed", || {
+    wait_for("it is allowed", || {
         top(&viewer).is_ok_and(|json| json.contains("\"processCpuSeconds\":"))
     });
 
@@ -182,10 +183,10 @@ fn etcd_clients_are_shown_to_root() {
         serde_json::from_str(&top(&format!("{flags} --user=root:rp --by={labels}")).unwrap())
             .unwrap()
     };
-    until("it watches", || by("user")["total"]["watches"] == 1);
+    wait_for("it watches", || by("user")["total"]["watches"] == 1);
     bob.ok(&["put", "b/key", &"v".repeat(10_000)]);
     let own = json!({"user": "etcd:bob", "resource": "b/", "watches": 1, "writtenBytes": 10_005});
-    until("the event is sent", || {
+    wait_for("the event is sent", || {
         figure(row(&by("user,resource"), own.clone()), "sentBytes") > 10_000.0
     });
     let early = json!({"user": "etcd:127.0.0.1", "resource": "/early/", "requests": 1});

@@ -3,10 +3,11 @@
 use mainstay_tests::api::{Connection, Response};
 use mainstay_tests::http;
 use mainstay_tests::process::Directory;
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, patch, until};
+use crate::support::{MERGE, Server, patch};
 
 const SECRETS: &str = "/api/v1/namespaces/default/secrets";
 const OPTION: &str = "ignoreStoreReadErrorWithClusterBreakingPotential";
@@ -157,10 +158,10 @@ fn a_corrupt_object_is_deleted_with_a_verb_of_its_own() {
     let by_query = user.ask("DELETE", &format!("{b}?{OPTION}=true"), "", None);
     assert_eq!([deleted.status, by_query.status], [200, 200]);
     assert_eq!([&a, &b, SECRETS].map(|path| admin.get(path).status), [404, 404, 200]);
-    until("the server is ready", || admin.get("/readyz").status == 200);
+    wait_for("the server is ready", || admin.get("/readyz").status == 200);
     for response in [refused, deleted, by_query] {
         let id = response.header("audit-id").unwrap();
-        until("the audit event has the annotation", || {
+        wait_for("the audit event has the annotation", || {
             let log = std::fs::read_to_string(server.directory.path().join("audit.log")).unwrap();
             let annotation = "apiserver.k8s.io/unsafe-delete-ignore-read-error";
             log.lines().any(|line| line.contains(&id) && line.contains(annotation))

@@ -1,19 +1,16 @@
 //! Encryption at rest, with static keys and with a KMS v2 plugin.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::http;
 use mainstay_tests::kms::Vault;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
 const SECRETS: &str = "/api/v1/namespaces/default/secrets";
-
-/// The timeout for the server's background work.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 const ONE: (&str, &str) = ("one", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
 const TWO: (&str, &str) = ("two", "ICECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
@@ -117,16 +114,6 @@ fn rewrite(administrator: &mut Connection, name: &str) {
     assert_eq!(response.status, 200, "{}", response.text());
 }
 
-/// Polls until the condition holds.
-#[track_caller]
-fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !is_so() {
-        assert!(Instant::now() < deadline, "{what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}
-
 #[test]
 fn secrets_are_encrypted_and_keys_rotate() {
     let mut fixture = Fixture::new(&with_keys(&[ONE]), &[]);
@@ -158,7 +145,7 @@ fn keys_rotate_while_the_server_runs() {
         let is_taken = || {
             fixture.server().stderr().matches("encryption configuration reloaded").count() == taken
         };
-        until("the file is taken", is_taken);
+        wait_for("the file is taken", is_taken);
     };
     change(&fixture, &with_keys(&steps[0]));
     create(&mut administrator, "between");
@@ -178,7 +165,7 @@ fn keys_rotate_while_the_server_runs() {
 
     // An invalid configuration is ignored.
     std::fs::write(&fixture.config, "{").expect("a file");
-    until("it is told", || {
+    wait_for("it is told", || {
         fixture.server().stderr().contains("keeping the previous configuration")
     });
     create(&mut administrator, "last");
@@ -193,7 +180,7 @@ fn kms_v2_plugin() {
     let service = vault.serve(&socket);
     let mut fixture = Fixture::new(&with_service(&socket), &[]);
     let mut administrator = fixture.start();
-    until("the service is known", || administrator.get("/readyz/kms-provider-0").status == 200);
+    wait_for("the service is known", || administrator.get("/readyz/kms-provider-0").status == 200);
     for number in 0..5 {
         create(&mut administrator, &format!("s{number}"));
     }
@@ -213,11 +200,11 @@ fn kms_v2_plugin() {
     assert!((1..=2).contains(&decrypted), "{decrypted} times, by two cores at most");
 
     // Reads do not wait for the first probe, which has another error if it is cut off halfway.
-    until("it is probed", || administrator.get("/readyz/kms-provider-0").status == 200);
+    wait_for("it is probed", || administrator.get("/readyz/kms-provider-0").status == 200);
 
     // With the plugin down, cached keys keep working and readiness fails.
     drop(service);
-    until("it is missed", || administrator.get("/readyz/kms-provider-0").status == 500);
+    wait_for("it is missed", || administrator.get("/readyz/kms-provider-0").status == 500);
     let reported = administrator.get("/readyz/kms-provider-0").text();
     let expected = "failed to perform status section of the healthz check for KMS Provider vault";
     assert!(reported.contains(expected) && reported.contains("kms.sock"), "{reported}");
@@ -234,7 +221,7 @@ fn kms_v2_plugin() {
     // rewritten.
     vault.state().key_id = "key-2".to_owned();
     let service = vault.serve(&socket);
-    until("it is back", || administrator.get("/healthz/kms-provider-0").status == 200);
+    wait_for("it is back", || administrator.get("/healthz/kms-provider-0").status == 200);
     assert_eq!(administrator.get("/healthz/kms-providers").text(), "ok");
     let is_by = |fixture: &Fixture, name: &str, key: &str| {
         let stored = fixture.stored(name);
@@ -263,7 +250,7 @@ fn kms_v2_plugin() {
     assert_eq!(administrator.post(SECRETS, &secret).status, 500);
     vault.state().healthz = "sealed".to_owned();
     let _service = vault.serve(&socket);
-    until("it tells how it is", || {
+    wait_for("it tells how it is", || {
         let reported = administrator.get("/readyz/kms-provider-0").text();
         reported.contains("got unexpected healthz status: sealed")
     });
@@ -281,12 +268,12 @@ fn a_value_that_cannot_be_decrypted_fails_readiness_until_it_is_gone() {
     assert!(administrator.get("/readyz").text().contains("[-]decryption failed"));
     assert!(administrator.get("/readyz/decryption").text().contains("secrets/default/missed"));
     administrator.create("/api/v1/namespaces", &json!({"metadata": {"name": "fresh"}}));
-    until("the controllers go on", || {
+    wait_for("the controllers go on", || {
         administrator.get("/api/v1/namespaces/fresh/serviceaccounts/default").status == 200
     });
     let request = json!({"key": base64("/registry/secrets/default/missed")}).to_string();
     http::post(&fixture.server().etcd, "/v3/kv/deleterange", &request);
-    until("it is ready", || administrator.get("/readyz").status == 200);
+    wait_for("it is ready", || administrator.get("/readyz").status == 200);
 }
 
 #[test]
@@ -305,14 +292,14 @@ fn controllers_catch_up_with_an_object_whose_key_returns() {
     std::fs::write(&fixture.config, with_keys(&[TWO])).expect("a file");
     let mut administrator = fixture.start();
     assert_eq!(administrator.ask("DELETE", &format!("{MAPS}/owner"), "", None).status, 200);
-    until("the readable dependent is collected", || {
+    wait_for("the readable dependent is collected", || {
         administrator.get(&format!("{MAPS}/owned")).status == 404
     });
     std::fs::write(&fixture.config, with_keys(&[TWO, ONE])).expect("a file");
-    until("it is ready", || administrator.get("/readyz").status == 200);
+    wait_for("it is ready", || administrator.get("/readyz").status == 200);
     // The controllers list again after their next event.
     administrator.create(MAPS, &json!({"metadata": {"name": "next"}}));
-    until("the Secret is collected", || {
+    wait_for("the Secret is collected", || {
         administrator.get(&format!("{SECRETS}/owned")).status == 404
     });
 }
@@ -325,7 +312,7 @@ fn a_kms_plugin_may_listen_on_an_abstract_socket() {
     let _service = Vault::new("key-1").serve(Path::new(&format!("\0{name}")));
     let mut fixture = Fixture::new(&with_service(Path::new(&format!("/@{name}"))), &[]);
     let mut administrator = fixture.start();
-    until("the service is known", || administrator.get("/readyz/kms-provider-0").status == 200);
+    wait_for("the service is known", || administrator.get("/readyz/kms-provider-0").status == 200);
     create(&mut administrator, "s");
     fixture.is_stored_by("s", "k8s:enc:kms:v2:vault:");
 }

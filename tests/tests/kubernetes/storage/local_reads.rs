@@ -6,9 +6,8 @@ use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
-
-use crate::support::until;
 
 const PODS: &str = "/api/v1/namespaces/default/pods";
 const RANGES: &str = "/api/v1/namespaces/default/limitranges";
@@ -56,7 +55,7 @@ fn writes_and_stale_reads_do_not_read_an_external_etcd() {
         assert_eq!(client.get(&list).json()["items"], json!([]));
     };
     // The first rounds fill the cache, and background tasks read now and then.
-    until("a round reads nothing", || {
+    wait_for("a round reads nothing", || {
         let before = reads(&store);
         round(&mut client);
         reads(&store) == before
@@ -89,7 +88,7 @@ fn a_member_without_the_others_ends_watches_and_serves_nothing_from_before_its_s
         Cluster::start(Options { kubernetes: true, ..Options::three(Kind::Mainstay) });
     let apis = [0, 1].map(|one| ApiServer::at(cluster.kubernetes(one).unwrap(), cluster.data(one)));
     let mut client = apis[0].connect();
-    until("the member is ready", || client.get("/readyz").status == 200);
+    wait_for("the member is ready", || client.get("/readyz").status == 200);
     let created = client.create(PODS, &pod("p"));
     let watch = format!("{PODS}?watch=1&resourceVersion={}", version(&created));
     let stale = format!("{PODS}?resourceVersion=0&timeout=1s");
@@ -107,23 +106,25 @@ fn a_member_without_the_others_ends_watches_and_serves_nothing_from_before_its_s
     assert_eq!(client.get(&watch).status, 429);
     assert_eq!(client.get(&stale).json()["items"][0]["metadata"]["name"], "p");
     set_others(&cluster, Cluster::resume);
-    until("watches work again", || client.get(&format!("{watch}&timeoutSeconds=1")).status == 200);
+    wait_for("watches work again", || {
+        client.get(&format!("{watch}&timeoutSeconds=1")).status == 200
+    });
 
     cluster.kill(0);
     let deletion = format!("{PODS}/p?gracePeriodSeconds=0");
-    until("the pod is deleted", || {
+    wait_for("the pod is deleted", || {
         apis[1].connect().ask("DELETE", &deletion, "", None).status == 404
     });
     set_others(&cluster, Cluster::pause);
     cluster.start_member(0);
     let address = cluster.kubernetes(0).unwrap().parse().unwrap();
-    until("the member listens", || {
+    wait_for("the member listens", || {
         std::net::TcpStream::connect_timeout(&address, Duration::from_secs(1)).is_ok()
     });
     let listed = apis[0].connect().get(&stale);
     assert!(listed.status >= 500, "{}", listed.text());
     set_others(&cluster, Cluster::resume);
-    until("the member has caught up", || {
+    wait_for("the member has caught up", || {
         apis[0].connect().get(&stale).json()["items"] == json!([])
     });
 }

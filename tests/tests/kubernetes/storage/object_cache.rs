@@ -6,10 +6,11 @@ use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
-use crate::support::{Server, read_events, until};
+use crate::support::{Server, read_events};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
@@ -59,7 +60,7 @@ fn consistent_lists_of_an_external_etcd_fetch_no_objects_and_have_their_cost() {
     };
     let mut round = 0;
     // The first round fills the cache, and background tasks read now and then.
-    until("a round fetches less than one object", || {
+    wait_for("a round fetches less than one object", || {
         round += 1;
         let name = format!("new{round}");
         other.create(MAPS, &json!({"metadata": {"name": name}}));
@@ -92,7 +93,7 @@ fn consistent_lists_of_an_external_etcd_fetch_no_objects_and_have_their_cost() {
     let token = first["metadata"]["continue"].as_str().unwrap();
     assert_eq!(client.get(&format!("{MAPS}?continue={token}")).status, 410);
 
-    until("a list takes several seats", || {
+    wait_for("a list takes several seats", || {
         client.get(MAPS);
         let page = client.get("/metrics").text();
         let [seats, requests] = ["sum", "count"].map(|part| {
@@ -113,8 +114,8 @@ fn a_get_notices_a_restored_etcd_that_has_passed_its_former_revision() {
     cluster.stop(0);
     assert!(Command::new("cp").arg("-a").args([&data, &copy]).status().unwrap().success());
     cluster.start_member(0);
-    until("it is changed", || client.put(&path, &map("undone")).status == 200);
-    until("it is cached", || {
+    wait_for("it is changed", || client.put(&path, &map("undone")).status == 200);
+    wait_for("it is cached", || {
         client.get(&format!("{MAPS}?resourceVersion=0")).text().contains("undone")
     });
     server.process.signal("STOP");
@@ -125,7 +126,7 @@ fn a_get_notices_a_restored_etcd_that_has_passed_its_former_revision() {
     cluster.wait_healthy();
     (0..300).for_each(|_| drop(put(cluster.client(0), "/elsewhere", "")));
     server.process.signal("CONT");
-    until("etcd is reached", || client.get(&path).status == 200);
+    wait_for("etcd is reached", || client.get(&path).status == 200);
     assert_eq!(client.get(&path).json()["data"]["state"], "restored");
     assert!(client.get(MAPS).text().contains("restored"));
 }
@@ -137,7 +138,7 @@ fn the_cache_is_dropped_when_an_external_etcd_is_restored() {
     let mut client = server.api.connect();
     let create = |client: &mut Connection, name: &str| {
         let map = json!({"metadata": {"name": name, "labels": {"a": "b"}}});
-        until("it is created", || matches!(client.post(MAPS, &map).status, 201 | 409));
+        wait_for("it is created", || matches!(client.post(MAPS, &map).status, 201 | 409));
     };
     let (data, copy) = (cluster.data(0).to_owned(), cluster.data(0).with_extension("copy"));
     let restart = |cluster: &mut Cluster, meanwhile: &dyn Fn()| {
@@ -196,10 +197,10 @@ fn assert_foreign_values_are_served_as_own_ones(server: &Server, store: &str) {
     }
     assert_eq!(client.get("/api/v1/namespaces/default/endpoints").status, 200);
     assert_eq!(client.get(MAPS).status, 200);
-    until("readiness names the key", || client.get("/readyz/decoding").text().contains(KEY));
+    wait_for("readiness names the key", || client.get("/readyz/decoding").text().contains(KEY));
     assert_eq!([client.get("/readyz").status, client.get("/livez").status], [500, 200]);
     put(store, KEY, value);
-    until("the server is ready again", || client.get("/readyz").status == 200);
+    wait_for("the server is ready again", || client.get("/readyz").status == 200);
     assert_eq!(names(&client.get(ENDPOINTS).json()), ["old"]);
 }
 
@@ -232,7 +233,7 @@ fn imported_objects_are_converted_before_their_first_list() {
     drop(process);
     let server = Server::start_in(directory, &[]);
     let mut client = server.api.connect();
-    until("they are converted", || {
+    wait_for("they are converted", || {
         let bytes = crate::support::metric(&mut client, "mainstay_cache_bytes", "decoded_objects");
         bytes[0] >= OBJECTS * LEAST_JSON_BYTES
     });

@@ -8,9 +8,10 @@ use mainstay_tests::etcd::{self, Etcd};
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Authority};
+use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
-use crate::support::{read_events, until};
+use crate::support::read_events;
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
@@ -63,7 +64,7 @@ fn stalled_watchers_share_an_etcd_watch_block_nobody_and_miss_nothing() {
     };
     let mut watchers: Vec<Connection> = (0..2 * WATCHERS).map(|_| watch()).collect();
     // The server's own informers share it too.
-    until("one etcd watch is left", || etcd_watches() == Some(1));
+    wait_for("one etcd watch is left", || etcd_watches() == Some(1));
     watchers.truncate(WATCHERS);
 
     let filler = "x".repeat(200_000);
@@ -115,7 +116,7 @@ fn silent_members_are_avoided_and_stale_reads_need_no_quorum() {
         watch.send("").unwrap();
         assert_eq!(watch.receive(12).unwrap(), b"HTTP/1.1 200");
         cluster.pause(member);
-        until("six writes in a row succeed", || (0..6).all(|_| creates(&mut client)));
+        wait_for("six writes in a row succeed", || (0..6).all(|_| creates(&mut client)));
         client.create(ranges, &json!({"metadata": {"name": name}}));
         assert_eq!(read_events(&mut watch, 1)[0]["object"]["metadata"]["name"], name);
         cluster.resume(member);
@@ -132,7 +133,7 @@ fn silent_members_are_avoided_and_stale_reads_need_no_quorum() {
     cluster.kill(followers[0]);
     cluster.kill(followers[1]);
     for (token, mut client) in [remote, own] {
-        until("the server has lost its quorum", || client.get("/readyz").status == 500);
+        wait_for("the server has lost its quorum", || client.get("/readyz").status == 500);
         let review = json!({"spec": {"token": token}});
         let reviewed = client.create("/apis/authentication.k8s.io/v1/tokenreviews", &review);
         assert_eq!(reviewed["status"]["authenticated"], true, "{reviewed}");
@@ -171,7 +172,9 @@ fn renewed_client_certificate_is_used_for_the_next_connection() {
     let url = format!("https://{}", etcd.address);
     std::thread::scope(|threads| {
         let starting = threads.spawn(|| frontend(&url, &flags.each_ref().map(String::as_str)));
-        until("etcd has rejected the certificate", || etcd.stderr().contains("unknown authority"));
+        wait_for("etcd has rejected the certificate", || {
+            etcd.stderr().contains("unknown authority")
+        });
         install(authority.sign("apiserver", &[], 3));
         assert!(creates(&mut starting.join().unwrap().api.connect()));
     });
@@ -195,7 +198,7 @@ fn readiness_includes_the_stores_of_overrides() {
     let apart = format!("--etcd-servers-overrides=/events#http://{}", events.etcd);
     let server = frontend(&format!("http://{}", main.etcd), &[&apart]);
     let mut client = server.api.connect();
-    until("the server is ready", || client.get("/readyz").status == 200);
+    wait_for("the server is ready", || client.get("/readyz").status == 200);
     events.kill();
     assert!(client.get("/readyz").text().contains("[-]etcd-override-readiness-0 failed"));
     assert_eq!(client.get("/readyz?exclude=etcd-override-readiness-0").status, 200);

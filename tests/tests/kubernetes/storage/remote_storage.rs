@@ -10,10 +10,9 @@ use mainstay_tests::http;
 use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Authority};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
-
-use crate::support::until;
 
 const WHAT: &str = "API servers on an etcd elsewhere";
 
@@ -91,7 +90,7 @@ fn two_api_servers_share_a_quota() {
     let secrets = "/api/v1/namespaces/q/secrets";
     // Like kube-apiserver, a server enforces a quota once its watch has delivered it.
     for api in &apis {
-        until("each server knows the quota", || {
+        wait_for("each server knows the quota", || {
             let cached = api.connect().get("/api/v1/resourcequotas?resourceVersion=0").json();
             cached["items"][0]["metadata"]["name"] == "few"
         });
@@ -118,12 +117,8 @@ fn two_api_servers_share_a_quota() {
     // Deleted objects free their quota once no write can still be in flight.
     let gone = administrator.ask("DELETE", secrets, "", None);
     assert_eq!(gone.status, 200, "{}", gone.text());
-    let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
     let more = json!({"metadata": {"name": "more"}});
-    while apis[1].connect().post(secrets, &more).status != 201 {
-        assert!(std::time::Instant::now() < deadline, "there is room again");
-        std::thread::sleep(std::time::Duration::from_millis(200));
-    }
+    wait_for("there is room again", || apis[1].connect().post(secrets, &more).status == 201);
 }
 
 #[test]

@@ -4,6 +4,7 @@
 use std::thread::Scope;
 
 use mainstay_tests::api::{Connection, Response};
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 use super::super::RBAC;
@@ -13,7 +14,7 @@ use super::resources::{
 };
 use super::shapes::{inflated, list, members, nested, numbered, with};
 use super::{Choose as _, Run};
-use crate::support::{APPLY, MERGE, until};
+use crate::support::{APPLY, MERGE};
 
 /// A user at work on one resource, in a namespace of its own.
 struct Tenant<'a> {
@@ -54,7 +55,7 @@ impl<'a> Tenant<'a> {
 
         let collection = format!("{}{scope}/{plural}", root_of(&resource.api_version));
         let mut connection = run.server.api.connect_as(&name, &[]).patiently();
-        until("the binding applies", || {
+        wait_for("the binding applies", || {
             connection.ask("POST", &collection, "", Some("[".into())).status != 403
         });
         let mut object = resource.valid_object();

@@ -1,9 +1,8 @@
 //! The served resources and formats, and a valid object of each resource.
 
 use mainstay_tests::api::Connection;
+use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
-
-use crate::support::until;
 
 pub(super) const JSON: &str = "application/json";
 pub(super) const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
@@ -97,5 +96,5 @@ pub(super) fn define_things(admin: &mut Connection) {
     let spec = json!({"group": "example.com", "scope": "Namespaced", "names": names, "versions": [version]});
     let definition = json!({"metadata": {"name": "things.example.com"}, "spec": spec});
     admin.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &definition);
-    until("things are served", || admin.get("/apis/example.com/v1").status == 200);
+    wait_for("things are served", || admin.get("/apis/example.com/v1").status == 200);
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook, base64, verdict};
 use serde_json::{Value, json};
 
@@ -14,7 +15,7 @@ use super::super::super::RBAC;
 use super::super::resources::{Resource, define_things, discover};
 use super::super::shapes::members;
 use super::actions::{deepening_patch, doubling_patch};
-use crate::support::{MERGE, patch, until};
+use crate::support::{MERGE, patch};
 
 pub(super) const BUDGET_BYTES: usize = 512 << 20;
 pub(super) const DESCRIPTORS: usize = 640;
@@ -147,7 +148,9 @@ impl Servers {
             ..Options::three(Kind::Mainstay)
         };
         let cluster = Cluster::start_from(options, Some(&capped(&files)));
-        until("all members serve", || (0..3).all(|one| cluster.log(one).contains("Kubernetes:")));
+        wait_for("all members serve", || {
+            (0..3).all(|one| cluster.log(one).contains("Kubernetes:"))
+        });
         Servers {
             apis: (0..3)
                 .map(|one| ApiServer::at(cluster.kubernetes(one).unwrap(), cluster.data(one)))
@@ -207,7 +210,7 @@ impl Servers {
                 &json!({"metadata": {"name": "a"}, "webhooks": [hook]}),
             );
         }
-        until("the binding applies", || {
+        wait_for("the binding applies", || {
             self.apis
                 .iter()
                 .all(|api| api.connect_as("tenant", &[]).get("/api/v1/nodes").status == 200)
