@@ -1,9 +1,11 @@
-//! A small Kubernetes API client: JSON over one persistent HTTP/1.1 connection.
+//! The tests' Kubernetes client. [`ApiServer`] sends each request on a new connection, and a
+//! [`Connection`] sends several on one, so that the same core serves them.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use rustls::{ClientConnection, StreamOwned};
 use serde_json::Value;
@@ -13,6 +15,7 @@ use tokio_util::compat::{FuturesAsyncReadCompatExt as _, TokioAsyncReadCompatExt
 pub use crate::compat::api::*;
 use crate::process::Mainstay;
 use crate::tls::{self, Identity};
+use crate::wait::{TIMEOUT, wait_for};
 
 /// A response, with its raw head.
 #[derive(Debug, Clone)]
@@ -33,17 +36,62 @@ impl Response {
 
     /// A response header, by case-insensitive name.
     pub fn header(&self, name: &str) -> Option<String> {
-        let mut lines = self.head.lines().filter_map(|line| line.split_once(": "));
-        lines.find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value.to_owned())
+        self.headers(name).next()
+    }
+
+    /// The values of all `Warning` headers.
+    #[doc(hidden)]
+    pub fn warnings(&self) -> Vec<String> {
+        self.headers("warning").collect()
+    }
+
+    /// The message of a `Status`. It is empty for any other body.
+    #[doc(hidden)]
+    pub fn message(&self) -> String {
+        let status: Value = serde_json::from_slice(&self.body).unwrap_or_default();
+        status["message"].as_str().unwrap_or_default().to_owned()
+    }
+
+    fn headers(&self, name: &str) -> impl Iterator<Item = String> {
+        let lines = self.head.lines().filter_map(|line| line.split_once(": "));
+        lines
+            .filter(move |(key, _)| key.eq_ignore_ascii_case(name))
+            .map(|(_, value)| value.to_owned())
+    }
+
+    fn read_head(stream: &mut impl BufRead) -> io::Result<Response> {
+        let mut head = String::new();
+        while !head.ends_with("\r\n\r\n") {
+            if stream.read_line(&mut head)? == 0 {
+                return Err(io::ErrorKind::UnexpectedEof.into());
+            }
+        }
+        let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status");
+        Ok(Response { status, head, body: Vec::new() })
+    }
+
+    fn read_body(mut self, stream: &mut impl BufRead) -> io::Result<Response> {
+        if self.header("transfer-encoding").is_some_and(|how| how == "chunked") {
+            while let length @ 1.. = read_chunk_length(stream)? {
+                read_bytes(stream, length, &mut self.body)?;
+                read_bytes(stream, 2, &mut Vec::new())?;
+            }
+            read_bytes(stream, 2, &mut Vec::new())?;
+        } else {
+            let length = self.header("content-length").and_then(|text| text.parse().ok());
+            read_bytes(stream, length.unwrap_or(0), &mut self.body)?;
+        }
+        Ok(self)
     }
 }
 
 /// The address and credentials of an API server.
 #[derive(Debug, Clone)]
 pub struct ApiServer {
-    address: String,
+    pub(crate) address: String,
     authority: String,
-    administrator: Identity,
+    pub(crate) administrator: Identity,
+    response_timeout: Duration,
 }
 
 impl ApiServer {
@@ -64,6 +112,7 @@ impl ApiServer {
             address: address.to_owned(),
             authority: read("ca.crt"),
             administrator: Identity { certificate: read("admin.crt"), key: read("admin.key") },
+            response_timeout: TIMEOUT,
         }
     }
 
@@ -107,6 +156,115 @@ impl ApiServer {
     }
 }
 
+/// Requests of the administrator, each on a connection of its own.
+#[doc(hidden)]
+impl ApiServer {
+    /// The server that the `admin.kubeconfig` in this data directory names.
+    pub fn new(directory: &Path) -> ApiServer {
+        let config = std::fs::read_to_string(directory.join("admin.kubeconfig")).expect("a file");
+        let line = config.lines().find_map(|line| line.trim().strip_prefix("server:"));
+        let url = line.expect("a kubeconfig names a server").trim().trim_matches('"');
+        ApiServer::at(url.strip_prefix("https://").expect("a URL"), directory)
+    }
+
+    /// A client that waits this long for a response.
+    pub fn with_timeout(&self, response_timeout: Duration) -> ApiServer {
+        ApiServer { response_timeout, ..self.clone() }
+    }
+
+    #[track_caller]
+    pub fn get(&self, path: &str) -> Response {
+        self.call("GET", path, "", &Value::Null)
+    }
+
+    #[track_caller]
+    pub fn post(&self, path: &str, body: &Value) -> Response {
+        self.call("POST", path, "application/json", body)
+    }
+
+    #[track_caller]
+    pub fn put(&self, path: &str, body: &Value) -> Response {
+        self.call("PUT", path, "application/json", body)
+    }
+
+    #[track_caller]
+    pub fn merge(&self, path: &str, patch: &Value) -> Response {
+        self.call("PATCH", path, "application/merge-patch+json", patch)
+    }
+
+    #[track_caller]
+    pub fn delete(&self, path: &str) -> Response {
+        self.call("DELETE", path, "", &Value::Null)
+    }
+
+    /// Sends a request; a body of null is none.
+    #[track_caller]
+    pub fn call(&self, method: &str, path: &str, content_type: &str, body: &Value) -> Response {
+        let body = if body.is_null() { String::new() } else { body.to_string() };
+        self.send(method, path, [content_type, "application/json"], &body)
+    }
+
+    /// Sends any text, with these values of `Content-Type` and `Accept`.
+    #[track_caller]
+    pub fn send(
+        &self,
+        method: &str,
+        path: &str,
+        [content_type, accept]: [&str; 2],
+        body: &str,
+    ) -> Response {
+        let lines =
+            format!("accept: {accept}\r\nuser-agent: test\r\ncontent-type: {content_type}\r\n");
+        self.exchange(Some(&self.administrator), method, path, &lines, body).expect("a response")
+    }
+
+    /// Gets a page in any format.
+    #[track_caller]
+    pub fn text(&self, path: &str) -> String {
+        self.send("GET", path, ["", "*/*"], "").text()
+    }
+
+    /// Repeats a request until its response satisfies `condition`.
+    #[track_caller]
+    pub fn until(
+        &self,
+        condition: impl Fn(&Response) -> bool,
+        request: impl Fn(&ApiServer) -> Response,
+    ) -> Response {
+        wait_for("another response", || match request(self) {
+            response if condition(&response) => Ok(response),
+            response => Err(format!("{} {}", response.status, response.text())),
+        })
+    }
+
+    /// Returns when the server has closed the connection, and so has finished with the request.
+    pub(crate) fn exchange(
+        &self,
+        identity: Option<&Identity>,
+        method: &str,
+        path: &str,
+        lines: &str,
+        body: &str,
+    ) -> io::Result<Response> {
+        let mut stream =
+            tls::connect(&self.address, &self.authority, identity, rustls::ALL_VERSIONS)?;
+        stream.sock.set_read_timeout(Some(self.response_timeout))?;
+        let length = body.len();
+        let request = format!(
+            "{method} {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n{lines}\
+             content-length: {length}\r\n\r\n{body}"
+        );
+        // A server may respond before it has read the request, or close without a close_notify.
+        let sent = stream.write_all(request.as_bytes());
+        let mut bytes = Vec::new();
+        let received = stream.read_to_end(&mut bytes);
+        let mut rest = &bytes[..];
+        Response::read_head(&mut rest)
+            .and_then(|head| if method == "HEAD" { Ok(head) } else { head.read_body(&mut rest) })
+            .or_else(|error| sent.and(received).and(Err(error)))
+    }
+}
+
 pub struct Connection {
     stream: BufReader<StreamOwned<ClientConnection, TcpStream>>,
     impersonation: String,
@@ -120,7 +278,7 @@ impl Connection {
     /// Waits up to five minutes for each response. The server does large work at a low priority.
     #[doc(hidden)]
     pub fn patiently(self) -> Connection {
-        let timeout = Some(std::time::Duration::from_secs(300));
+        let timeout = Some(Duration::from_secs(300));
         self.stream.get_ref().sock.set_read_timeout(timeout).expect("a socket");
         self
     }
@@ -187,42 +345,24 @@ impl Connection {
     /// Reads `length` raw bytes.
     pub fn receive(&mut self, length: usize) -> io::Result<Vec<u8>> {
         let mut bytes = Vec::new();
-        self.read(length, &mut bytes)?;
+        read_bytes(&mut self.stream, length, &mut bytes)?;
         Ok(bytes)
     }
 
     /// Reads the next response.
     pub fn answer(&mut self) -> io::Result<Response> {
-        let mut head = String::new();
-        while !head.ends_with("\r\n\r\n") {
-            if self.stream.read_line(&mut head)? == 0 {
-                return Err(io::ErrorKind::UnexpectedEof.into());
-            }
-        }
-        let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status");
-        let mut response = Response { status, head, body: Vec::new() };
-        if response.header("transfer-encoding").is_some_and(|how| how == "chunked") {
-            while let length @ 1.. = self.chunk_length()? {
-                self.read(length, &mut response.body)?;
-                self.read(2, &mut Vec::new())?;
-            }
-            self.read(2, &mut Vec::new())?;
-        } else {
-            let length = response.header("content-length").and_then(|text| text.parse().ok());
-            self.read(length.unwrap_or(0), &mut response.body)?;
-        }
-        Ok(response)
+        Response::read_head(&mut self.stream)?.read_body(&mut self.stream)
     }
+}
 
-    fn chunk_length(&mut self) -> io::Result<usize> {
-        let mut line = String::new();
-        self.stream.read_line(&mut line)?;
-        usize::from_str_radix(line.trim(), 16).map_err(io::Error::other)
-    }
+fn read_chunk_length(stream: &mut impl BufRead) -> io::Result<usize> {
+    let mut line = String::new();
+    stream.read_line(&mut line)?;
+    usize::from_str_radix(line.trim(), 16).map_err(io::Error::other)
+}
 
-    fn read(&mut self, length: usize, into: &mut Vec<u8>) -> io::Result<()> {
-        let start = into.len();
-        into.resize(start + length, 0);
-        self.stream.read_exact(&mut into[start..])
-    }
+fn read_bytes(stream: &mut impl Read, length: usize, into: &mut Vec<u8>) -> io::Result<()> {
+    let start = into.len();
+    into.resize(start + length, 0);
+    stream.read_exact(&mut into[start..])
 }

@@ -1,15 +1,15 @@
-//! A Kubernetes API server with a byte-level client, for requests that no library would send.
+//! A Kubernetes API server with users of its own, for tests of authentication and authorization.
 
-use std::io::{self, Read as _, Write as _};
-use std::path::Path;
+use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde_json::{Value, json};
 
+use crate::api::ApiServer;
 #[doc(hidden)]
 pub use crate::compat::kube::*;
 use crate::process::{Directory, Mainstay};
-use crate::tls::{self, Authority, Identity};
+use crate::tls::{Authority, Identity};
 use crate::wait::wait_for;
 
 /// The expiry year of valid certificates.
@@ -21,8 +21,7 @@ pub struct TestServer {
     pub directory: Directory,
     /// The CA of the test's users.
     pub authority: Authority,
-    address: String,
-    trusted: String,
+    api: ApiServer,
     admin: Caller,
 }
 
@@ -79,17 +78,14 @@ impl TestServer {
         all.extend(flags);
         let data = directory.path().join("data");
         let server = Mainstay::serve(&data, &all);
-        let address = server.banner.lines().find_map(|line| line.split_once("https://"));
-        let address = address.expect("the banner tells the address").1.trim().to_owned();
-        let read = |name: &str| read(&data, name);
-        let admin = Identity { certificate: read("pki/admin.crt"), key: read("pki/admin.key") };
-        let trusted = read("pki/ca.crt");
-        TestServer { server, directory, authority, address, trusted, admin: Caller::with(admin) }
+        let api = ApiServer::of(&server, &data);
+        let admin = Caller::with(api.administrator.clone());
+        TestServer { server, directory, authority, api, admin }
     }
 
     /// A file of the server's data directory.
     pub fn read(&self, name: &str) -> String {
-        read(&self.directory.path().join("data"), name)
+        std::fs::read_to_string(self.directory.path().join("data").join(name)).expect(name)
     }
 
     pub fn user(&self, name: &str, groups: &[&str]) -> Caller {
@@ -105,38 +101,13 @@ impl TestServer {
         path: &str,
         body: &str,
     ) -> io::Result<Response> {
-        let mut stream = tls::connect(
-            &self.address,
-            &self.trusted,
-            who.identity.as_ref(),
-            rustls::ALL_VERSIONS,
-        )?;
         let kind = match who.lines.to_lowercase().contains("content-type:") {
             true => "",
             false => "content-type: application/json\r\n",
         };
-        let request = format!(
-            "{method} {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n{kind}{}content-length: {}\r\n\r\n{body}",
-            who.lines,
-            body.len()
-        );
-        // The server may respond and close before it has read the whole request.
-        let sent = stream.write_all(request.as_bytes());
-        let mut response = Vec::new();
-        let read = stream.read_to_end(&mut response);
-        if response.is_empty() {
-            sent?;
-            read?;
-        }
-        let text = String::from_utf8_lossy(&response).into_owned();
-        let code = text.split(' ').nth(1).and_then(|code| code.parse().ok());
-        let code = code.ok_or_else(|| io::Error::other("no answer"))?;
-        let (head, body) = text.split_once("\r\n\r\n").unwrap_or((&text, ""));
-        let body = match head.to_lowercase().contains("transfer-encoding: chunked") {
-            true => unchunk(body),
-            false => body.to_owned(),
-        };
-        Ok(Response { code, text: body })
+        let lines = format!("{kind}{}", who.lines);
+        let response = self.api.exchange(who.identity.as_ref(), method, path, &lines, body)?;
+        Ok(Response { code: response.status, text: response.text() })
     }
 
     #[track_caller]
@@ -165,7 +136,7 @@ impl TestServer {
     }
 
     pub fn address(&self) -> &str {
-        &self.address
+        &self.api.address
     }
 
     pub fn admin(&self) -> &Caller {
@@ -212,22 +183,4 @@ impl TestServer {
             self.create(reviews, review.clone())["status"]["allowed"] == true
         });
     }
-}
-
-fn read(directory: &Path, name: &str) -> String {
-    std::fs::read_to_string(directory.join(name)).expect(name)
-}
-
-fn unchunk(body: &str) -> String {
-    let mut text = String::new();
-    let mut rest = body;
-    while let Some((length, behind)) = rest.split_once("\r\n") {
-        let length = usize::from_str_radix(length, 16).unwrap_or(0);
-        if length == 0 {
-            break;
-        }
-        text += behind.get(..length).unwrap_or(behind);
-        rest = behind.get(length + 2..).unwrap_or("");
-    }
-    text
 }

@@ -17,7 +17,6 @@ pub mod kms;
 pub mod kube;
 pub mod kubectl;
 pub mod kubelet;
-pub mod kubernetes;
 pub mod migration;
 mod mock;
 pub mod process;
@@ -33,6 +32,9 @@ pub mod users;
 pub mod wait;
 pub mod webhook;
 
+#[doc(hidden)]
+#[deprecated(note = "use `api`")]
+pub use compat::kubernetes;
 pub use mainstay_simulation as simulation;
 pub use mainstay_simulation::{linearizability, watch_history};
 pub use mainstay_test_support::skip;

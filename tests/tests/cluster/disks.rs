@@ -13,7 +13,6 @@ use mainstay_tests::cluster::{Cluster, Kind, Options, SmallDisk};
 use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::http;
-use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::Mainstay;
 use serde_json::json;
 
@@ -213,7 +212,7 @@ fn periodic_compaction_runs_while_writes_are_refused() {
     let data = mainstay_tests::process::Directory::new();
     let flags = ["--quota-backend-bytes=2000000", "--etcd-compaction-interval=1s"];
     let server = Mainstay::serve(data.path(), &flags);
-    let api = Api::new(data.path());
+    let api = ApiServer::new(data.path());
     let create = |name: String| {
         let map = json!({"metadata": {"name": name}, "data": {"filler": "x".repeat(500_000)}});
         api.post("/api/v1/namespaces/default/configmaps", &map)

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
-use mainstay_tests::kubernetes::Api;
 use mainstay_tests::migration::{text, tool};
 use mainstay_tests::process::{Directory, Mainstay, binary};
 
@@ -16,9 +16,9 @@ const KEY: &str = "/registry/mainstay-release";
 /// The minor release of the server of this data directory. Its resources must agree with `/version`.
 #[track_caller]
 pub(crate) fn served(data: &Path) -> u8 {
-    let api = Api::new(data);
-    let minor = api.get("/version").body["minor"].as_str().unwrap().parse().unwrap();
-    let resources = api.get("/apis/admissionregistration.k8s.io/v1").body.to_string();
+    let api = ApiServer::new(data);
+    let minor = api.get("/version").json()["minor"].as_str().unwrap().parse().unwrap();
+    let resources = api.get("/apis/admissionregistration.k8s.io/v1").text();
     assert_eq!(resources.contains("mutatingadmissionpolicies"), minor >= 36, "{resources}");
     minor
 }
@@ -104,7 +104,7 @@ fn restarted_new_and_restored_members_take_the_release_from_the_cluster() {
     [0, 2].into_iter().for_each(|member| cluster.kill(member));
     cluster.start_member(1);
     cluster.wait_member_id(1);
-    assert_eq!(Api::new(cluster.data(1)).get("/version").body["minor"], "35");
+    assert_eq!(ApiServer::new(cluster.data(1)).get("/version").json()["minor"], "35");
     cluster.kill(1);
 
     // A restored member has applied nothing, so it waits. Its etcd API does not.

@@ -5,10 +5,10 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::scenario::{judge, one_at_a_time};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::history::{Load, Run};
-use mainstay_tests::kubernetes::Api;
 use serde_json::json;
 
 use crate::object_load::ObjectLoad;
@@ -117,8 +117,8 @@ fn the_kubernetes_release_is_upgraded_and_rolled_back_under_load() {
         let (member, is_new) = STEPS[step];
         assert_eq!(served(cluster.data(member)), if is_new { 36 } else { 35 });
         if Some(step) == STEPS.iter().rposition(|(_, is_new)| *is_new) {
-            let reply = Api::new(cluster.data(member)).post(POLICIES, &policy);
-            assert_eq!(reply.status, 201, "{}", reply.body);
+            let reply = ApiServer::new(cluster.data(member)).post(POLICIES, &policy);
+            assert_eq!(reply.status, 201, "{}", reply.text());
         }
     });
 
@@ -127,7 +127,7 @@ fn the_kubernetes_release_is_upgraded_and_rolled_back_under_load() {
     cluster.stop(0);
     restart(&mut cluster, 0, true);
     cluster.wait_member_healthy(0);
-    Api::new(cluster.data(0))
+    ApiServer::new(cluster.data(0))
         .until(|reply| reply.status == 200, |api| api.get(&format!("{POLICIES}/p")));
 }
 

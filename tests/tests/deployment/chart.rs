@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use mainstay_machinery::codec::yaml;
-use mainstay_tests::kubernetes::Api;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
@@ -81,10 +81,10 @@ fn an_upgrade_keeps_the_certificates_the_members_and_the_data() {
     let directory = Directory::new();
     let path = directory.path();
     let _server = Mainstay::serve(path, &["--cores=1"]);
-    let api = Api::new(path);
+    let api = ApiServer::new(path);
     let secrets = || -> [Value; 3] {
         let path = |name| format!("/api/v1/namespaces/default/secrets/etcd-{name}");
-        ["peer", "client", "server"].map(|name| api.get(&path(name)).body["data"].clone())
+        ["peer", "client", "server"].map(|name| api.get(&path(name)).json()["data"].clone())
     };
     helm(path, "install", "members=3").unwrap();
     let [peer, client, server] = secrets();
@@ -94,7 +94,7 @@ fn an_upgrade_keeps_the_certificates_the_members_and_the_data() {
     let after = secrets();
     assert_eq!([&after[0], &after[1], &after[2]["ca.crt"]], [&peer, &client, &server["ca.crt"]]);
     assert_ne!(after[2]["tls.crt"], server["tls.crt"]);
-    let set = api.get("/apis/apps/v1/namespaces/default/statefulsets/etcd").body;
+    let set = api.get("/apis/apps/v1/namespaces/default/statefulsets/etcd").json();
     let container = &set["spec"]["template"]["spec"]["containers"][0];
     assert_eq!(container["args"].as_array().unwrap().last(), Some(&json!("--a=b: \"c\" #d")));
     assert_eq!(container["image"], concat!("localhost/mainstay:", mainstay_version::version!()));

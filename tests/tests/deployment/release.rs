@@ -6,9 +6,9 @@ mod commit;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::http;
-use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay, binary, mainstay_bench, mainstayctl};
 use mainstay_tests::wait::wait_for;
 
@@ -39,7 +39,7 @@ fn the_version_and_the_metric_name_the_same_build() {
     let page = http::get(&store.etcd, "/metrics?view=status").body;
     assert!(page.contains("mainstay_build_info") && page.contains("\"commit\""));
     let _server = Mainstay::apiserver(&path.join("api"), &format!("http://{}", store.etcd), &[]);
-    assert!(Api::new(&path.join("api")).text("/metrics").contains(&sample));
+    assert!(ApiServer::new(&path.join("api")).text("/metrics").contains(&sample));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Admission policy behavior that the recorded scenarios do not cover.
 
-use mainstay_tests::kubernetes::{Api, Reply};
+use mainstay_tests::api::{ApiServer, Response};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
@@ -11,15 +11,22 @@ const GROUP: &str = "/apis/admissionregistration.k8s.io/v1";
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const DEPLOYMENTS: &str = "/apis/apps/v1/namespaces/default/deployments";
 
-fn start() -> (Directory, Mainstay, Api) {
+fn start() -> (Directory, Mainstay, ApiServer) {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--cores=2"]);
-    let api = Api::new(directory.path());
+    let api = ApiServer::new(directory.path());
     (directory, server, api)
 }
 
 /// Creates a policy for a resource, and a binding with the same name.
-fn configure(api: &Api, kind: &str, name: &str, resource: (&str, &str), spec: Value, bound: Value) {
+fn configure(
+    api: &ApiServer,
+    kind: &str,
+    name: &str,
+    resource: (&str, &str),
+    spec: Value,
+    bound: Value,
+) {
     let mut policy = json!({"matchConstraints": {"resourceRules": [{
         "apiGroups": [resource.0], "apiVersions": ["*"], "operations": ["CREATE", "UPDATE"],
         "resources": [resource.1],
@@ -33,7 +40,7 @@ fn configure(api: &Api, kind: &str, name: &str, resource: (&str, &str), spec: Va
     for (plural, spec) in [("policies", policy), ("policybindings", binding)] {
         let path = format!("{GROUP}/{kind}admission{plural}");
         let created = api.post(&path, &json!({"metadata": {"name": name}, "spec": spec}));
-        assert_eq!(created.status, 201, "{}", created.body);
+        assert_eq!(created.status, 201, "{}", created.text());
     }
 }
 
@@ -42,7 +49,11 @@ fn map(name: &str, data: Value) -> Value {
 }
 
 /// Repeats a request until ten responses show that the policy has reached the cores.
-fn settled(api: &Api, ask: impl Fn(&Api) -> Reply, expected: impl Fn(&Reply) -> bool) {
+fn settled(
+    api: &ApiServer,
+    ask: impl Fn(&ApiServer) -> Response,
+    expected: impl Fn(&Response) -> bool,
+) {
     for _ in 0..10 {
         api.until(&expected, &ask);
     }
@@ -89,7 +100,7 @@ fn rules_use_variables_parameters_and_rights() {
     let denied = r#"apiserver_validating_admission_policy_check_total{policy="sizes",policy_binding="sizes",error_type="no_error",enforcement_action="deny"} "#;
     assert!(api.text("/metrics").contains(denied));
     let few = api.post(MAPS, &map("few", json!({"a": "1"})));
-    assert_eq!(few.status, 201, "{}", few.body);
+    assert_eq!(few.status, 201, "{}", few.text());
     // A parameter change takes effect immediately.
     assert_eq!(api.merge(&format!("{MAPS}/limits"), &json!({"data": {"most": "3"}})).status, 200);
     assert_eq!(api.post(MAPS, &many).status, 201);
@@ -120,25 +131,25 @@ fn configurations_are_merged_into_objects() {
         let selector = json!({"matchLabels": {"app": "x"}});
         json!({"metadata": {"name": name}, "spec": {"selector": selector, "template": template}})
     };
-    let containers = |reply: &Reply| {
-        let list = reply.body["spec"]["template"]["spec"]["containers"].as_array();
+    let containers = |reply: &Response| {
+        let list = reply.json()["spec"]["template"]["spec"]["containers"].as_array();
         list.map_or(0, Vec::len)
     };
     let probe = deployment("probe");
-    let ask = |api: &Api| api.post(&format!("{DEPLOYMENTS}?dryRun=All"), &probe);
+    let ask = |api: &ApiServer| api.post(&format!("{DEPLOYMENTS}?dryRun=All"), &probe);
     settled(&api, ask, |reply| containers(reply) == 2);
     let created = api.post(DEPLOYMENTS, &deployment("it"));
-    let added = &created.body["spec"]["template"]["spec"]["containers"][1];
+    let added = &created.json()["spec"]["template"]["spec"]["containers"][1];
     assert_eq!((&added["name"], &added["image"]), (&json!("sidecar"), &json!("side")));
     assert!(added["imagePullPolicy"].is_string(), "what is added has its defaults: {added}");
-    assert!(created.body["metadata"]["labels"].is_null(), "a test that fails changes nothing");
+    assert!(created.json()["metadata"]["labels"].is_null(), "a test that fails changes nothing");
     let other = api.post(DEPLOYMENTS, &deployment("other"));
-    assert_eq!(other.body["metadata"]["labels"], json!({"a": "b"}));
+    assert_eq!(other.json()["metadata"]["labels"], json!({"a": "b"}));
     let mutated = r#"apiserver_mutating_admission_policy_check_total{policy="sidecars",policy_binding="sidecars",error_type="no_error"} "#;
     assert!(api.text("/metrics").contains(mutated));
     // A Scale is a different kind, which the policy does not match.
     let scaled = api.merge(&format!("{DEPLOYMENTS}/it/scale"), &json!({"spec": {"replicas": 3}}));
-    assert_eq!(scaled.body["spec"]["replicas"], 3, "{}", scaled.body);
+    assert_eq!(scaled.json()["spec"]["replicas"], 3, "{}", scaled.text());
 }
 
 #[test]
@@ -157,10 +168,10 @@ fn policy_status_reports_type_errors() {
     }});
     assert_eq!(api.post(&path, &policy).status, 201);
     let checked = api.until(
-        |reply| reply.body["status"]["observedGeneration"] == 1,
+        |reply| reply.json()["status"]["observedGeneration"] == 1,
         |api| api.get(&format!("{path}/typed")),
     );
-    let warnings = &checked.body["status"]["typeChecking"]["expressionWarnings"];
+    let warnings = &checked.json()["status"]["typeChecking"]["expressionWarnings"];
     assert_eq!(warnings.as_array().map(Vec::len), Some(1), "{warnings}");
     assert_eq!(warnings[0]["fieldRef"], "spec.validations[1].expression");
     let message = warnings[0]["warning"].as_str().unwrap_or_default();
@@ -207,7 +218,7 @@ fn expensive_expressions_do_not_stall_other_clients() {
         let is_mutating = kind == "mutating";
         let probe = applied_map([if is_mutating { "y" } else { "x" }.to_owned()].into_iter());
         api.until(
-            |reply| reply.status == 422 || reply.body["metadata"]["labels"]["all"] == "true",
+            |reply| reply.status == 422 || reply.json()["metadata"]["labels"]["all"] == "true",
             |api| api.call("PATCH", PROBE, APPLY, &probe),
         );
         let large = applied_map((0..160).map(|number| format!("k{number}")));
@@ -226,7 +237,7 @@ fn large_objects_are_mutated() {
     configure(&api, "mutating", "a", ("", "configmaps"), spec, json!({}));
     let large = applied_map((0..9000).map(|number| format!("k{number}")));
     api.until(
-        |reply| reply.body["metadata"]["labels"]["keys"] == "9000",
+        |reply| reply.json()["metadata"]["labels"]["keys"] == "9000",
         |api| api.post(&format!("{MAPS}?dryRun=All"), &large),
     );
 }

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use mainstay_tests::api::ApiServer;
+use mainstay_tests::api::{ApiServer, Response};
 use mainstay_tests::cpu_time::{Reading, wait_until_idle};
-use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::webhook::{Act, Webhook, base64, verdict};
 use serde_json::{Value, json};
@@ -59,7 +58,7 @@ fn act(path: &str, admission_review: &Value) -> Act {
 struct World {
     _directory: Directory,
     server: Mainstay,
-    api: Api,
+    api: ApiServer,
     webhook: Webhook,
 }
 
@@ -72,7 +71,7 @@ impl World {
         let directory = Directory::new();
         let flags = [&["--cores=2", "--controllers=namespace"], flags].concat();
         let server = Mainstay::serve(directory.path(), &flags);
-        let api = Api::new(directory.path());
+        let api = ApiServer::new(directory.path());
         let webhook = Webhook::start(&["127.0.0.1", "hook.default.svc"], act);
         World { _directory: directory, server, api, webhook }
     }
@@ -96,7 +95,7 @@ impl World {
         let created = self
             .api
             .post(&format!("{HOOKS}/{kind}"), &json!({"metadata": name, "webhooks": [hook]}));
-        assert_eq!(created.status, 201, "{}", created.body);
+        assert_eq!(created.status, 201, "{}", created.text());
         self.webhook.forget();
         // Each core learns about the configuration independently, so wait for all.
         let mut in_a_row = 0;
@@ -116,7 +115,7 @@ impl World {
     }
 
     /// Creates a ConfigMap. `name` may have a query string.
-    fn create(&self, name: &str) -> Reply {
+    fn create(&self, name: &str) -> Response {
         let (name, query) = name.split_once('?').unwrap_or((name, ""));
         let map = json!({"metadata": {"name": name}, "data": {"a": "1"}});
         self.api.post(&format!("{MAPS}?{query}"), &map)
@@ -131,8 +130,8 @@ fn webhooks_allow_deny_and_change() {
     let world = World::new();
     world.configure(VALIDATING, "/allow", &json!({}));
     let allowed = world.create("a");
-    assert_eq!(allowed.status, 201, "{}", allowed.body);
-    assert_eq!(allowed.warnings, ["299 - \"be careful\""]);
+    assert_eq!(allowed.status, 201, "{}", allowed.text());
+    assert_eq!(allowed.warnings(), ["299 - \"be careful\""]);
     let (path, review) = world.webhook.asked().remove(0);
     assert_eq!(path, "/allow?timeout=30s");
     let request = &review["request"];
@@ -146,7 +145,7 @@ fn webhooks_allow_deny_and_change() {
     let denied = world.create("b");
     let message = "admission webhook \"hook.example.com\" denied the request: no coffee";
     assert_eq!((denied.status, denied.message()), (418, message));
-    assert_eq!(denied.body["reason"], "Teapot");
+    assert_eq!(denied.json()["reason"], "Teapot");
     assert_eq!(world.api.get(&format!("{MAPS}/b")).status, 404);
     let changed = world.api.merge(&format!("{MAPS}/a"), &json!({"data": {"b": "2"}}));
     assert_eq!(changed.status, 418);
@@ -155,9 +154,9 @@ fn webhooks_allow_deny_and_change() {
 
     world.configure(MUTATING, "/label", &json!({}));
     let labelled = world.create("c");
-    assert_eq!(labelled.body["metadata"]["labels"], json!({"by": "webhook"}));
+    assert_eq!(labelled.json()["metadata"]["labels"], json!({"by": "webhook"}));
     let stored = world.api.get(&format!("{MAPS}/c"));
-    assert_eq!(stored.body["metadata"]["labels"], json!({"by": "webhook"}));
+    assert_eq!(stored.json()["metadata"]["labels"], json!({"by": "webhook"}));
 }
 
 #[test]
@@ -172,7 +171,7 @@ fn misbehaving_webhooks_are_reported() {
     ] {
         world.configure(kind, path, &json!({}));
         let refused = world.create("x");
-        assert_eq!((refused.status, &refused.body["reason"]), (500, &json!("InternalError")));
+        assert_eq!((refused.status, &refused.json()["reason"]), (500, &json!("InternalError")));
         assert!(refused.message().contains(expected), "{path}: {}", refused.message());
         world.forget(kind);
     }

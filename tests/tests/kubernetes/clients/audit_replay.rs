@@ -7,9 +7,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::etcd::{self, Etcd};
-use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay, mainstay_bench};
 use mainstay_tests::tls::{self, Authority};
 use serde_json::{Value, json};
@@ -41,7 +41,7 @@ fn credentials(
     authority: &Authority,
     port: u16,
     [user, group]: [&str; 2],
-) -> Api {
+) -> ApiServer {
     let identity = authority.sign_user(user, &[group], 2100);
     let kubeconfig = format!(
         "apiVersion: v1\nkind: Config\ncurrent-context: c\n\
@@ -59,11 +59,11 @@ fn credentials(
     ] {
         fs::write(directory.join(name), text).unwrap();
     }
-    Api::new(directory)
+    ApiServer::new(directory)
 }
 
 /// Starts the control plane. Returns its programs, the API server last, and a kubelet's client.
-fn start_kubernetes(programs: &Path, directory: &Path, etcd: &Etcd) -> (Vec<Program>, Api) {
+fn start_kubernetes(programs: &Path, directory: &Path, etcd: &Etcd) -> (Vec<Program>, ApiServer) {
     let (authority, port) = (Authority::new("audit"), free_port());
     let api = credentials(directory, &authority, port, ["admin", "system:masters"]);
     let node = ["system:node:pretended", "system:nodes"];
@@ -105,12 +105,12 @@ fn start_kubernetes(programs: &Path, directory: &Path, etcd: &Etcd) -> (Vec<Prog
 }
 
 /// Lets the controllers and a kubelet work, and makes requests that must never be replayed as such.
-fn run_workloads(api: &Api, kubelet: &Api) {
+fn run_workloads(api: &ApiServer, kubelet: &ApiServer) {
     let _node = Node::join(kubelet);
-    let create = |api: &Api, path: &str, object: &Value| {
+    let create = |api: &ApiServer, path: &str, object: &Value| {
         let made = api.post(path, object);
         assert_eq!(made.status, 201, "{path}: {}", made.message());
-        made.body
+        made.json()
     };
     let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
     let lease = create(kubelet, leases, &json!({"metadata": {"name": "pretended"}}));
@@ -145,7 +145,7 @@ fn run_workloads(api: &Api, kubelet: &Api) {
 /// Replays `log` against the server in `directory`, and checks what that server logged of it.
 fn replay(log: &Path, directory: &Path) {
     let (api, json, before) =
-        (Api::new(directory), log.with_extension("json"), events(directory).len());
+        (ApiServer::new(directory), log.with_extension("json"), events(directory).len());
     let output = Command::new(mainstay_bench())
         .args(["replay", "--speed=10", "--kubeconfig"])
         .args([&directory.join("admin.kubeconfig"), log, Path::new("--json"), &json])
@@ -223,7 +223,7 @@ fn a_real_audit_log_replays_without_failures_and_writes_only_its_own_objects() {
     let (source, target) = (Directory::new(), Directory::new());
     let etcd = Etcd::start(&source.path().join("etcd"));
     let (_programs, kubelet) = start_kubernetes(&programs, source.path(), &etcd);
-    run_workloads(&Api::new(source.path()), &kubelet);
+    run_workloads(&ApiServer::new(source.path()), &kubelet);
 
     let mut logged = events(source.path());
     let save = |name: &str, events: &[Value]| {

@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use mainstay_tests::kubernetes::Api;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::Wait;
 use serde_json::{Value, json};
@@ -100,7 +100,7 @@ pub(super) struct Node {
 }
 
 impl Node {
-    pub(super) fn join(api: &Api) -> Node {
+    pub(super) fn join(api: &ApiServer) -> Node {
         let capacity = json!({"cpu": "8", "memory": "16Gi", "pods": "110"});
         let made = api.post("/api/v1/nodes", &json!({"metadata": {"name": "pretended"}}));
         assert_eq!(made.status, 201, "{}", made.message());
@@ -115,7 +115,7 @@ impl Node {
             let mut started = 0;
             while !stop.load(Ordering::Relaxed) {
                 let pods = api.get("/api/v1/pods?fieldSelector=spec.nodeName%3Dpretended");
-                for pod in pods.body["items"].as_array().into_iter().flatten() {
+                for pod in pods.json()["items"].as_array().into_iter().flatten() {
                     Node::sync_pod(&api, pod, &mut started);
                 }
                 thread::sleep(Duration::from_millis(200));
@@ -124,7 +124,7 @@ impl Node {
         Node { stopping, thread: Some(thread) }
     }
 
-    fn sync_pod(api: &Api, pod: &Value, started: &mut u32) {
+    fn sync_pod(api: &ApiServer, pod: &Value, started: &mut u32) {
         let metadata = &pod["metadata"];
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let (namespace, name) = (text(&metadata["namespace"]), text(&metadata["name"]));
@@ -270,14 +270,16 @@ fn expected_state() -> Vec<(String, &'static str, Value)> {
 
 /// Polls `path` until the condition holds.
 pub(super) fn wait_for_object(
-    api: &Api,
+    api: &ApiServer,
     path: &str,
     what: &str,
     condition: impl Fn(u16, &Value) -> bool,
 ) {
     Wait::SLOW.until(&format!("{path} is {what}"), || {
         let reply = api.get(path);
-        condition(reply.status, &reply.body).then_some(()).ok_or_else(|| reply.body.to_string())
+        // A probe responds with plain text.
+        let object = serde_json::from_str(&reply.text()).unwrap_or_default();
+        condition(reply.status, &object).then_some(()).ok_or_else(|| reply.text())
     });
 }
 
@@ -292,7 +294,7 @@ fn controllers_and_scheduler_do_their_work() {
     let directory = Directory::new();
     // The built-in controllers pause while a kube-controller-manager is active.
     let _server = Mainstay::serve(directory.path(), &["--cores=2"]);
-    let api = Api::new(directory.path());
+    let api = ApiServer::new(directory.path());
     let pki = |name: &str| directory.path().join("pki").join(name).display().to_string();
     let flags = [
         format!("--service-account-private-key-file={}", pki("sa.key")),

@@ -2,7 +2,6 @@
 //! `spec.port`.
 
 use mainstay_tests::api::ApiServer;
-use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Act, Webhook, base64};
@@ -85,7 +84,7 @@ fn names(list: &Value) -> Vec<&str> {
 fn a_webhook_converts_custom_objects() {
     let directory = Directory::new();
     let _server = Mainstay::serve(directory.path(), &["--cores=2"]);
-    let api = Api::new(directory.path());
+    let api = ApiServer::new(directory.path());
     let webhook = Webhook::start(&["127.0.0.1"], act);
     assert_eq!(api.post(DEFINITIONS, &definition(&webhook)).status, 201);
 
@@ -97,24 +96,24 @@ fn a_webhook_converts_custom_objects() {
     };
     let new = place("v2", "a", json!({"host": "h", "port": "1"}));
     let created = api.until(|reply| reply.status != 404, |api| api.post(V2, &new));
-    assert_eq!(created.status, 201, "{}", created.body);
-    assert_eq!(created.body["spec"], json!({"host": "h", "port": "1"}));
+    assert_eq!(created.status, 201, "{}", created.text());
+    assert_eq!(created.json()["spec"], json!({"host": "h", "port": "1"}));
     // Cores learn about the definition at different times.
     let in_v1 = api.until(|reply| reply.status != 404, |api| api.get(&format!("{V1}/a")));
-    assert_eq!(in_v1.body["spec"], json!({"address": "h:1"}));
-    assert_ne!(in_v1.body["metadata"]["resourceVersion"], "999999");
+    assert_eq!(in_v1.json()["spec"], json!({"address": "h:1"}));
+    assert_ne!(in_v1.json()["metadata"]["resourceVersion"], "999999");
 
     let patch = json!({"spec": {"port": "2"}});
     let patched =
         api.until(|reply| reply.status != 404, |api| api.merge(&format!("{V2}/a"), &patch));
-    assert_eq!(patched.body["spec"], json!({"host": "h", "port": "2"}));
+    assert_eq!(patched.json()["spec"], json!({"host": "h", "port": "2"}));
     let second = place("v1", "b", json!({"address": "i:3"}));
     assert_eq!(api.post(V1, &second).status, 201);
 
     webhook.forget();
     let list = api.get(V2);
-    assert_eq!(names(&list.body), ["a", "b"]);
-    assert_eq!(list.body["items"][1]["spec"], json!({"host": "i", "port": "3"}));
+    assert_eq!(names(&list.json()), ["a", "b"]);
+    assert_eq!(list.json()["items"][1]["spec"], json!({"host": "i", "port": "3"}));
     assert_eq!(webhook.asked().len(), 1, "a list is converted at once");
 
     // A forbidden change by the webhook is reported as an error.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use mainstay_tests::kubernetes::{Api, Reply};
+use mainstay_tests::api::{ApiServer, Response};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ fn responses_equal_the_recorded_ones() {
     let directory = Directory::new();
     let _server = Mainstay::serve(directory.path(), &["--cores=1"]);
     let (group, version) = Default::default();
-    let mut session = Session { api: Api::new(directory.path()), group, version, step: 0 };
+    let mut session = Session { api: ApiServer::new(directory.path()), group, version, step: 0 };
     let lines = include_str!("custom_resources.txt").lines();
     let lines: Vec<&str> =
         lines.filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
@@ -35,7 +35,7 @@ fn responses_equal_the_recorded_ones() {
 
 /// Requests go to the kind Thing of the CRD that was defined last.
 struct Session {
-    api: Api,
+    api: ApiServer,
     group: String,
     version: String,
     /// Makes the names of groups and objects unique.
@@ -83,13 +83,13 @@ impl Session {
             "merge" => send("PATCH", &format!("{things}/a"), MERGE, argument),
             "status" => send("PATCH", &format!("{things}/a/status"), MERGE, argument),
             "fields" => {
-                let object = self.api.get(&format!("{things}/a")).body;
+                let object = self.api.get(&format!("{things}/a")).json();
                 items(&object["metadata"]["managedFields"])
                     .map(|one| one["fieldsV1"].clone())
                     .collect()
             }
             "list" => {
-                let list = self.api.get(&things).body;
+                let list = self.api.get(&things).json();
                 [list["kind"].clone()]
                     .into_iter()
                     .chain(items(&list["items"]).map(content))
@@ -102,10 +102,10 @@ impl Session {
                     ["", "application/json;as=Table;g=meta.k8s.io;v=v1"],
                     "",
                 );
-                items(&table.body["rows"][0]["cells"]).skip(1).cloned().collect()
+                items(&table.json()["rows"][0]["cells"]).skip(1).cloned().collect()
             }
             "conditions" => {
-                let object = self.api.get(&definition).body;
+                let object = self.api.get(&definition).json();
                 let text = |one: &Value| {
                     ["type", "status", "reason", "message"]
                         .map(|key| one[key].as_str().unwrap())
@@ -115,7 +115,7 @@ impl Session {
             }
             "discovery" => {
                 let accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
-                let list = self.api.send("GET", "/apis", ["", accept], "").body;
+                let list = self.api.send("GET", "/apis", ["", accept], "").json();
                 let group = items(&list["items"]).find(|one| one["metadata"]["name"] == self.group);
                 group.unwrap()["versions"].clone()
             }
@@ -159,7 +159,7 @@ impl Session {
     }
 
     fn document_url(&self) -> String {
-        let index = self.api.get("/openapi/v3").body;
+        let index = self.api.get("/openapi/v3").json();
         let entry = &index["paths"][format!("apis/{}/{}", self.group, self.version)];
         entry["serverRelativeURL"].as_str().unwrap().to_owned()
     }
@@ -168,8 +168,8 @@ impl Session {
     fn schemas(&self) -> Value {
         let reversed: Vec<&str> = self.group.rsplit('.').collect();
         let name = format!("{}.{}.Thing", reversed.join("."), self.version);
-        let v3 = &self.api.get(&self.document_url()).body["components"]["schemas"];
-        let v2 = &self.api.get("/openapi/v2").body["definitions"];
+        let v3 = &self.api.get(&self.document_url()).json()["components"]["schemas"];
+        let v2 = &self.api.get("/openapi/v2").json()["definitions"];
         let names: BTreeSet<&String> =
             v3.as_object().unwrap().keys().filter(|one| one.starts_with(&name)).collect();
         json!([undescribed(&v3[&name]), undescribed(&v2[&name]), names])
@@ -177,7 +177,7 @@ impl Session {
 
     fn operations(&self) -> Value {
         let mut lines = BTreeSet::new();
-        for (path, method, operation) in operations(&self.api.get(&self.document_url()).body) {
+        for (path, method, operation) in operations(&self.api.get(&self.document_url()).json()) {
             let kind = &operation["x-kubernetes-group-version-kind"]["kind"];
             let mut words = vec![
                 method,
@@ -225,10 +225,10 @@ fn undescribed(schema: &Value) -> Value {
     Value::Object(kept.map(|(key, value)| (key.clone(), undescribed(value))).collect())
 }
 
-fn summary(reply: &Reply, with_body: bool) -> Value {
+fn summary(reply: &Response, with_body: bool) -> Value {
     let mut summary = json!({"code": reply.status});
     let text = |header: &String| serde_json::from_str(header.trim_start_matches("299 - ")).unwrap();
-    let warnings: BTreeSet<String> = reply.warnings.iter().map(text).collect();
+    let warnings: BTreeSet<String> = reply.warnings().iter().map(text).collect();
     if !warnings.is_empty() {
         summary["warnings"] = json!(warnings);
     }
@@ -236,11 +236,12 @@ fn summary(reply: &Reply, with_body: bool) -> Value {
         let cause = |one: &Value| {
             ["field", "message"].map(|key| one[key].as_str().unwrap_or("")).join(": ")
         };
-        let causes: BTreeSet<String> = items(&reply.body["details"]["causes"]).map(cause).collect();
+        let causes: BTreeSet<String> =
+            items(&reply.json()["details"]["causes"]).map(cause).collect();
         summary["errors"] =
             if causes.is_empty() { json!([reply.message()]) } else { json!(causes) };
     } else if with_body {
-        summary["body"] = content(&reply.body);
+        summary["body"] = content(&reply.json());
     }
     summary
 }

@@ -1,7 +1,7 @@
 //! The server does what its OpenAPI and discovery documents say.
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::kube::TestServer;
-use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::json;
 
@@ -16,14 +16,14 @@ const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 fn every_advertised_path_method_and_media_type_is_served() {
     let directory = Directory::new();
     let _server = Mainstay::serve(directory.path(), &["--cores=1"]);
-    let api = Api::new(directory.path());
+    let api = ApiServer::new(directory.path());
     let mut custom = version("v1", true, &json!({"type": "object"}));
     let scale = json!({"specReplicasPath": ".spec.n", "statusReplicasPath": ".status.n"});
     custom["subresources"] = json!({"status": {}, "scale": scale});
     define(&api, &[custom]);
     let (mut count, mut failures) = (0, Vec::new());
-    for entry in api.get("/openapi/v3").body["paths"].as_object().unwrap().values() {
-        let document = api.get(entry["serverRelativeURL"].as_str().unwrap()).body;
+    for entry in api.get("/openapi/v3").json()["paths"].as_object().unwrap().values() {
+        let document = api.get(entry["serverRelativeURL"].as_str().unwrap()).json();
         for (path, method, operation) in operations(&document) {
             let path = path
                 .replace("{namespace}", "default")

@@ -1,7 +1,7 @@
 //! `--emulated-version`, and moving a data directory between releases. The differential test compares a
 //! release with the real one.
 
-use mainstay_tests::kubernetes::Api;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
@@ -11,9 +11,9 @@ const CLASSES: &str = "/apis/resource.k8s.io/v1/deviceclasses";
 const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies";
 const TAINT_RULES: &str = "/apis/resource.k8s.io/v1/devicetaintrules";
 
-fn start(directory: &Directory, flags: &[&str]) -> (Mainstay, Api) {
+fn start(directory: &Directory, flags: &[&str]) -> (Mainstay, ApiServer) {
     let server = Mainstay::serve(directory.path(), &[&["--cores=1"], flags].concat());
-    let api = Api::new(directory.path());
+    let api = ApiServer::new(directory.path());
     api.until(|reply| reply.status == 200, |api| api.get("/api/v1/namespaces/default"));
     (server, api)
 }
@@ -45,19 +45,19 @@ fn each_release_has_its_own_api() {
     ] {
         let directory = Directory::new();
         let (_server, api) = start(&directory, &[flag]);
-        let version = api.get("/version").body;
+        let version = api.get("/version").json();
         assert_eq!([&version["minor"], &version["emulationMinor"]], [minor; 2]);
         assert_eq!([api.get(POLICIES).status, api.get(BUNDLES).status], [policies, bundles]);
 
         let created = api.post(TEMPLATES, &template("t"));
-        assert_eq!(new_fields(&created.body), fields, "{flag}: {}", created.body);
+        assert_eq!(new_fields(&created.json()), fields, "{flag}: {}", created.text());
         let knows_mode = minor == "37";
-        assert_eq!(created.warnings.len(), usize::from(!knows_mode), "{:?}", created.warnings);
+        assert_eq!(created.warnings().len(), usize::from(!knows_mode), "{:?}", created.warnings());
         let strict = api.post(&format!("{TEMPLATES}?fieldValidation=Strict"), &template("u"));
         let unknown = r#"unknown field "template.spec.volumes[0].emptyDir.mode""#;
-        assert_eq!(strict.message().ends_with(unknown), !knows_mode, "{}", strict.body);
+        assert_eq!(strict.message().ends_with(unknown), !knows_mode, "{}", strict.text());
 
-        let document = api.get("/openapi/v3/apis/storage.k8s.io/v1").body;
+        let document = api.get("/openapi/v3/apis/storage.k8s.io/v1").json();
         assert_eq!(document["info"]["version"], version["gitVersion"]);
         let driver = &document["components"]["schemas"]["io.k8s.api.storage.v1.CSIDriverSpec"];
         let is_described = driver["properties"]["serviceAccountTokenInSecrets"].is_object();
@@ -75,11 +75,18 @@ fn every_kind_of_write_treats_a_later_field_as_unknown() {
     assert_eq!(api.put(&strict, &sent).status, 400);
     assert_eq!(api.merge(&strict, &sent).status, 422);
     let applied = api.call("PATCH", &strict, "application/apply-patch+yaml", &sent);
-    assert!(applied.message().ends_with("mode: field not declared in schema"), "{}", applied.body);
+    assert!(
+        applied.message().ends_with("mode: field not declared in schema"),
+        "{}",
+        applied.text()
+    );
     for reply in [api.put(&path, &sent), api.merge(&path, &sent)] {
-        assert_eq!(new_fields(&reply.body), json!(["host", null]));
-        assert!(!reply.body.to_string().contains("f:mode"), "{}", reply.body);
-        assert!(matches!(&reply.warnings[..], [one] if one.contains("unknown field")), "{reply:?}");
+        assert_eq!(new_fields(&reply.json()), json!(["host", null]));
+        assert!(!reply.text().contains("f:mode"), "{}", reply.text());
+        assert!(
+            matches!(&reply.warnings()[..], [one] if one.contains("unknown field")),
+            "{reply:?}"
+        );
     }
 }
 
@@ -98,7 +105,7 @@ fn objects_survive_moves_between_releases() {
         ("/api/v1/namespaces/default/services", service),
     ] {
         let reply = api.post(collection, &object);
-        assert_eq!(reply.status, 201, "{}", reply.body);
+        assert_eq!(reply.status, 201, "{}", reply.text());
     }
     assert!(server.stop().success());
 
@@ -108,23 +115,23 @@ fn objects_survive_moves_between_releases() {
     let label = json!({"metadata": {"labels": {"a": "b"}}});
     for path in [&path, &class, "/api/v1/namespaces/default/services/1st"] {
         let reply = api.merge(&format!("{path}?fieldValidation=Strict"), &label);
-        assert_eq!((reply.status, &reply.warnings[..]), (200, &[][..]), "{}", reply.body);
+        assert_eq!((reply.status, &reply.warnings()[..]), (200, &[][..]), "{}", reply.text());
     }
-    let replaced = api.put(&format!("{path}?fieldValidation=Strict"), &api.get(&path).body);
-    assert_eq!(new_fields(&replaced.body), json!(["host", 448]), "{}", replaced.body);
+    let replaced = api.put(&format!("{path}?fieldValidation=Strict"), &api.get(&path).json());
+    assert_eq!(new_fields(&replaced.json()), json!(["host", 448]), "{}", replaced.text());
     // A client of 1.34 does not know the field, and leaves it out.
-    let mut known = replaced.body;
+    let mut known = replaced.json();
     known["template"]["spec"]["volumes"][0]["emptyDir"] = json!({});
-    let warnings = api.put(&format!("{path}?dryRun=All"), &known).warnings;
+    let warnings = api.put(&format!("{path}?dryRun=All"), &known).warnings();
     let removal = "removes template.spec.volumes[0].emptyDir.mode";
     assert!(matches!(&warnings[..], [one] if one.contains(removal)), "{warnings:?}");
     assert!(server.stop().success());
 
     let (_server, api) = start(&directory, &newest);
-    assert_eq!(new_fields(&api.get(&path).body), json!(["host", 448]));
-    assert_eq!(api.get(&format!("{TAINT_RULES}/r")).body["spec"]["taint"]["key"], "k");
-    let listed = &api.get(CLASSES).body["items"][0];
+    assert_eq!(new_fields(&api.get(&path).json()), json!(["host", 448]));
+    assert_eq!(api.get(&format!("{TAINT_RULES}/r")).json()["spec"]["taint"]["key"], "k");
+    let listed = &api.get(CLASSES).json()["items"][0];
     assert_eq!(listed["spec"]["extendedResourceName"], "a.b/c");
     assert_eq!(listed["metadata"]["labels"]["a"], "b");
-    assert_eq!(api.get(&class).body["apiVersion"], "resource.k8s.io/v1");
+    assert_eq!(api.get(&class).json()["apiVersion"], "resource.k8s.io/v1");
 }

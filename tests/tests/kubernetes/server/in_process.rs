@@ -1,7 +1,7 @@
 //! Servers that run in one process share no settings.
 
 use mainstay_apiserver::testing::TestServer;
-use mainstay_tests::kubernetes::Api;
+use mainstay_tests::api::ApiServer;
 use serde_json::json;
 
 const PODS: &str = "/api/v1/namespaces/default/pods";
@@ -14,7 +14,7 @@ fn servers_differ_in_gates_resources_and_privileges() {
         "--allow-privileged=false",
     ]);
     for (server, is_changed) in [(changed.unwrap(), true), (TestServer::start().unwrap(), false)] {
-        let api = Api::new(server.data_dir());
+        let api = ApiServer::new(server.data_dir());
         let status = |if_changed, otherwise| if is_changed { if_changed } else { otherwise };
 
         assert_eq!(api.get("/apis/batch/v1/jobs").status, status(404, 200));
@@ -23,11 +23,11 @@ fn servers_differ_in_gates_resources_and_privileges() {
         }
 
         let cbor = api.send("POST", PODS, ["application/cbor", "application/json"], "");
-        assert_eq!(cbor.status, status(400, 415), "{}", cbor.body);
+        assert_eq!(cbor.status, status(400, 415), "{}", cbor.text());
 
         let container = json!({"name": "c", "image": "i", "lifecycle": {"stopSignal": "SIGUSR1"}});
         let spec = json!({"os": {"name": "linux"}, "containers": [container]});
-        let pod = api.post(PODS, &json!({"metadata": {"name": "p"}, "spec": spec})).body;
+        let pod = api.post(PODS, &json!({"metadata": {"name": "p"}, "spec": spec})).json();
         assert_eq!(pod["kind"], "Pod", "{pod}");
         assert_eq!(pod["spec"]["containers"][0]["lifecycle"].is_object(), is_changed);
 
@@ -36,6 +36,6 @@ fn servers_differ_in_gates_resources_and_privileges() {
         assert_eq!(api.post(PODS, &pod).status, status(422, 201));
         let patch = json!({"spec": {"ephemeralContainers": [container]}});
         let patched = api.merge(&format!("{PODS}/p/ephemeralcontainers"), &patch);
-        assert_eq!(patched.status, status(422, 200), "{}", patched.body);
+        assert_eq!(patched.status, status(422, 200), "{}", patched.text());
     }
 }

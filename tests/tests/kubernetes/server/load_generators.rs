@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::SystemTime;
 
-use mainstay_tests::kubernetes::Api;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay, mainstay_bench};
 use serde_json::Value;
 
@@ -36,7 +36,7 @@ fn a_generator_leaves_the_objects_of_another_alone() {
     let directory = Directory::new();
     let path = directory.path();
     let _server = Mainstay::serve(path, &["--bind-address=127.0.0.1"]);
-    let api = Api::new(path);
+    let api = ApiServer::new(path);
     let leases = "/apis/coordination.k8s.io/v1/namespaces";
     let widgets = "/apis/bench.mainstay.example/v1/namespaces/mainstay-bench/widgets";
     for (mix, object) in [
@@ -50,18 +50,21 @@ fn a_generator_leaves_the_objects_of_another_alone() {
         let second = start(path, "second.json", &["--mix", mix, "--duration=1s"]);
         assert_eq!(finish(path, "second.json", second).0, Some(0), "{mix}");
         assert_eq!(
-            api.get(&object).body["metadata"]["uid"],
-            before.body["metadata"]["uid"],
+            api.get(&object).json()["metadata"]["uid"],
+            before.json()["metadata"]["uid"],
             "{mix}"
         );
         let version = |object: &Value| object["metadata"]["resourceVersion"].clone();
-        api.until(|reply| version(&reply.body) != version(&before.body), |api| api.get(&object));
+        api.until(
+            |reply| version(&reply.json()) != version(&before.json()),
+            |api| api.get(&object),
+        );
         assert!(Command::new("kill").arg(first.id().to_string()).status().unwrap().success());
         finish(path, "first.json", first);
         assert_eq!(api.get(&object).status, 404, "{mix}");
     }
     for list in ["/api/v1/namespaces", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"] {
-        assert!(!api.get(list).body.to_string().contains("bench"), "{list}");
+        assert!(!api.get(list).text().contains("bench"), "{list}");
     }
 }
 

@@ -3,7 +3,7 @@
 use std::net::TcpStream;
 use std::thread;
 
-use mainstay_tests::kubernetes::Api;
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::wait::Wait;
 use serde_json::{Value, json};
 
@@ -16,7 +16,7 @@ fn custom_resources_are_never_missing_after_a_restart() {
     let port = format!("--secure-port={}", mainstay_tests::cluster::free_port());
     let flags = ["--cores=1", &port];
     let server = Server::start(&flags);
-    let api = Api::new(server.directory.path());
+    let api = ApiServer::new(server.directory.path());
     // More than one page of the informer's list.
     const COUNT: usize = 510;
     let mut client = server.api.connect();
@@ -50,7 +50,7 @@ fn custom_resources_are_never_missing_after_a_restart() {
 #[test]
 fn health_checks_have_the_names_of_kube_apiserver() {
     let server = Server::start(&[]);
-    let api = Api::new(server.directory.path());
+    let api = ApiServer::new(server.directory.path());
     api.until(|reply| reply.status == 200, |api| api.get("/readyz"));
     let mut client = server.api.connect();
     assert_eq!(client.get("/readyz/informer-sync").text(), "ok");
@@ -70,7 +70,7 @@ fn nothing_waits_for_a_disabled_resource() {
     let groups = ["admissionregistration", "apiextensions", "apiregistration"];
     let disabled = groups.map(|group| format!("{group}.k8s.io/v1=false")).join(",");
     let server = Server::start(&[&format!("--runtime-config={disabled}")]);
-    let api = Api::new(server.directory.path());
+    let api = ApiServer::new(server.directory.path());
     api.until(|reply| reply.status == 200, |api| api.get("/readyz"));
     assert_eq!(api.get("/apis").status, 200);
     assert_eq!(api.post("/api/v1/namespaces", &json!({"metadata": {"name": "a"}})).status, 201);
