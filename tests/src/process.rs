@@ -37,6 +37,12 @@ pub fn mainstay_bench() -> &'static Path {
     BINARY.get_or_init(|| program("mainstay-bench"))
 }
 
+/// Whether the server is optimized. `debug_assertions` describes only the test's own build.
+#[doc(hidden)]
+pub fn is_optimized() -> bool {
+    !binary().parent().is_some_and(|directory| directory.ends_with("debug"))
+}
+
 fn program(name: &str) -> PathBuf {
     match std::env::var_os("MAINSTAY_TEST_PROGRAMS") {
         Some(directory) => Path::new(&directory).join(name),

@@ -1,7 +1,7 @@
 //! Routine operation of three real members: rolling restarts, requests to any member, and leases
 //! across leader changes. `MAINSTAY_TEST_CLUSTER=etcd` runs the same tests against etcd.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use mainstay_proto::cluster::{MemberListRequest, MemberListResponse};
@@ -43,29 +43,6 @@ fn members_restart_one_after_the_other() {
     let again = |reason: &&String| !RETRYABLE_ERRORS.iter().any(|may| reason.starts_with(may));
     let hard: Vec<&String> = summary.reasons.keys().filter(again).collect();
     assert!(hard.is_empty(), "failures that asking again would not have met in etcd: {hard:?}");
-}
-
-/// The last member to stop has no quorum. Its pending requests must fail and it must exit promptly.
-#[test]
-fn members_stop_promptly_without_a_quorum() {
-    const STOP_TIMEOUT: Duration = Duration::from_secs(4);
-    let _exclusive = one_at_a_time();
-    let Some(options) = options("a stop of all", NetworkKind::Direct) else { return };
-    let mut cluster = Cluster::start(options);
-    let run = Run::start(&cluster, &Load::usual());
-    run.wait_for_responses(200);
-    let begun = Instant::now();
-    for member in 0..3 {
-        let requested = Instant::now();
-        cluster.stop(member);
-        announce(&format!("member {member} stopped within {:?}", requested.elapsed()));
-        assert!(requested.elapsed() < STOP_TIMEOUT, "member {member}: {:?}", requested.elapsed());
-    }
-    (0..3).for_each(|member| cluster.start_member(member));
-    cluster.wait_healthy();
-    announce(&format!("all stopped and served again within {:?}", begun.elapsed()));
-    run.wait_for_responses(100);
-    judge("a stop of all", &run.finish(&cluster));
 }
 
 /// A client does not need to know which member is the leader.

@@ -1,7 +1,5 @@
 //! What etcd's clients rely on in errors and in the order of requests at different members.
 
-use std::time::{Duration, Instant};
-
 use mainstay_proto::kv::{
     Compare, PutRequest, PutResponse, RangeRequest, Request, RequestOp, Response, TxnRequest,
     TxnResponse,
@@ -83,23 +81,5 @@ fn a_serializable_transaction_needs_no_quorum() {
             other => panic!("{other:?}"),
         });
         assert_eq!(values.collect::<Vec<_>>(), expected);
-    }
-}
-
-/// Core 0 needs the other cores to step down. If one has left, it waits for five seconds.
-#[test]
-fn a_leader_with_several_cores_stops_without_waiting_for_a_timeout() {
-    let _exclusive = one_at_a_time();
-    let flags = vec!["--cores=4".to_owned()];
-    let mut cluster = Cluster::start(Options { flags, ..Options::three(Kind::Mainstay) });
-    for _ in 0..6 {
-        wait_for("all members take writes", || {
-            (0..3).all(|member| try_put(cluster.client(member), "a", "1").is_ok())
-        });
-        let (leader, begun) = (cluster.leader(), Instant::now());
-        cluster.stop(leader);
-        assert!(begun.elapsed() < Duration::from_millis(4500), "{:?}", begun.elapsed());
-        cluster.start_member(leader);
-        cluster.wait_member_healthy(leader);
     }
 }

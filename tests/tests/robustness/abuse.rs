@@ -360,8 +360,8 @@ fn requests_that_are_not_read_are_bounded() {
 /// Empty requests have no response, so the server reads all 16 million.
 #[test]
 fn empty_requests_leave_time_for_others() {
-    if std::env::var_os("MAINSTAY_TEST_PROGRAMS").is_none() {
-        let reason = "a debug build is too slow: MAINSTAY_TEST_PROGRAMS is not set";
+    if !mainstay_tests::process::is_optimized() {
+        let reason = "a debug build is too slow; `tests/run full` uses a release build";
         return mainstay_tests::skip("a flood of empty requests", reason);
     }
     fill_request_windows(&raw::frame(kind::HEADERS, flag::END_HEADERS, 1, &raw::call_block(WATCH)));

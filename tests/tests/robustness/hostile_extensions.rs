@@ -2,15 +2,16 @@
 //! expressions with unbounded cost. Misbehaving webhooks are tested in `kubernetes/admission/webhooks.rs`.
 
 use std::net::TcpListener;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use mainstay_tests::cpu_time::Reading;
 use mainstay_tests::kube::TestServer;
 use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 const CORE: &str = "/api/v1/namespaces/default";
 /// Far longer than a rejection takes, and far shorter than an unbounded evaluation.
-const REJECTION_TIMEOUT: Duration = Duration::from_secs(20);
+const REJECTION_CPU_TIME: Duration = Duration::from_secs(20);
 
 /// A user who can write a pod's status controls the target of `proxy`.
 #[test]
@@ -73,7 +74,7 @@ fn expressions_end_however_they_are_written() {
         })
     };
     let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-    let begun = Instant::now();
+    let begun = Reading::of(api.server.pid());
     let costly = definition(&nested("self.list", 4)).to_string();
     let refused = api.ask(api.admin(), "POST", definitions, &costly);
     assert_eq!(refused.code, 422, "{}", refused.text);
@@ -81,7 +82,7 @@ fn expressions_end_however_they_are_written() {
     let deep = definition(&format!("{}true{}", "(".repeat(50_000), ")".repeat(50_000)));
     let refused = api.ask(api.admin(), "POST", definitions, &deep.to_string());
     assert_eq!(refused.code, 422, "{}", refused.text.chars().take(200).collect::<String>());
-    assert!(begun.elapsed() < REJECTION_TIMEOUT, "{:?}", begun.elapsed());
+    assert!(begun.used_since() < REJECTION_CPU_TIME, "{:?}", begun.used_since());
 
     // A policy's input size is unknown in advance, so it is stopped at run time.
     let group = "/apis/admissionregistration.k8s.io/v1";
@@ -99,9 +100,9 @@ fn expressions_end_however_they_are_written() {
     // Each core learns about the policy independently.
     let map = json!({"metadata": {"generateName": "m"}, "data": data}).to_string();
     let refusal = wait_for("the policy applies", || {
-        let begun = Instant::now();
+        let begun = Reading::of(api.server.pid());
         let response = api.ask(api.admin(), "POST", &format!("{CORE}/configmaps"), &map);
-        assert!(begun.elapsed() < REJECTION_TIMEOUT, "{:?}", begun.elapsed());
+        assert!(begun.used_since() < REJECTION_CPU_TIME, "{:?}", begun.used_since());
         if response.code == 422 { Ok(response.text) } else { Err(response.text) }
     });
     assert!(refusal.contains("cost limit exceeded"), "{refusal}");

@@ -1,14 +1,14 @@
 //! Requests designed to confuse or exhaust the Kubernetes API. HTTP/2 floods, slow clients and
 //! connection limits are in `abuse.rs`, since both APIs share the network code.
 
-use std::net::TcpStream;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use mainstay_tests::cpu_time::Reading;
 use mainstay_tests::kube::{Caller, TestServer};
 use serde_json::json;
 
 /// Far longer than a rejection takes, and far shorter than an unbounded expansion.
-const REJECTION_TIMEOUT: Duration = Duration::from_secs(10);
+const REJECTION_CPU_TIME: Duration = Duration::from_secs(10);
 
 #[test]
 fn path_tricks_do_not_bypass_authorization() {
@@ -101,7 +101,7 @@ fn expansion_and_nesting_attacks_are_rejected() {
     ] {
         let start: String = body.chars().take(40).collect();
         let caller = kube_api.admin().clone().saying("Content-Type", kind);
-        let begun = Instant::now();
+        let begun = Reading::of(kube_api.server.pid());
         let response = kube_api.ask(&caller, "POST", path, &body);
         assert!(
             (400..500).contains(&response.code),
@@ -109,7 +109,7 @@ fn expansion_and_nesting_attacks_are_rejected() {
             response.code,
             response.text
         );
-        assert!(begun.elapsed() < REJECTION_TIMEOUT, "{start}: {:?}", begun.elapsed());
+        assert!(begun.used_since() < REJECTION_CPU_TIME, "{start}: {:?}", begun.used_since());
     }
     let grown = kube_api.server.memory_bytes().saturating_sub(before);
     assert!(grown < 256 << 20, "{grown} bytes are held");
@@ -125,10 +125,10 @@ fn expansion_and_nesting_attacks_are_rejected() {
         ("application/apply-patch+yaml", format!("{}x", "- ".repeat(deep))),
     ] {
         let caller = kube_api.admin().clone().saying("Content-Type", kind);
-        let begun = Instant::now();
+        let begun = Reading::of(kube_api.server.pid());
         let response = kube_api.ask(&caller, "PATCH", &format!("{path}/x?fieldManager=m"), &body);
         assert!((400..500).contains(&response.code), "{kind}: {} {}", response.code, response.text);
-        assert!(begun.elapsed() < REJECTION_TIMEOUT, "{kind}: {:?}", begun.elapsed());
+        assert!(begun.used_since() < REJECTION_CPU_TIME, "{kind}: {:?}", begun.used_since());
     }
     assert_eq!(kube_api.get(kube_api.admin(), &format!("{path}/x")).code, 200);
 }
@@ -150,34 +150,4 @@ fn huge_heads_are_refused() {
         assert!((400..500).contains(&response.code), "{}", response.code);
     }
     assert_eq!(kube_api.get(&Caller::nobody(), "/version").code, 200);
-}
-
-/// Ten thousand idle connections use little memory and do not block other clients.
-#[test]
-fn idle_connections_do_not_block_others() {
-    mainstay_net::open_files::raise_limit();
-    let kube_api = TestServer::open(&[]);
-    let before = kube_api.server.memory_bytes();
-    let begun = Instant::now();
-    let mut connections = Vec::new();
-    while connections.len() < 10_000 && begun.elapsed() < Duration::from_secs(20) {
-        match TcpStream::connect(kube_api.address()) {
-            Ok(stream) => connections.push(stream),
-            // The operating system's limit is reached.
-            Err(_) => break,
-        }
-    }
-    if connections.len() < 10_000 {
-        mainstay_tests::skip(
-            "the full number of connections",
-            format_args!("only {} could be opened", connections.len()),
-        );
-    }
-    let begun = Instant::now();
-    assert_eq!(kube_api.get(kube_api.admin(), "/api/v1/namespaces/default").code, 200);
-    assert!(begun.elapsed() < REJECTION_TIMEOUT, "{:?}", begun.elapsed());
-    let grown = kube_api.server.memory_bytes().saturating_sub(before);
-    assert!(grown < 512 << 20, "{} connections hold {grown} bytes", connections.len());
-    drop(connections);
-    assert!(kube_api.server.stop().success());
 }

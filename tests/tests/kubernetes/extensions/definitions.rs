@@ -1,7 +1,7 @@
 //! CRDs that change or are expensive, and server-side apply on create.
 
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_tests::api::{ApiServer, Response};
 use mainstay_tests::etcdctl;
@@ -143,26 +143,20 @@ fn expensive_objects_do_not_stall_other_clients() {
     }
 }
 
-/// Creates an object by apply while another client measures how long the server takes to respond.
+/// Creates an object by apply and checks, in CPU time, that the work did not hold the executor.
 pub(crate) fn assert_no_stall(api: &ApiServer, path: &str, object: &Value) -> Value {
+    let seconds = |name: &str| -> f64 {
+        let page = api.text("/metrics");
+        page.lines().find_map(|line| line.strip_prefix(name)).unwrap().trim().parse().unwrap()
+    };
+    let before = seconds("process_cpu_seconds_total");
     // Background threads have a low priority, and get little time on a busy machine.
-    let patient = api.with_timeout(Duration::from_secs(300));
-    thread::scope(|scope| {
-        let (begun, mut longest) = (Instant::now(), Duration::ZERO);
-        let write = scope.spawn(|| patient.call("PATCH", path, APPLY, object));
-        while !write.is_finished() {
-            let sent = Instant::now();
-            assert_eq!(api.get("/livez/ping").status, 200);
-            longest = longest.max(sent.elapsed());
-            thread::sleep(Duration::from_millis(10));
-        }
-        let total = begun.elapsed();
-        let reply = write.join().unwrap();
-        assert_eq!(reply.status, 201, "{}", reply.message());
-        let allowed = (total / 2).max(Duration::from_secs(1));
-        assert!(longest < allowed, "{path}: a ping took {longest:?} of {total:?}");
-        reply.json()
-    })
+    let reply = api.with_timeout(Duration::from_secs(300)).call("PATCH", path, APPLY, object);
+    assert_eq!(reply.status, 201, "{}", reply.message());
+    let total = seconds("process_cpu_seconds_total") - before;
+    let longest = seconds("mainstay_executor_longest_stall_seconds");
+    assert!(longest < (total / 2.0).max(1.0), "{path}: a stall took {longest} s of {total}");
+    reply.json()
 }
 
 #[test]

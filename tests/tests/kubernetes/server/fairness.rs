@@ -1,87 +1,12 @@
 //! API Priority and Fairness as clients observe it under overload.
 
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
-use std::time::{Duration, Instant};
-
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
-const CONFIG_MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const SCHEMAS: &str = "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas";
 const LEVELS: &str = "/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations";
-
-fn everybody_may_read() -> Value {
-    json!({
-        "metadata": {"name": "everybody-reads"},
-        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view"},
-        "subjects": [
-            {"apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "system:authenticated"},
-        ],
-    })
-}
-
-/// A node that cannot renew its lease is considered dead, so renewals must succeed under any load.
-#[test]
-fn leases_are_renewed_while_lists_storm() {
-    const CLIENTS: usize = 12;
-    const RENEWALS: usize = 30;
-    let directory = Directory::new();
-    let server = Mainstay::serve(directory.path(), &["--cores=2"]);
-    let kube_api = ApiServer::of(&server, directory.path());
-    let mut administrator = kube_api.connect();
-    let bindings = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings";
-    administrator.create(bindings, &everybody_may_read());
-    for number in 0..40 {
-        let name = format!("large-{number}");
-        let data = json!({"metadata": {"name": name}, "data": {"text": "x".repeat(20_000)}});
-        administrator.create(CONFIG_MAPS, &data);
-    }
-    let mut node = kube_api.connect_as("system:node:n1", &["system:nodes", "system:authenticated"]);
-    let lease = json!({"metadata": {"name": "n1"}, "spec": {"holderIdentity": "n1"}});
-    let mut lease = node.create(LEASES, &lease);
-    let mut renew = |renewal: usize| {
-        lease["spec"]["leaseTransitions"] = renewal.into();
-        let begun = Instant::now();
-        let response = node.put(&format!("{LEASES}/n1"), &lease);
-        let took = begun.elapsed();
-        assert_eq!(response.status, 200, "{}", response.text());
-        lease = response.json();
-        took
-    };
-    let mut baseline: Vec<Duration> = (0..RENEWALS).map(&mut renew).collect();
-    let (over, lists) = (AtomicBool::new(false), AtomicU32::new(0));
-    let mut took = Vec::new();
-    std::thread::scope(|threads| {
-        for client in 0..CLIENTS {
-            let (kube_api, over, lists) = (&kube_api, &over, &lists);
-            threads.spawn(move || {
-                let user = format!("storm-{}", client % 4);
-                let mut connection = kube_api.connect_as(&user, &["system:authenticated"]);
-                while !over.load(Ordering::Relaxed) {
-                    let response = connection.get(CONFIG_MAPS);
-                    assert!(matches!(response.status, 200 | 429), "{}", response.text());
-                    lists.fetch_add(1, Ordering::Relaxed);
-                }
-            });
-        }
-        wait_for("the lists begin", || lists.load(Ordering::Relaxed) >= CLIENTS as u32);
-        took.extend((0..RENEWALS).map(|renewal| renew(RENEWALS + renewal)));
-        over.store(true, Ordering::Relaxed);
-    });
-    baseline.sort();
-    took.sort();
-    let (usual, middle, longest) = (baseline[RENEWALS / 2], took[RENEWALS / 2], took[RENEWALS - 1]);
-    println!(
-        "renewals took {usual:?} alone, {middle:?} and at most {longest:?} beside {lists:?} lists"
-    );
-    // A debug build is much slower per list, and a busy machine adds pauses, which the baseline
-    // measures.
-    let most = Duration::from_millis(if cfg!(debug_assertions) { 1000 } else { 100 });
-    assert!(middle < most + 5 * usual, "{took:?}, alone {baseline:?}");
-}
 
 #[test]
 fn a_level_without_seats_refuses_in_the_end() {

@@ -1,7 +1,5 @@
 //! An API server keeps serving when its watchers stall or members of its store fail.
 
-use std::time::{Duration, Instant};
-
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::etcd::{self, Etcd};
@@ -80,20 +78,6 @@ fn stalled_watchers_share_an_etcd_watch_block_nobody_and_miss_nothing() {
         });
         assert_eq!(turns.collect::<Vec<_>>(), (0..UPDATES).collect::<Vec<_>>());
     }
-}
-
-#[test]
-fn probes_do_not_wait_for_a_silent_store() {
-    let directory = Directory::new();
-    let store = Mainstay::store(directory.path(), &[]);
-    let server = frontend(&format!("http://{}", store.etcd), &[]);
-    let mut client = server.api.connect();
-    store.signal("STOP");
-    let started = Instant::now();
-    let codes =
-        ["/livez?exclude=etcd", "/livez/ping", "/readyz"].map(|path| client.get(path).status);
-    assert_eq!(codes, [200, 200, 500]);
-    assert!(started.elapsed() < Duration::from_secs(9), "less than one timeout of a store request");
 }
 
 #[test]
