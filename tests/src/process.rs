@@ -44,33 +44,24 @@ pub fn is_optimized() -> bool {
 }
 
 fn program(name: &str) -> PathBuf {
+    static BUILT: OnceLock<PathBuf> = OnceLock::new();
     match std::env::var_os("MAINSTAY_TEST_PROGRAMS") {
         Some(directory) => Path::new(&directory).join(name),
-        None => build(name),
+        None => BUILT.get_or_init(build).join(name),
     }
 }
 
-/// Builds the program `NAME-check` of the separate package in `tests/NAME`.
+/// The program `NAME-check` of the separate package in `tests/NAME`.
 ///
 /// # Errors
-/// This user cannot write to the target directory, or the package's crates cannot be fetched.
+/// `tests/run full` has not built it.
 #[doc(hidden)]
 pub fn client_program(name: &str) -> Result<PathBuf, String> {
-    // Inside the workspace's target directory, so that it is cached with it.
     let test = std::env::current_exe().expect("a test has a path");
-    let target = test.ancestors().nth(3).expect("a target directory").join(name);
-    std::fs::create_dir_all(&target).map_err(|error| format!("{}: {error}", target.display()))?;
-    let cargo = |command: &str| {
-        let mut cargo = cargo();
-        cargo.args([command, "--quiet", "--locked"]).env("CARGO_TARGET_DIR", &target);
-        cargo.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(name));
-        cargo.status().expect("cargo runs").success()
-    };
-    if !cargo("fetch") {
-        return Err("its crates cannot be fetched".to_owned());
-    }
-    assert!(cargo("build"), "tests/{name} does not build");
-    Ok(target.join(format!("debug/{name}-check")))
+    let target = test.ancestors().nth(3).expect("a target directory");
+    let program = target.join(format!("{name}/debug/{name}-check"));
+    let reason = || format!("`tests/run full` has not built tests/{name}");
+    program.exists().then_some(program).ok_or_else(reason)
 }
 
 /// Cargo without its variables for the test's package: `ring` and everything that uses TLS is
@@ -86,20 +77,21 @@ fn cargo() -> Command {
     cargo
 }
 
-/// Builds with the whole workspace's features, as the tests are built, so that their artifacts are
-/// reused.
-fn build(name: &str) -> PathBuf {
+/// Builds the programs for a plain `cargo test`, and returns their directory. All are built at once,
+/// so that no build runs beside a server, and with the workspace's features, as the tests are.
+fn build() -> PathBuf {
     let test = std::env::current_exe().expect("a test has a path");
     // target/PROFILE/deps/test
     let directory = test.ancestors().nth(2).expect("a target directory").to_owned();
     let mut build = cargo();
-    build.args(["build", "--quiet", "--workspace", "--exclude=mainstay", "--bin", name]);
+    build.args(["build", "--quiet", "--workspace", "--exclude=mainstay"]);
+    build.args(["--bin=mainstay", "--bin=mainstayctl", "--bin=mainstay-bench"]);
     if directory.ends_with("release") {
         build.arg("--release");
     }
     let status = build.status().expect("cargo runs");
-    assert!(status.success(), "{name} does not build");
-    directory.join(name)
+    assert!(status.success(), "the programs do not build");
+    directory
 }
 
 /// A directory that goes away with the test.

@@ -76,7 +76,7 @@ fn the_commit_is_found_in_a_checkout_an_archive_and_a_crate() {
 
 #[test]
 fn one_command_makes_a_release_with_checksums() {
-    let (_server, _bench, programs) = (binary(), mainstay_bench(), mainstayctl().parent().unwrap());
+    let programs = mainstayctl().parent().unwrap();
     // `cargo test --workspace` builds it.
     if !programs.join("examples/manuals").exists() {
         return mainstay_tests::skip("a release", "the example `manuals` is not built");

@@ -144,7 +144,7 @@ fn webhooks_allow_deny_and_change() {
     world.configure(VALIDATING, "/deny", &json!({}));
     let denied = world.create("b");
     let message = "admission webhook \"hook.example.com\" denied the request: no coffee";
-    assert_eq!((denied.status, denied.message()), (418, message));
+    assert_eq!((denied.status, denied.message().as_str()), (418, message));
     assert_eq!(denied.json()["reason"], "Teapot");
     assert_eq!(world.api.get(&format!("{MAPS}/b")).status, 404);
     let changed = world.api.merge(&format!("{MAPS}/a"), &json!({"data": {"b": "2"}}));
