@@ -5,11 +5,11 @@ use mainstay_proto::kv::{
     TxnResponse,
 };
 use mainstay_proto::maintenance::{AlarmAction, AlarmRequest, AlarmResponse, AlarmType};
+use mainstay_tests::cluster::Cluster;
 use mainstay_tests::cluster::scenario::one_at_a_time;
-use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::grpc::{Client, block_on};
 
-use crate::support::{put, start, try_put, wait_for};
+use crate::support::{put, start, try_put};
 
 fn alarm(cluster: &Cluster, member: usize, action: AlarmAction, kind: AlarmType) -> usize {
     let request = AlarmRequest { action: action.into(), member_id: 123, alarm: kind.into() };

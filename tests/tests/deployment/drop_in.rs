@@ -6,6 +6,7 @@ use mainstay_tests::cluster::free_port;
 use mainstay_tests::kubectl::Kubectl;
 use mainstay_tests::process::{Directory, binary, mainstayctl};
 use mainstay_tests::tls::Authority;
+use mainstay_tests::wait::wait_for;
 
 use super::{ctl, has_kubectl, kubectl_with, run, start, text};
 
@@ -119,7 +120,7 @@ fn serve_takes_both_command_lines_of_kubeadm() {
     let kubectl = admin(path, port, "ca.crt");
     let root =
         || kubectl.run_with(&["get", "cm", "kube-root-ca.crt", r"-ojsonpath={.data.ca\.crt}"], "");
-    super::wait_for("kube-root-ca.crt", || root().success);
+    wait_for("kube-root-ca.crt", || root().success);
     assert_eq!(root().stdout, std::fs::read_to_string(path.join("ca.crt")).unwrap());
     assert!(server.stderr().contains("certificate requests are not signed here"));
 }

@@ -9,7 +9,7 @@ use std::process::Command;
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::http;
-use mainstay_tests::process::{Directory, Mainstay, binary, mainstay_bench, mainstayctl};
+use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
 use mainstay_tests::wait::wait_for;
 
 use super::{ctl, drop_in, has_kubectl, run, start, text};

@@ -132,7 +132,8 @@ fn configurations_are_merged_into_objects() {
         json!({"metadata": {"name": name}, "spec": {"selector": selector, "template": template}})
     };
     let containers = |reply: &Response| {
-        let list = reply.json()["spec"]["template"]["spec"]["containers"].as_array();
+        let object = reply.json();
+        let list = object["spec"]["template"]["spec"]["containers"].as_array();
         list.map_or(0, Vec::len)
     };
     let probe = deployment("probe");

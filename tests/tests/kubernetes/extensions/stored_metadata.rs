@@ -71,7 +71,7 @@ fn unknown_and_malformed_metadata_is_not_served() {
     let things = "/apis/example.com/v1/things";
     let kept = json!({"name": "a", "annotations": {"k": "v"}});
     for mut served in
-        [api.get(&format!("{things}/a")).body, api.get(things).body["items"][0].take()]
+        [api.get(&format!("{things}/a")).json(), api.get(things).json()["items"][0].take()]
     {
         assert_eq!(served["spec"], json!({"apiVersion": "v1", "metadata": kept}));
         let metadata = served["metadata"].as_object_mut().unwrap();

@@ -3,7 +3,7 @@
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::wait_for;
-use serde_json::{Value, json};
+use serde_json::json;
 
 const SCHEMAS: &str = "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas";
 const LEVELS: &str = "/apis/flowcontrol.apiserver.k8s.io/v1/prioritylevelconfigurations";
