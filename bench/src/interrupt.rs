@@ -10,6 +10,11 @@ pub fn requested() -> bool {
     REQUESTED.load(Ordering::Relaxed)
 }
 
+/// Requests an orderly stop, as the first signal does.
+pub(crate) fn request() {
+    REQUESTED.store(true, Ordering::Relaxed);
+}
+
 /// Starts listening for signals on a thread of its own.
 pub fn watch() {
     std::thread::spawn(|| {

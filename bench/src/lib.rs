@@ -4,6 +4,7 @@
 //! any compatible server.
 
 pub mod catchup;
+mod claim;
 pub mod cli;
 mod cluster;
 pub mod compare;

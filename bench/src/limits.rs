@@ -158,9 +158,11 @@ pub(crate) const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const LOAD_FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// The largest result file that `report` reads.
 pub(crate) const RESULT_FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
-/// `kube` generators on one server at a time.
+/// `etcd` or `kube` generators on one server at a time.
 pub(crate) const GENERATORS_MAX: u32 = 256;
-/// The period at which a `kube` generator renews the claim on its namespace.
+/// How long a claim waits for one of several endpoints before it tries the next.
+pub(crate) const CLAIM_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The period at which a run renews its claim.
 pub(crate) const CLAIM_RENEWAL: Duration = Duration::from_secs(15);
 /// When the claim of a killed generator expires: late enough to outlast an overloaded server.
 pub(crate) const CLAIM_LIFETIME: Duration = Duration::from_secs(180);

@@ -13,6 +13,7 @@ use super::{Given, check_peer_flags};
 use crate::report::command::ReportOptions;
 use crate::scaling::command::ScalingOptions;
 use clap::{ArgMatches, FromArgMatches, Subcommand};
+use std::path::Path;
 use std::process::ExitCode;
 
 /// Load and side-by-side measurement of etcd v3 servers and Kubernetes API servers, over public
@@ -46,6 +47,24 @@ enum Command {
     Scaling(Box<ScalingOptions>),
 }
 
+impl Command {
+    /// Where a command that starts its own servers puts their data. Others name their target when
+    /// they claim it.
+    fn scratch_parent(&self) -> Option<&Path> {
+        match self {
+            Self::Cluster(args) if !args.peer.is_empty() => Some(&args.dir),
+            Self::Compare(args) => Some(&args.dir),
+            Self::Data(args) => Some(&args.dir),
+            Self::Failover(args) => Some(&args.dir),
+            Self::Catchup(args) => Some(&args.dir),
+            Self::Scaling(args) => Some(&args.dir),
+            Self::Floor(args) => Some(&args.directory),
+            Self::Start(args) => Some(&args.directory),
+            Self::Cluster(_) | Self::Load(_) | Self::Replay(_) | Self::Report(_) => None,
+        }
+    }
+}
+
 /// The complete command line, for manual pages and shell completions.
 #[doc(hidden)]
 #[must_use]
@@ -77,11 +96,20 @@ pub fn run() -> Result<ExitCode, String> {
     let (command, given) = command_of(&definition().get_matches())?;
     crate::interrupt::watch();
     crate::sys::raise_open_file_limit();
+    if let Some(parent) = command.scratch_parent() {
+        let parent = std::path::absolute(parent).unwrap_or_else(|_| parent.to_owned());
+        crate::claim::announce(format_args!(
+            "new directories in {}, and no running server",
+            parent.display()
+        ));
+    }
     match command {
         Command::Cluster(args) => crate::cluster::command::run(&args, &given),
-        Command::Load(args) => {
-            crate::load::command::run_jobs(args.connected(&given)?, args.run_args())
-        }
+        Command::Load(args) => crate::load::command::run_jobs(
+            args.connected(&given)?,
+            args.run_args(),
+            given.has("prefix"),
+        ),
         Command::Replay(args) => crate::replay::command::execute(&args),
         Command::Compare(args) => {
             check_peer_flags(&args.peers.peer, &given)?;

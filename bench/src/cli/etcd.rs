@@ -36,7 +36,12 @@ pub enum WorkloadName {
 #[derive(Args, Clone, Debug)]
 pub(crate) struct EtcdArgs {
     /// Client URLs of the servers, http:// or https://.
-    #[arg(long, value_delimiter = ',', default_value = "http://127.0.0.1:2379")]
+    #[arg(
+        long,
+        env = "ETCDCTL_ENDPOINTS",
+        value_delimiter = ',',
+        default_value = "http://127.0.0.1:2379"
+    )]
     pub(crate) endpoints: Vec<String>,
     /// The workload.
     #[arg(long, value_enum, default_value = "put")]
@@ -79,7 +84,7 @@ pub(crate) struct EtcdArgs {
     /// Number of keys (nodes, for lease-flood).
     #[arg(long, default_value_t = 10_000)]
     pub(crate) key_space: u64,
-    /// The prefix of all keys.
+    /// The prefix of all keys. A load that writes refuses one that has other keys.
     #[arg(long, default_value = "/mainstay-bench/")]
     pub(crate) prefix: String,
     /// range: use serializable reads, which may be stale.

@@ -109,7 +109,12 @@ pub(crate) struct RunningServer {
     #[arg(long, value_name = "DIR")]
     pub(crate) cert_dir: Option<PathBuf>,
     /// With --api etcd: client URLs of the servers.
-    #[arg(long, value_delimiter = ',', default_value = "http://127.0.0.1:2379")]
+    #[arg(
+        long,
+        env = "ETCDCTL_ENDPOINTS",
+        value_delimiter = ',',
+        default_value = "http://127.0.0.1:2379"
+    )]
     pub(crate) endpoints: Vec<String>,
     /// With --api etcd: the prefix of all keys.
     #[arg(long, default_value = "/mainstay-bench/")]

@@ -2,13 +2,19 @@
 
 use super::layout::{Object, Pod};
 use super::request::{Request, Watched};
+use crate::claim::{Area, Scope};
 use crate::load::grpc::CallError;
+use std::collections::BTreeSet;
 
 /// A control plane as the simulated cluster uses it.
 pub(super) trait Backend: 'static {
     /// One node's identity and client state.
     type Session: 'static;
     type Source: Source;
+    type Scope: Scope;
+
+    /// The part of the server that this shard uses, and where it writes in it.
+    fn scope(&self) -> (Self::Scope, BTreeSet<Area>);
 
     /// Finds out what the server allows.
     async fn probe(&self) -> Result<(), CallError>;
@@ -16,7 +22,7 @@ pub(super) trait Backend: 'static {
     /// Notes for the report, on what the server did not allow.
     fn notes(&self) -> Vec<String>;
 
-    /// Removes what an earlier run has left, and creates the namespaces.
+    /// Creates the namespaces.
     async fn prepare(&self) -> Result<(), CallError>;
 
     async fn create(&self, object: Object) -> Result<(), CallError>;
@@ -52,7 +58,7 @@ pub(super) trait Backend: 'static {
     /// The cluster-wide watches.
     fn controller_watches(&self) -> Vec<(Self::Source, Option<Watched>)>;
 
-    /// Removes all objects of this shard.
+    /// Removes what the backend has made outside its scope.
     async fn clean_up(&self) -> Result<(), CallError>;
 }
 

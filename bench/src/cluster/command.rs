@@ -13,6 +13,7 @@ use super::servers::{Address, FaultInjector};
 use super::simulation::Simulation;
 use super::window::{WindowPlan, sleep_until};
 use super::{page, text};
+use crate::claim::{self, Claim, Intent};
 use crate::cli::connection::cost_source;
 use crate::cli::simulation::{Api, ClusterOptions, Scenario};
 use crate::cli::{Given, check_peer_flags, peers::PeerArgs};
@@ -288,12 +289,19 @@ async fn measure_and_clean_up<B: Backend>(
 ) -> Measured {
     let running = &options.running;
     // Nothing is removed after these fail: the server may hold a cluster that took long to set up.
-    Box::pin(simulation.backend.probe())
-        .await
-        .map_err(|error| format!("cannot prepare: {error}"))?;
     if running.no_prepare {
         simulation.check_prepared().await?;
     }
+    Box::pin(simulation.backend.probe())
+        .await
+        .map_err(|error| format!("cannot prepare: {error}"))?;
+    let claim = match Box::pin(claim_scope(options, &simulation.backend)).await {
+        Ok(claim) => claim,
+        Err(error) => {
+            drop(simulation.finish(false).await);
+            return Err(error);
+        }
+    };
     let measured = tokio::select! {
         measured = Box::pin(measure(options, &simulation, size, &injector)) => measured,
         Some(reason) = injector.exit() => {
@@ -307,12 +315,46 @@ async fn measure_and_clean_up<B: Backend>(
         eprintln!("removing the simulated cluster");
     }
     let mut notes = simulation.backend.notes();
-    if let Err(error) = simulation.finish(keep_data).await {
+    let mut finished = simulation.finish(keep_data).await;
+    if let Some(claim) = claim {
+        finished = finished.and(Box::pin(claim.finish(keep_data)).await);
+    }
+    if let Err(error) = finished {
         let note = format!("simulated objects may be left on the server: {error}");
         eprintln!("mainstay-bench: {note}");
         notes.push(note);
     }
     Ok((measured?, notes))
+}
+
+/// Claims the shard's part of a running server, and empties it unless the cluster is prepared.
+async fn claim_scope<B: Backend>(
+    options: &ClusterOptions,
+    backend: &B,
+) -> Result<Option<Claim<B::Scope>>, String> {
+    if !options.peer.is_empty() {
+        return Ok(None);
+    }
+    let (running, (scope, areas)) = (&options.running, backend.scope());
+    let failed = |error| format!("cannot prepare: {error}");
+    let keeps = running.keep_data || running.prepare_only || running.no_prepare;
+    let intent = Intent {
+        areas,
+        shards: running.shard.count,
+        keeps,
+        // No run can measure a cluster whose setup was interrupted.
+        takes_kept: keeps || backend.marker().await.map_err(failed)?.is_none(),
+        is_recognized: running.no_prepare,
+    };
+    let claim =
+        Box::pin(Claim::acquire(&scope, &intent)).await.map_err(|refusal| refusal.of(&scope))?;
+    if options.compaction().is_some_and(|period| !period.is_zero()) {
+        claim::announce(claim::ALL_HISTORY);
+    }
+    if !running.no_prepare {
+        Box::pin(claim.clear()).await.map_err(failed)?;
+    }
+    Ok(Some(claim))
 }
 
 async fn measure<B: Backend>(

@@ -4,19 +4,21 @@
 
 use super::backend::{Backend, Source, Stream, WatchMessage};
 use super::layout::{Object, Pod};
-use super::objects::{Objects, SOME_UID, node_name, pod_name, pod_named};
+use super::objects::{NAMESPACE_PREFIX, Objects, SOME_UID, node_name, pod_name, pod_named};
 use super::recorder::Recorder;
 use super::request::{Change, List, Phase, Request, Watched};
+use crate::claim::Area;
+use crate::claim::keys::{KeyScope, KeyShard};
 use crate::limits;
 use crate::load::etcd_client::{
-    COMPACT, EtcdClient, LEASE_REVOKE, Pages, RANGE, TXN, header_revision, number_message,
-    prefix_end,
+    COMPACT, EtcdClient, LEASE_REVOKE, Pages, RANGE, TXN, header_revision, if_unchanged,
+    number_message, prefix_end,
 };
 use crate::load::grpc::{CallError, Endpoint, FrameReader, Method, frame};
-use crate::load::wire::{self, Field, Fields, put_bytes, put_number, put_varint};
+use crate::load::wire::{self, Field, Fields, put_bytes, put_number};
 use bytes::Bytes;
 use std::cell::{Cell, RefCell};
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::rc::Rc;
 use time::OffsetDateTime;
 
@@ -43,6 +45,7 @@ const DIRECTORIES: [&str; 10] = [
 const OUT_OF_RANGE: u32 = 11;
 
 pub(super) struct EtcdBackend {
+    endpoints: Vec<Endpoint>,
     client: Rc<EtcdClient>,
     /// Ranges get their own connection, so that large pages do not delay writes in the client.
     reader: Rc<EtcdClient>,
@@ -65,6 +68,7 @@ impl EtcdBackend {
     ) -> Self {
         let client = || Rc::new(EtcdClient::new(endpoints, limits::SETUP_REQUEST_TIMEOUT));
         Self {
+            endpoints: endpoints.to_vec(),
             client: client(),
             reader: client(),
             prefix: format!("{prefix}cluster/"),
@@ -127,13 +131,7 @@ impl EtcdBackend {
         put_bytes(&mut operation, if deletes { 3 } else { 2 }, &change);
         let mut expected = self.revisions.borrow().get(&key).copied().unwrap_or(0);
         for _ in 0..limits::CONFLICT_RETRIES_MAX {
-            let (mut compare, mut request) = (Vec::new(), Vec::new());
-            put_number(&mut compare, 2, 2); // target: the modification revision
-            put_bytes(&mut compare, 3, key.as_bytes());
-            put_varint(&mut compare, 6 << 3); // present even when 0, because it is a oneof
-            put_varint(&mut compare, expected);
-            put_bytes(&mut request, 1, &compare);
-            put_bytes(&mut request, 2, &operation);
+            let mut request = if_unchanged(&key, expected, &operation);
             put_bytes(&mut request, 3, &read);
             let response = wire::write_response(&self.client.call(TXN, &request).await?)?;
             if response.succeeded {
@@ -157,14 +155,6 @@ impl EtcdBackend {
         self.update("pods", self.pod_location(pod), Some(value)).await
     }
 
-    async fn delete_keys(&self) -> Result<(), CallError> {
-        // The marker goes first.
-        for directory in DIRECTORIES.into_iter().rev() {
-            self.client.delete_keys(&self.shard_prefix(directory), is_of_shard).await?;
-        }
-        Ok(())
-    }
-
     async fn list(&self, list: List) -> Result<(), CallError> {
         let directory = if list == List::Nodes { "minions" } else { "pods" };
         let limit = if list == List::PodPage { limits::LIST_PAGE } else { CACHE_PAGE };
@@ -182,6 +172,21 @@ fn is_of_shard(rest: &[u8]) -> bool {
 impl Backend for EtcdBackend {
     type Session = u64;
     type Source = EtcdSource;
+    type Scope = KeyScope;
+
+    fn scope(&self) -> (KeyScope, BTreeSet<Area>) {
+        let (number, namespace) = (self.objects.layout.shard.number, self.objects.namespace(0));
+        let scope = KeyScope {
+            endpoints: self.endpoints.clone(),
+            timeout: limits::SETUP_REQUEST_TIMEOUT,
+            prefix: self.prefix.clone(),
+            shard: Some(KeyShard { number, common: NAMESPACE_PREFIX, marker: self.marker_key() }),
+        };
+        let areas = |directory| {
+            ['/', '-'].map(|end| Area::Directory(format!("{directory}/{namespace}{end}")))
+        };
+        (scope, DIRECTORIES.into_iter().flat_map(areas).collect())
+    }
 
     async fn probe(&self) -> Result<(), CallError> {
         self.event_lease.set(self.client.grant(EVENT_TTL_SECONDS).await?);
@@ -193,8 +198,7 @@ impl Backend for EtcdBackend {
     }
 
     async fn prepare(&self) -> Result<(), CallError> {
-        // The keys of an earlier run that was killed, or kept its data.
-        self.delete_keys().await
+        Ok(())
     }
 
     async fn create(&self, object: Object) -> Result<(), CallError> {
@@ -320,7 +324,6 @@ impl Backend for EtcdBackend {
     }
 
     async fn clean_up(&self) -> Result<(), CallError> {
-        self.delete_keys().await?;
         if let lease @ 1.. = self.event_lease.take() {
             self.client.call(LEASE_REVOKE, &number_message(lease)).await?;
         }

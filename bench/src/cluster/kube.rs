@@ -6,9 +6,11 @@ use super::layout::{Object, Pod};
 use super::objects::{self, Identified, Objects, node_name, pod_name};
 use super::recorder::Recorder;
 use super::request::{Change, List, Request, Watched};
+use crate::claim::Area;
+use crate::claim::objects::ObjectScope;
 use crate::cli::simulation::Identity;
 use crate::conditions::production;
-use crate::kube::cleanup::SetupClient;
+use crate::kube::cleanup::{NAME_PREFIX, SetupClient};
 use crate::kube::client::{ApiRequest, Client, PROTOBUF, tolerate};
 use crate::kube::config::Target;
 use crate::kube::nodes::Authority;
@@ -22,8 +24,9 @@ use bytes::Bytes;
 use http::Method;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Arc;
 use time::OffsetDateTime;
 
 const RUNTIME_CLASSES: &str = "/apis/node.k8s.io/v1/runtimeclasses";
@@ -303,35 +306,6 @@ impl KubeBackend {
         KubeSource { client: client.clone(), shared: self.sources.clone(), scope }
     }
 
-    /// Removes this shard's namespaces, nodes and Leases, however many an earlier run has made.
-    /// The first namespace goes last, so that the next run finds what an interruption leaves.
-    async fn remove_all(&self, namespaces: u32) -> Result<(), CallError> {
-        let (collection, name) = self.objects.path(Object::Marker);
-        tolerate(
-            &[403],
-            self.setup_client.delete_all([format!("{collection}/{name}")].into_iter()).await,
-        )?;
-        let shard = self.objects.layout.shard;
-        let is_ours = |name: &str| objects::node_named(name).is_some_and(|node| shard.has(node));
-        for collection in [LEASES, NODES] {
-            self.setup_client.empty(collection, is_ours).await?;
-        }
-        for number in (0..namespaces).rev() {
-            self.setup_client.remove_namespace(&self.objects.namespace(number)).await?;
-        }
-        Ok(())
-    }
-
-    /// How many namespaces this shard has on the server.
-    async fn count_namespaces(&self) -> Result<u32, CallError> {
-        let path = |number| format!("/api/v1/namespaces/{}", self.objects.namespace(number));
-        let mut count = 0;
-        while self.setup_client.get(&path(count)).await?.is_some() {
-            count += 1;
-        }
-        Ok(count)
-    }
-
     /// Takes over one namespace, and adds its running pods to `running`.
     async fn adopt_namespace(
         &self,
@@ -388,6 +362,26 @@ impl KubeBackend {
 impl Backend for KubeBackend {
     type Session = KubeSession;
     type Source = KubeSource;
+    type Scope = ObjectScope;
+
+    fn scope(&self) -> (ObjectScope, BTreeSet<Area>) {
+        let (shard, (collection, name)) =
+            (self.objects.layout.shard, self.objects.path(Object::Marker));
+        let scope = ObjectScope {
+            target: self.settings.target.clone(),
+            members: self.settings.members.clone(),
+            timeout: self.setup_client.timeout,
+            namespace: self.objects.namespace(0),
+            names: Arc::new(|name| name.starts_with(NAME_PREFIX)),
+            shared_names: Arc::new(move |name| {
+                objects::node_named(name).is_some_and(|node| shard.has(node))
+            }),
+            setup: Vec::new(),
+            marker: Some(format!("{collection}/{name}")),
+        };
+        let [nodes, leases] = [NODES, LEASES].map(|path| Area::Collection(path.to_owned()));
+        (scope, [nodes, leases, Area::Namespaces(self.objects.layout.namespaces())].into())
+    }
 
     async fn probe(&self) -> Result<(), CallError> {
         let admin = &self.setup_client.client;
@@ -426,10 +420,6 @@ impl Backend for KubeBackend {
     }
 
     async fn prepare(&self) -> Result<(), CallError> {
-        // An earlier run was killed, or kept its data. Its objects would add to this run's.
-        if let left @ 1.. = self.count_namespaces().await? {
-            self.remove_all(left).await?;
-        }
         for number in 0..self.objects.layout.namespaces() {
             let namespace = self.objects.namespace(number);
             self.setup_client.create_namespace(&namespace).await?;
@@ -613,6 +603,6 @@ impl Backend for KubeBackend {
     }
 
     async fn clean_up(&self) -> Result<(), CallError> {
-        self.remove_all(self.count_namespaces().await?.max(1)).await
+        Ok(())
     }
 }

@@ -17,6 +17,7 @@ const TAINT: &str = "mainstay-bench/simulated";
 /// The UID of an owner whose own is unknown, because no API server gave it one.
 pub(super) const SOME_UID: &str = "5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11";
 const NODE_PREFIX: &str = "mainstay-bench-node-";
+pub(super) const NAMESPACE_PREFIX: &str = "mainstay-bench-cluster-";
 const CONTAINERS: [&str; 2] = ["server", "sidecar"];
 const VOLUMES: [&str; 2] = ["config", "secret"];
 /// The lifetime of the token that the ServiceAccount admission plugin mounts.
@@ -121,7 +122,7 @@ impl Objects {
 
     pub(super) fn namespace(&self, number: u32) -> String {
         match number {
-            0 => format!("mainstay-bench-cluster-{}", self.layout.shard.number),
+            0 => format!("{NAMESPACE_PREFIX}{}", self.layout.shard.number),
             _ => format!("{}-{number}", self.namespace(0)),
         }
     }

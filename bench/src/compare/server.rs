@@ -117,6 +117,8 @@ impl Server {
         let log_too = log.try_clone().map_err(|error| format!("cannot share the log: {error}"))?;
         let mut command = Command::new(&peer.path);
         command.args(flags).stdin(Stdio::null()).stdout(log).stderr(log_too);
+        // No flag overrides this, and it would name the log of another etcd.
+        command.env_remove("ETCD_WAL_DIR");
         if let Some(user) = directory.user {
             user.apply(&mut command);
         }

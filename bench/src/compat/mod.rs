@@ -224,7 +224,7 @@ pub(crate) mod load_command {
         server: &[u32],
     ) -> Result<ExitCode, String> {
         let args = RunArgs { server_pids: server.to_vec(), ..options.into() };
-        crate::load::command::run_jobs(vec![Job::of(plan)], &args)
+        crate::load::command::run_jobs(vec![Job::of(plan)], &args, true)
     }
 }
 

@@ -1,10 +1,7 @@
-//! Creates the namespace of a load, and removes it with everything else that the load wrote.
-//!
-//! Only what the benchmark made is deleted: a namespace that carries its label, objects with its
-//! name prefix in a namespace that someone else made for it, and other objects by exact name.
+//! Creates, finds and deletes objects outside the measurement. `claim` decides what may be deleted.
 
 use super::client::{ApiRequest, Client, JSON, tolerate};
-use super::discovery;
+use super::discovery::{self, Resource};
 use super::objects;
 use crate::limits;
 use crate::load::grpc::CallError;
@@ -20,8 +17,6 @@ pub(crate) const OWNER_LABEL: (&str, &str) = ("app.kubernetes.io/managed-by", "m
 /// The prefix of all object names in a load's namespace.
 pub(crate) const NAME_PREFIX: &str = "bench-";
 
-/// Without a policy, Jobs and ReplicationControllers would wait for a garbage collector.
-const DELETE_OPTIONS: &str = r#"{"gracePeriodSeconds":0,"propagationPolicy":"Background"}"#;
 const METADATA_LIST: &str =
     "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
@@ -35,6 +30,10 @@ pub(crate) struct SetupClient {
 /// Whether the benchmark created this object.
 pub(crate) fn is_ours(object: &Value) -> bool {
     object["metadata"]["labels"][OWNER_LABEL.0] == OWNER_LABEL.1
+}
+
+pub(crate) fn name_of(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap_or_default()
 }
 
 impl SetupClient {
@@ -93,11 +92,25 @@ impl SetupClient {
         &self,
         paths: impl Iterator<Item = String>,
     ) -> Result<(), CallError> {
-        let deletions = paths.map(|path| {
+        self.delete_with_uids(paths.map(|path| (path, Value::Null))).await
+    }
+
+    /// Deletes each object if it has the UID beside its path, or that is null.
+    async fn delete_with_uids(
+        &self,
+        objects: impl Iterator<Item = (String, Value)>,
+    ) -> Result<(), CallError> {
+        let deletions = objects.map(|(path, uid)| {
+            // Without a policy, Jobs and ReplicationControllers would wait for a garbage collector.
+            let mut options = json!({"gracePeriodSeconds": 0, "propagationPolicy": "Background"});
+            let gone: &[u16] = if uid.is_null() { &[404] } else { &[404, 409] };
+            if !uid.is_null() {
+                options["preconditions"] = json!({"uid": uid});
+            }
             let Self { client, timeout } = self.clone();
             async move {
-                let request = ApiRequest::json(Method::DELETE, &path, DELETE_OPTIONS);
-                tolerate(&[404], client.fetch(request, timeout).await).map(drop)
+                let request = ApiRequest::json(Method::DELETE, &path, options.to_string());
+                tolerate(gone, client.fetch(request, timeout).await).map(drop)
             }
         });
         concurrently(limits::CLEANUP_IN_FLIGHT, deletions).await.map(drop)
@@ -117,6 +130,39 @@ impl SetupClient {
             self.delete_all(names.map(|name| format!("{collection}/{name}"))).await?;
         }
         Ok(())
+    }
+
+    /// The path of the first object of a collection whose metadata satisfies `selected`.
+    pub(crate) async fn find(
+        &self,
+        collection: &str,
+        selected: impl Fn(&Value) -> bool,
+    ) -> Result<Option<String>, CallError> {
+        let mut token = Some(String::new());
+        while token.is_some() {
+            let items = self.metadata_page(collection, "", &mut token).await?;
+            if let Some(item) = items.into_iter().find(&selected) {
+                return Ok(Some(format!("{collection}/{}", name_of(&item))));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Like [`SetupClient::find`], in all collections of a namespace that can be listed. `selected`
+    /// also gets the kind.
+    pub(crate) async fn find_in_namespace(
+        &self,
+        name: &str,
+        selected: impl Fn(&str, &Value) -> bool,
+    ) -> Result<Option<String>, CallError> {
+        for resource in self.namespaced_resources().await?.0 {
+            let found =
+                self.find(&resource.collection(name), |item| selected(&resource.kind, item)).await;
+            if let Some(Some(path)) = tolerate(&[403, 404, 405, 503], found)? {
+                return Ok(Some(path));
+            }
+        }
+        Ok(None)
     }
 
     /// A page of the metadata of the objects that a field selector matches. `token` is empty for the
@@ -147,20 +193,23 @@ impl SetupClient {
             .unwrap_or_default())
     }
 
-    /// Removes the benchmark's objects from a namespace, and the namespace if the benchmark made
-    /// it. It does the namespace controller's work, because a bare kube-apiserver has none and
-    /// because the next run must not find the namespace terminating.
-    pub(crate) async fn remove_namespace(&self, name: &str) -> Result<(), CallError> {
-        self.remove_namespace_if_ours(name).await.map(drop)
+    /// The namespace with this name, if the benchmark made it.
+    pub(crate) async fn own_namespace(&self, name: &str) -> Result<Option<Value>, CallError> {
+        Ok(self.get(&format!("/api/v1/namespaces/{name}")).await?.filter(is_ours))
     }
 
-    /// Like [`SetupClient::remove_namespace`]. Returns whether the namespace was deleted.
-    pub(crate) async fn remove_namespace_if_ours(&self, name: &str) -> Result<bool, CallError> {
-        let path = format!("/api/v1/namespaces/{name}");
-        let ours = self.get(&path).await?.filter(is_ours);
-        // First the bulk, so that the namespace controller does not delete the same objects.
-        let mut complete = self.empty_namespace(name, NAME_PREFIX).await?;
-        let Some(ours) = ours else { return Ok(false) };
+    /// Removes a namespace with all that it holds, if the benchmark made it. Returns whether it did.
+    pub(crate) async fn remove_namespace(&self, name: &str) -> Result<bool, CallError> {
+        match self.own_namespace(name).await? {
+            Some(namespace) => self.delete_namespace(&namespace).await.map(|()| true),
+            None => Ok(false),
+        }
+    }
+
+    /// Deletes a namespace. It does the namespace controller's work, because a bare kube-apiserver
+    /// has none and because the next run must not find the namespace terminating.
+    pub(crate) async fn delete_namespace(&self, ours: &Value) -> Result<(), CallError> {
+        let path = format!("/api/v1/namespaces/{}", name_of(ours));
         // Once it is gone, another run may create a namespace of the same name.
         let uid = &ours["metadata"]["uid"];
         let delete = async || {
@@ -169,11 +218,31 @@ impl SetupClient {
             tolerate(&[404, 409], self.client.fetch(request, self.timeout).await)
         };
         delete().await?;
-        complete &= self.empty_namespace(name, "").await?;
+        let current = async || {
+            let found = self.get(&path).await;
+            found.map(|found| found.filter(|found| found["metadata"]["uid"] == *uid))
+        };
+        let empty = async |collection: String| {
+            let mut token = Some(String::new());
+            while token.is_some() {
+                let items = self.metadata_page(&collection, "", &mut token).await?;
+                if !items.is_empty() && current().await?.is_some() {
+                    let with_uid = |item: &Value| {
+                        (format!("{collection}/{}", name_of(item)), item["metadata"]["uid"].clone())
+                    };
+                    self.delete_with_uids(items.iter().map(with_uid)).await?;
+                }
+            }
+            Ok(())
+        };
+        let (resources, mut complete) = self.namespaced_resources().await?;
+        for resource in resources {
+            let emptied = tolerate(&[404], empty(resource.collection(name_of(ours))).await);
+            complete &= tolerate(&[403, 405, 503], emptied)?.is_some();
+        }
         // Otherwise an API is unavailable, and the namespace controller has to finish the work.
         for _ in (0..limits::CONFLICT_RETRIES_MAX).filter(|_| complete) {
-            let namespace = self.get(&path).await?.filter(|found| found["metadata"]["uid"] == *uid);
-            let Some(mut namespace) = namespace else { break };
+            let Some(mut namespace) = current().await? else { break };
             namespace["spec"]["finalizers"] = json!([]);
             let finalize = format!("{path}/finalize");
             let request = ApiRequest::json(Method::PUT, &finalize, namespace.to_string());
@@ -182,23 +251,33 @@ impl SetupClient {
                 break;
             }
         }
-        Ok(true)
+        Ok(())
     }
 
-    /// Returns whether every API could be reached.
-    async fn empty_namespace(&self, name: &str, prefix: &str) -> Result<bool, CallError> {
-        let mut complete = true;
+    /// Deletes the objects of a namespace whose names satisfy `selected`.
+    pub(crate) async fn empty_namespace(
+        &self,
+        name: &str,
+        selected: impl Fn(&str) -> bool,
+    ) -> Result<(), CallError> {
+        for resource in self.namespaced_resources().await?.0 {
+            tolerate(
+                &[403, 404, 405, 503],
+                self.empty(&resource.collection(name), &selected).await,
+            )?;
+        }
+        Ok(())
+    }
+
+    /// The resources that a namespace can hold, and whether every API could be reached.
+    async fn namespaced_resources(&self) -> Result<(Vec<Resource>, bool), CallError> {
+        let (mut all, mut complete) = (Vec::new(), true);
         for version in discovery::api_versions(&self.client, self.timeout).await? {
             let found = discovery::resources(&self.client, &version, self.timeout).await;
             let found = tolerate(&[403, 404, 503], found)?;
             complete &= found.is_some();
-            for resource in found.iter().flatten().filter(|one| one.namespaced && one.deletable) {
-                let emptied =
-                    self.empty(&resource.collection(name), |name| name.starts_with(prefix)).await;
-                let emptied = tolerate(&[404], emptied);
-                complete &= tolerate(&[403, 405, 503], emptied)?.is_some();
-            }
+            all.extend(found.into_iter().flatten().filter(|one| one.namespaced && one.deletable));
         }
-        Ok(complete)
+        Ok((all, complete))
     }
 }

@@ -1,9 +1,8 @@
 //! Load on an API server: connections (`config`, `nodes`, `client`, `http1`), the request layer (`session`)
 //! and the generator of `mainstay-bench kube` (`resource_load`, `mix`). `api_server` starts the
-//! servers of a comparison, `claim` keeps generators apart, and `cleanup` removes what a load wrote.
+//! servers of a comparison, `scope` names a generator's objects, and `cleanup` deletes objects.
 
 pub mod api_server;
-pub(crate) mod claim;
 pub(crate) mod cleanup;
 pub mod client;
 pub mod config;

@@ -3,9 +3,10 @@
 
 use super::client::{ApiRequest, Client};
 use super::events::EventStream;
+use super::objects;
 use super::scope::Scope;
 use super::session::Session;
-use super::{claim, objects};
+use crate::claim::objects as claim;
 use crate::load::grpc::{CallError, Endpoint};
 use crate::load::runtime::within;
 use crate::load::worker::Context;

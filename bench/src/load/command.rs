@@ -4,6 +4,7 @@
 use super::job::Job;
 use super::recorder::Metrics;
 use super::run::{self, End, Observer, Plan};
+use super::runtime::block_on;
 use crate::cli::connection::cost_source;
 use crate::cli::run::RunArgs;
 use crate::compare::machine::MachineInfo;
@@ -15,7 +16,7 @@ use crate::result::percentiles::distribution;
 use crate::result::perfdash;
 use crate::result::saved::{Collector, RunResult};
 use crate::result::summary::{grouped, summary_with};
-use crate::{interrupt, proc};
+use crate::{claim, interrupt, proc};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::fs::File;
 use std::io::{BufWriter, IsTerminal};
@@ -24,11 +25,22 @@ use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
 /// Runs jobs that differ only in their rate.
-pub(crate) fn run_jobs(mut jobs: Vec<Job>, options: &RunArgs) -> Result<ExitCode, String> {
+pub(crate) fn run_jobs(
+    mut jobs: Vec<Job>,
+    options: &RunArgs,
+    has_fixed_prefix: bool,
+) -> Result<ExitCode, String> {
     let costs = cost_source(&options.server_pids, &options.metrics_urls, &jobs[0].plan.endpoints)?;
     check_outputs(options)?;
     jobs[0].start_at = options.start_at;
-    let _claim = Job::claim_scope(&mut jobs)?;
+    let (first, others) = jobs.split_first_mut().expect("there is a job");
+    let held = block_on(Box::pin(first.claim(options.keep_data, has_fixed_prefix)))?;
+    for job in others {
+        (job.driver, job.plan.prefix) = (first.driver.clone(), first.plan.prefix.clone());
+    }
+    if first.compact_every.is_some() {
+        claim::announce(claim::ALL_HISTORY);
+    }
     let measured = jobs.iter().take_while(|_| !interrupt::requested());
     let results = measured
         .map(|job| run_job(job, options, costs.clone(), Vec::from_iter(job.missing_keys())));
@@ -36,8 +48,8 @@ pub(crate) fn run_jobs(mut jobs: Vec<Job>, options: &RunArgs) -> Result<ExitCode
         write_results(&results, options)?;
         Ok(exit_code(&results, options))
     });
-    let is_unreachable = outcome.as_ref().is_err_and(|error| error.contains("cannot connect"));
-    if !is_unreachable && let Err(error) = jobs[0].clean_up(options.keep_data) {
+    let clean_up = Box::pin(jobs[0].clean_up(held, options.keep_data));
+    if let Err(error) = block_on(async { clean_up.await.map_err(|error| error.to_string()) }) {
         eprintln!("mainstay-bench: the load's data may be left on the server: {error}");
     }
     outcome

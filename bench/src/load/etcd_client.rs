@@ -4,7 +4,7 @@ use super::credential::{Credential, Issued};
 use super::grpc::{CallError, Channel, Endpoint, frame};
 use super::recorder::Recorder;
 use super::runtime::{block_on, concurrently, within};
-use super::wire::{self, Field, Fields, put_bytes, put_number};
+use super::wire::{self, Field, Fields, put_bytes, put_number, put_varint};
 use crate::limits;
 use bytes::Bytes;
 use http::HeaderName;
@@ -131,6 +131,15 @@ impl EtcdClient {
         within(self.timeout, Box::pin(call)).await
     }
 
+    /// The value of a key and its modification revision.
+    pub(crate) async fn get(&self, key: &[u8]) -> Result<Option<(Vec<u8>, u64)>, CallError> {
+        let mut request = Vec::new();
+        put_bytes(&mut request, 1, key);
+        let response = self.call(RANGE, &request).await?;
+        let Some(pair) = wire::message(&response, 2)? else { return Ok(None) };
+        Ok(Some((wire::message(pair, 5)?.unwrap_or_default().to_vec(), wire::number(pair, 3)?)))
+    }
+
     /// Grants a lease and returns its ID.
     pub(crate) async fn grant(&self, ttl_seconds: u64) -> Result<u64, CallError> {
         let response = self.call(LEASE_GRANT, &number_message(ttl_seconds)).await?;
@@ -194,6 +203,18 @@ impl EtcdClient {
             });
         }
     }
+}
+
+/// A transaction that runs `operation` if `key` has this modification revision (0: it is absent).
+pub(crate) fn if_unchanged(key: &str, revision: u64, operation: &[u8]) -> Vec<u8> {
+    let (mut compare, mut request) = (Vec::new(), Vec::new());
+    put_number(&mut compare, 2, 2); // target: the modification revision
+    put_bytes(&mut compare, 3, key.as_bytes());
+    put_varint(&mut compare, 6 << 3); // present even when 0, because it is a oneof
+    put_varint(&mut compare, revision);
+    put_bytes(&mut request, 1, &compare);
+    put_bytes(&mut request, 2, operation);
+    request
 }
 
 /// A message whose only field is the varint with number 1.

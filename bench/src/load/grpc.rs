@@ -173,6 +173,15 @@ impl Endpoint {
         Ok(Self { authority, tls: None, base_path, headers: HeaderMap::new(), credential: None })
     }
 
+    /// The URLs of `endpoints`, for messages.
+    pub(crate) fn urls(endpoints: &[Self]) -> String {
+        let url = |one: &Self| {
+            let scheme = if one.tls.is_some() { "https" } else { "http" };
+            format!("{scheme}://{}{}", one.authority, one.base_path)
+        };
+        endpoints.iter().map(url).collect::<Vec<_>>().join(",")
+    }
+
     pub(crate) fn with_authority(&self, authority: &str) -> Self {
         Self { authority: authority.to_owned(), ..self.clone() }
     }

@@ -1,13 +1,17 @@
-//! A plan together with what sends its requests, and the removal of what it wrote.
+//! A plan together with what sends its requests, and its claim on a running server.
 
 use super::etcd_client::EtcdClient;
-use super::mixed::EtcdMix;
+use super::grpc::{CallError, Endpoint};
+use super::mixed::{EtcdMix, RequestKind};
 use super::run::{Kind, Plan};
 use super::runtime::block_on;
 use super::worker::{Context, key_shape};
-use crate::kube::claim::Claim;
+use crate::claim::keys::{KeyScope, RECORD};
+use crate::claim::objects::ObjectScope;
+use crate::claim::{Area, Claim, Intent, announce};
 use crate::kube::resource_load::ResourceLoad;
 use crate::kube::scope::Scope;
+use crate::limits;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -47,6 +51,14 @@ pub(crate) struct Job {
     pub(crate) servers: Vec<u32>,
 }
 
+/// What a job holds on a running server.
+pub(crate) enum Held {
+    /// The job writes no keys.
+    Nothing,
+    Keys(Box<Claim<KeyScope>>),
+    Objects(Box<Claim<ObjectScope>>),
+}
+
 impl Job {
     pub(crate) fn of(plan: &Plan) -> Self {
         let name = plan.kind.name();
@@ -69,16 +81,58 @@ impl Job {
         Self { servers, ..Self::of(plan) }
     }
 
-    /// Gives `jobs` on an API server a scope that no other generator uses while the claim is held.
-    pub(crate) fn claim_scope(jobs: &mut [Self]) -> Result<Option<Claim>, String> {
-        let Driver::Kube(load, _) = &jobs[0].driver else { return Ok(None) };
-        let claim = Claim::acquire(&jobs[0].plan, &load.setup_names())?;
-        for job in jobs {
-            if let Driver::Kube(_, scope) = &mut job.driver {
-                scope.clone_from(&claim.scope);
+    /// Claims a scope and aims the job at it. With `has_fixed_prefix`, no other prefix is tried.
+    pub(crate) async fn claim(
+        &mut self,
+        keep_data: bool,
+        has_fixed_prefix: bool,
+    ) -> Result<Held, String> {
+        let plan = &self.plan;
+        let keeps = keep_data || !plan.prepare;
+        let mut intent = Intent { keeps, takes_kept: keeps, ..Intent::default() };
+        let writes = match &mut self.driver {
+            Driver::Kube(load, scope) => {
+                let claim;
+                (*scope, claim) = Box::pin(load.claim(plan, intent)).await?;
+                return Ok(Held::Objects(Box::new(claim)));
             }
+            Driver::EtcdMix(mix) if !mix.uses_keys() => {
+                announce(format_args!("new leases at {}", Endpoint::urls(&plan.endpoints)));
+                return Ok(Held::Nothing);
+            }
+            Driver::EtcdMix(mix) => mix.has(&[RequestKind::Put, RequestKind::TxnPut]),
+            _ => !matches!(plan.kind, Kind::Range { .. }),
+        };
+        let numbered = |number| KeyScope {
+            endpoints: plan.endpoints.clone(),
+            timeout: plan.request_timeout,
+            prefix: match number {
+                1 => plan.prefix.clone(),
+                _ => format!("{}-{number}/", plan.prefix.trim_end_matches('/')),
+            },
+            shard: None,
+        };
+        if !writes && !plan.prepare {
+            announce(format_args!("{}, only to read", numbered(1)));
+            return Ok(Held::Nothing);
         }
-        Ok(Some(claim))
+        let infix = key_shape(plan).prefix.split_off(plan.prefix.len());
+        intent.areas.insert(Area::Numbered {
+            infix,
+            count: plan.key_space,
+            value_bytes: plan.value_size_bytes,
+        });
+        // A later run must find kept keys where it expects them.
+        let count = if has_fixed_prefix || keeps { 1 } else { limits::GENERATORS_MAX };
+        let (number, claim) =
+            Claim::first_free(count, &intent, numbered).await.map_err(|error| match writes {
+                true => error,
+                false => format!(
+                    "{error}. With --no-prepare, this load writes nothing and needs no claim"
+                ),
+            })?;
+        self.plan.prefix = numbered(number).prefix;
+        Ok(Held::Keys(Box::new(claim)))
     }
 
     /// A warning if the job reads keys that it did not prepare, and some are missing.
@@ -94,7 +148,11 @@ impl Job {
         let client = EtcdClient::new(&plan.endpoints, plan.request_timeout);
         let prefix = key_shape(plan).prefix;
         // A server that does not respond is reported by the run.
-        let found = block_on(async { Ok(client.count(&prefix).await.ok()) }).ok()??;
+        let count = async {
+            let records = client.count(&[&prefix, RECORD].concat()).await.ok()?;
+            Some(client.count(&prefix).await.ok()?.saturating_sub(records))
+        };
+        let found = block_on(async { Ok(count.await) }).ok()??;
         (found < plan.key_space).then(|| {
             format!(
                 "only {found} of {} keys exist, and reads of missing keys are cheaper; drop \
@@ -105,28 +163,15 @@ impl Job {
     }
 
     /// Removes what the job wrote, unless `keep_data`. Keys of an earlier run (`--no-prepare`) are kept.
-    pub(crate) fn clean_up(&self, keep_data: bool) -> Result<(), String> {
-        let plan = &self.plan;
-        let work = async {
-            match &self.driver {
-                Driver::Kube(load, scope) if keep_data => load.keep_data(plan, scope).await,
-                Driver::Kube(load, scope) => load.clean_up(plan, scope).await,
-                Driver::EtcdMix(mix) if !mix.uses_keys() => Ok(()),
-                _ if keep_data || !plan.prepare => Ok(()),
-                _ => {
-                    let shape = key_shape(plan);
-                    let client = Rc::new(EtcdClient::new(&plan.endpoints, plan.request_timeout));
-                    let is_ours = |number: &[u8]| {
-                        number.len() == shape.digits
-                            && number.iter().all(u8::is_ascii_digit)
-                            && String::from_utf8_lossy(number)
-                                .parse()
-                                .is_ok_and(|number: u64| number < plan.key_space)
-                    };
-                    client.delete_keys(&shape.prefix, is_ours).await
-                }
+    pub(crate) async fn clean_up(&self, held: Held, keep_data: bool) -> Result<(), CallError> {
+        match (held, &self.driver) {
+            (Held::Nothing, _) => Ok(()),
+            (Held::Keys(claim), _) => claim.finish(keep_data || !self.plan.prepare).await,
+            (Held::Objects(claim), Driver::Kube(load, scope)) if !keep_data => {
+                claim.finish(false).await?;
+                Box::pin(load.remove_setup(&self.plan, scope)).await
             }
-        };
-        block_on(async { Box::pin(work).await.map_err(|error| error.to_string()) })
+            (Held::Objects(claim), _) => claim.finish(keep_data).await,
+        }
     }
 }

@@ -28,8 +28,11 @@ impl KeyShape {
     #[must_use]
     pub fn new(prefix: &str, key_space: u64) -> Self {
         assert!(!prefix.is_empty() && key_space > 0, "keys have a prefix, and there is one");
-        let digits = (key_space - 1).max(1).ilog10() as usize + 1;
-        Self { prefix: prefix.to_owned(), digits: digits.max(4) }
+        Self { prefix: prefix.to_owned(), digits: Self::digits_for(key_space) }
+    }
+
+    pub(crate) fn digits_for(key_space: u64) -> usize {
+        (key_space.saturating_sub(1).max(1).ilog10() as usize + 1).max(4)
     }
 
     /// Bytes of each key.

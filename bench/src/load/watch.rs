@@ -157,18 +157,21 @@ fn stamps(response: &[u8]) -> impl Iterator<Item = Result<u64, WireError>> + '_ 
     const CANCELED: u64 = 4;
     const EVENTS: u64 = 11;
     Fields::of(response).filter_map(|field| match field {
-        Ok((EVENTS, Field::Bytes(event))) => Some(stamp(event)),
+        Ok((EVENTS, Field::Bytes(event))) => stamp(event).transpose(),
         Ok((CANCELED, Field::Varint(1))) => Some(Err(WireError)),
         Ok(_) => None,
         Err(error) => Some(Err(error)),
     })
 }
 
-/// `Event{kv{value}}`
-fn stamp(event: &[u8]) -> Result<u64, WireError> {
+/// The stamp in `Event{kv{value}}`; `None` for the record of a claim, which is no part of the load.
+fn stamp(event: &[u8]) -> Result<Option<u64>, WireError> {
     let pair = wire::message(event, 2)?.ok_or(WireError)?;
-    let value = wire::message(pair, 5)?.ok_or(WireError)?;
-    template::read_stamp(value).ok_or(WireError)
+    if let Some(stamp) = wire::message(pair, 5)?.and_then(template::read_stamp) {
+        return Ok(Some(stamp));
+    }
+    let key = String::from_utf8_lossy(wire::message(pair, 1)?.unwrap_or_default());
+    key.contains(crate::claim::keys::RECORD).then_some(None).ok_or(WireError)
 }
 
 async fn write_all(context: Rc<Context>, channel: Rc<Channel>) {
@@ -236,6 +239,8 @@ mod tests {
             events: vec![event("00000000000000ff-rest"), event("0000000000000100")],
             ..Default::default()
         };
+        let record = KeyValue { key: crate::claim::keys::RECORD.into(), ..Default::default() };
+        response.events.push(Event { kv: Some(record), ..Default::default() });
         let read = |response: &WatchResponse| stamps(&response.encode_to_vec()).collect::<Vec<_>>();
         assert_eq!(read(&response), [Ok(255), Ok(256)]);
         response.canceled = true;

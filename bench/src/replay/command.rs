@@ -15,6 +15,7 @@ use crate::kube::config;
 use crate::kube::mix::Mix;
 use crate::limits;
 use crate::load::command::{check_outputs, exit_code, run_job, write_results};
+use crate::load::grpc::Endpoint;
 use crate::load::job::{Driver, Job};
 use crate::load::run::{End, Kind, Plan};
 use crate::load::runtime::block_on;
@@ -52,6 +53,11 @@ pub(crate) fn execute(args: &ReplayArgs) -> Result<ExitCode, String> {
         setup::catalog(server, &survey, &args.allow_writes).await
     })?;
     let (names, impersonates) = (Names::random(), args.identity == Identity::Impersonation);
+    let server = Endpoint::urls(&plan.endpoints);
+    crate::claim::announce(format_args!(
+        "namespaces and nodes named {}* at {server}",
+        names.prefix
+    ));
     if !args.run.quiet || args.run.keep_data {
         eprintln!(
             "replaying {} requests in {:.1} s; namespaces and nodes begin with {}",

@@ -54,7 +54,7 @@ pub(crate) struct ScalingOptions {
     operations: u64,
     /// Parent directory of the temporary data directories; selects the disk under test.
     #[arg(long, default_value = ".")]
-    dir: PathBuf,
+    pub(crate) dir: PathBuf,
     /// Write a page with tables and charts to this file.
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,

@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 const CLUSTER: &str = "cluster --nodes 3 --pods-per-node 2 --pod-churn 500 --lease-interval 1s \
     --status-interval 2s --warmup 3s --duration 4s --request-slo 60s --watch-slo 60s";
 
-/// Runs the benchmark on a Mainstay with `flags`, and returns its JSON. Skips if there is none.
-fn run(files: &ScratchDirectory, arguments: &str, flags: &str) -> Option<Value> {
+/// The server's program. Reports a skip if there is none.
+pub(crate) fn mainstay() -> Option<PathBuf> {
     let programs = std::env::var_os("MAINSTAY_TEST_PROGRAMS").map(PathBuf::from);
     let beside = Path::new(env!("CARGO_BIN_EXE_mainstay-bench")).with_file_name("mainstay");
     let mainstay = programs.map_or(beside, |programs| programs.join("mainstay"));
@@ -19,6 +19,12 @@ fn run(files: &ScratchDirectory, arguments: &str, flags: &str) -> Option<Value> 
         mainstay_test_support::skip("mainstay-bench with mainstay", "not built");
         return None;
     };
+    Some(mainstay)
+}
+
+/// Runs the benchmark on a Mainstay with `flags`, and returns its JSON. Skips if there is none.
+fn run(files: &ScratchDirectory, arguments: &str, flags: &str) -> Option<Value> {
+    let mainstay = mainstay()?;
     let mut bench = command(&format!("{arguments} --json result.json"));
     bench.arg(format!("--peer=one=mainstay:{} {flags}", mainstay.display()));
     let output = bench.current_dir(files.path()).output().unwrap();

@@ -1,6 +1,7 @@
 //! Tests of the whole program, against a mock with known behaviour and against a real etcd.
 #![allow(clippy::unwrap_used)] // helpers of tests are tests
 
+mod claims;
 mod cluster;
 mod conditions;
 mod etcd;

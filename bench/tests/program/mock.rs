@@ -1,6 +1,7 @@
-//! A gRPC server that gives every call an empty response, after a delay that the test chooses.
+//! A gRPC server that responds to puts after a delay that the test chooses. It stores only the key
+//! of the last transaction, which is a run's claim.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::error::Error;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -8,6 +9,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use h2::server::SendResponse;
 use http::{HeaderMap, Response};
+use mainstay_bench::load::wire::{message, put_bytes, put_number};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::{LocalSet, spawn_local};
@@ -29,6 +31,25 @@ struct State {
     puts: Cell<u64>,
     first_put: Cell<Option<Instant>>,
     started: Instant,
+    /// An encoded `KeyValue`, or nothing.
+    claim: RefCell<Vec<u8>>,
+}
+
+impl State {
+    fn response(&self, path: &str, request: &[u8]) -> Vec<u8> {
+        let field = |of: &[u8], number| message(of, number).unwrap().unwrap_or_default().to_vec();
+        let (mut response, mut claim) = (Vec::new(), self.claim.borrow_mut());
+        if path.ends_with("/Txn") {
+            let put = field(&field(request, 2), 2);
+            claim.clear();
+            put_bytes(&mut claim, 1, &field(&put, 1));
+            put_bytes(&mut claim, 5, &field(&put, 2));
+            put_number(&mut response, 2, 1);
+        } else if path.ends_with("/Range") && field(request, 1) == field(&claim, 1) {
+            put_bytes(&mut response, 2, &claim);
+        }
+        response
+    }
 }
 
 /// Starts a server that lives as long as the process, and returns its address.
@@ -39,7 +60,8 @@ pub(crate) fn start(behaviour: fn(u64) -> Reply) -> String {
     std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let (puts, first_put, started) = (Cell::new(0), Cell::new(None), Instant::now());
-        let state = Rc::new(State { behaviour, puts, first_put, started });
+        let state =
+            Rc::new(State { behaviour, puts, first_put, started, claim: RefCell::default() });
         LocalSet::new().block_on(&runtime, async {
             let listener = tokio::net::TcpListener::from_std(listener).unwrap();
             while let Ok((socket, _)) = listener.accept().await {
@@ -79,8 +101,10 @@ async fn reply(
     mut respond: SendResponse<Bytes>,
     state: Rc<State>,
 ) -> Result<(), Box<dyn Error>> {
-    while let Some(chunk) = request.body_mut().data().await {
-        request.body_mut().flow_control().release_capacity(chunk?.len())?;
+    let mut body = Vec::new();
+    while let Some(chunk) = request.body_mut().data().await.transpose()? {
+        body.extend_from_slice(&chunk);
+        request.body_mut().flow_control().release_capacity(chunk.len())?;
     }
     let head = Response::builder().header("content-type", "application/grpc");
     if request.uri().path().ends_with("/Put") {
@@ -97,7 +121,9 @@ async fn reply(
         }
     }
     let mut stream = respond.send_response(head.body(())?, false)?;
-    stream.send_data(Bytes::from_static(&[0; 5]), false)?;
+    let response = state.response(request.uri().path(), body.get(5..).unwrap_or_default());
+    let frame = [&[0][..], &(response.len() as u32).to_be_bytes(), &response].concat();
+    stream.send_data(frame.into(), false)?;
     let mut trailers = HeaderMap::new();
     trailers.insert("grpc-status", 0.into());
     Ok(stream.send_trailers(trailers)?)

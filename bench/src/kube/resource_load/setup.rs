@@ -1,8 +1,9 @@
-//! Creates what a load needs besides its own objects, and removes everything that it wrote.
+//! Claims a scope for a load, and creates and removes what it needs besides its own objects.
 
 use super::file::type_of;
 use super::load::{Naming, ObjectSet, ResourceLoad};
-use crate::kube::claim;
+use crate::claim::objects::{ObjectScope, setup_in_use};
+use crate::claim::{Area, Claim, Intent};
 use crate::kube::cleanup::{SetupClient, is_ours};
 use crate::kube::client::tolerate;
 use crate::kube::discovery::{self, Resource};
@@ -13,6 +14,7 @@ use crate::load::grpc::CallError;
 use crate::load::run::Plan;
 use crate::load::runtime::within;
 use serde_json::Value;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// The pause before discovery is read again, while a new resource is not yet served.
@@ -73,46 +75,75 @@ impl ResourceLoad {
         self.mix.as_nodes && set.naming == Naming::Node && set.kind == "Lease"
     }
 
-    /// Identifies the setup objects among concurrent generators.
-    pub(crate) fn setup_names(&self) -> Vec<String> {
-        self.setup.iter().map(setup_name).collect()
+    /// Claims the first scope that is free.
+    pub(crate) async fn claim(
+        &self,
+        plan: &Plan,
+        mut intent: Intent,
+    ) -> Result<(Scope, Claim<ObjectScope>), String> {
+        let target = plan.target.as_ref().ok_or("no API server is named")?;
+        let setup_client = SetupClient::of(plan).map_err(|error| error.to_string())?;
+        intent.areas.insert(Area::Namespaces(1));
+        for set in &self.sets {
+            let shared = self.shared_collection(&setup_client, set).await;
+            intent.areas.extend(shared.map_err(|error| error.to_string())?.map(Area::Collection));
+        }
+        let numbered = |number| {
+            let scope = Scope::numbered(number);
+            let namespace = scope.namespace.clone();
+            let names = Arc::new(move |name: &str| {
+                let namings = [Naming::Numbered, Naming::Node, Naming::Serial];
+                namings.iter().any(|naming| scope.number_of(naming.infix(), name).is_some())
+            });
+            ObjectScope {
+                target: target.clone(),
+                members: plan.endpoints.clone(),
+                timeout: plan.request_timeout,
+                namespace,
+                names: names.clone(),
+                shared_names: names,
+                setup: self.setup.iter().map(setup_name).collect(),
+                marker: None,
+            }
+        };
+        let (number, claim) = Claim::first_free(limits::GENERATORS_MAX, &intent, numbered).await?;
+        Ok((Scope::numbered(number), claim))
     }
 
-    /// Frees the scope for another run, and leaves the objects.
-    pub(crate) async fn keep_data(&self, plan: &Plan, scope: &Scope) -> Result<(), CallError> {
-        claim::release(&SetupClient::of(plan)?, scope).await
+    /// The collection of a set whose objects lie outside the load's namespace.
+    async fn shared_collection(
+        &self,
+        setup_client: &SetupClient,
+        set: &ObjectSet,
+    ) -> Result<Option<String>, CallError> {
+        if self.are_node_leases(set) {
+            return Ok(Some(LEASES.to_owned()));
+        }
+        if let Some(resource) = find_resource(setup_client, &set.api_version, &set.kind).await? {
+            return Ok((!resource.namespaced).then(|| resource.everywhere()));
+        }
+        // The setup has yet to define the resource.
+        let mut specs = self.setup.iter().map(|object| &object["spec"]);
+        let spec =
+            specs.find(|spec| spec["names"]["kind"] == set.kind && spec["scope"] == "Cluster");
+        let plural = spec.and_then(|spec| spec["names"]["plural"].as_str());
+        Ok(plural.map(|plural| format!("{}/{plural}", discovery::root(&set.api_version))))
     }
 
-    /// Removes the load's objects, its namespace, and the setup objects that a load created and no
-    /// other generator uses.
-    pub(crate) async fn clean_up(&self, plan: &Plan, scope: &Scope) -> Result<(), CallError> {
-        let setup_client = SetupClient::of(plan)?;
-        for (index, set) in self.sets.iter().enumerate() {
-            let resource = find_resource(&setup_client, &set.api_version, &set.kind).await?;
-            let collection = match resource {
-                _ if self.are_node_leases(set) => LEASES.to_owned(),
-                Some(resource) if !resource.namespaced => resource.everywhere(),
-                _ => continue,
-            };
-            // The collection is shared with the user's objects, so names must match exactly.
-            let creates = self.operations.iter().any(|one| one.set == index && one.creates());
-            let was_made = |number| creates || number < plan.key_space;
-            let is_generated =
-                |name: &str| scope.number_of(set.naming.infix(), name).is_some_and(was_made);
-            setup_client.empty(&collection, is_generated).await?;
-        }
-        if !setup_client.remove_namespace_if_ours(&scope.namespace).await? {
-            claim::release(&setup_client, scope).await?;
-        }
+    /// Removes the setup objects that a load created and no other generator uses.
+    pub(crate) async fn remove_setup(&self, plan: &Plan, scope: &Scope) -> Result<(), CallError> {
         if self.setup.is_empty() {
             return Ok(());
         }
-        let in_use = claim::setup_in_use(&setup_client).await?;
+        let setup_client = SetupClient::of(plan)?;
+        let in_use = setup_in_use(&setup_client).await?;
         for object in self.setup.iter().rev() {
             let (api_version, kind) = type_of(object).expect("setup objects were validated");
             let resource = find_resource(&setup_client, &api_version, &kind).await?;
-            let is_unused =
-                |found: &Resource| found.namespaced || !in_use.contains(&setup_name(object));
+            let is_unused = |found: &Resource| match &in_use {
+                Some(in_use) => !in_use.contains(&setup_name(object)),
+                None => found.namespaced,
+            };
             let Some(resource) = resource.filter(is_unused) else { continue };
             let name = object["metadata"]["name"].as_str().unwrap_or_default();
             let path = format!("{}/{name}", resource.collection(&scope.namespace));
