@@ -8,6 +8,8 @@
 
 #[doc(hidden)]
 pub mod affinity;
+#[doc(hidden)]
+pub mod backoff;
 pub mod barriers;
 pub mod busy_time;
 #[doc(hidden)]

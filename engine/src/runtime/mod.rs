@@ -45,8 +45,8 @@ pub use mainstay_runtime::{
 
 #[doc(hidden)]
 pub use mainstay_runtime::{
-    cache, context, counters, kernel, memory, meter, pacer, poller::give_way, polling, thread,
-    watchdog,
+    backoff, cache, context, counters, kernel, memory, meter, pacer, poller::give_way, polling,
+    thread, watchdog,
 };
 
 #[doc(hidden)]

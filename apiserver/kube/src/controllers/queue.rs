@@ -1,6 +1,7 @@
 //! The controllers' work queue: delayed, deduplicated and bounded.
 
 use std::collections::{BTreeMap, HashMap};
+use std::time::Duration;
 
 use mainstay_net::metrics::{Counter, Gauge, Histogram, REGISTRY};
 
@@ -109,7 +110,8 @@ impl Queue {
     pub fn failed(&mut self, task: Task, now_ms: u64) -> bool {
         let tries = self.tries.entry(task.clone()).or_default();
         let is_first = *tries == 0;
-        let wait_ms = (RETRY_MS << (*tries).min(16)).min(RETRY_MAX_MS);
+        let limits = [RETRY_MS, RETRY_MAX_MS].map(Duration::from_millis);
+        let wait_ms = crate::backoff::step(limits, *tries).as_millis() as u64;
         *tries = tries.saturating_add(1);
         self.add(task, now_ms + wait_ms);
         is_first

@@ -10,9 +10,11 @@ use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 use super::BoxedStream;
 use super::Inner;
-use super::backoff::Backoff;
 use super::connection::{ConnectionError, handshake, receive};
-use super::limits::{DIAL_TIMEOUT, LINGER, PING_INTERVAL, REMOVED_PAUSE, SILENCE_MS, WRITE_MS};
+use super::limits::{
+    BACKOFF_FIRST, BACKOFF_MOST, DIAL_TIMEOUT, LINGER, PING_INTERVAL, REMOVED_PAUSE, SILENCE_MS,
+    WRITE_MS,
+};
 use super::metrics::PeerCounters;
 use crate::error::StoreError;
 use crate::peer::frame::Kind;
@@ -20,9 +22,10 @@ use crate::peer::outbox::Pushed;
 use crate::peer::{
     Event, Outbox, PeerMessage, PeerUrl, Refusal, RefusalReason, Roster, Session, limits, wire,
 };
+use crate::runtime::backoff::Backoff;
 use crate::runtime::local::Flag;
 use crate::runtime::timer::{monotonic_ms, monotonic_us, sleep, timeout};
-use crate::runtime::{random, yield_now};
+use crate::runtime::yield_now;
 
 /// The connection state of one peer.
 pub(super) struct Link {
@@ -168,7 +171,7 @@ impl Inner {
         // A spawned task runs immediately, and a local dial can complete at once. Let the caller
         // finish updating the members first.
         yield_now().await;
-        let mut backoff = Backoff::new(random().unwrap_or_default() ^ link.id);
+        let mut backoff = Backoff::new([BACKOFF_FIRST, BACKOFF_MOST]);
         let mut last_warning = String::new();
         let mut attempt = 0;
         while !link.is_ended() {

@@ -4,7 +4,6 @@
 //! cluster before start-up. `network` is the transport trait, through which the server crate adds
 //! TLS. `standby` speaks for this member while core 0 is blocked.
 
-mod backoff;
 mod connection;
 mod incoming;
 mod join;
