@@ -1,6 +1,5 @@
 //! Atomically created files, and the checksum at the end of a snapshot file.
 
-use std::fs::File;
 use std::io::{IsTerminal as _, Write};
 use std::path::Path;
 use std::sync::Arc;
@@ -102,10 +101,8 @@ pub(crate) fn write_database<V: KeyVersion>(
 
 /// Syncs the directory that contains `path`.
 pub(crate) fn sync_parent(path: &Path) -> Result<(), Failure> {
-    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
-    let parent = parent.unwrap_or(Path::new("."));
-    let synced = File::open(parent).and_then(|folder| folder.sync_all());
-    synced.map_err(Failure::file("syncing", parent))
+    mainstay_net::atomic_file::sync_parent(path)
+        .map_err(Failure::file("syncing the directory of", path))
 }
 
 /// Whether there is a checksum behind the database of this length.

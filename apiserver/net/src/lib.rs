@@ -4,6 +4,8 @@
 //! connection's details and returns a possibly streamed response. This layer knows neither etcd nor
 //! Kubernetes.
 
+#[doc(hidden)]
+pub mod atomic_file;
 pub mod body;
 pub mod bounds;
 #[doc(hidden)]

@@ -2,10 +2,11 @@
 //!
 //! All paths in a worker's are relative, so it can be copied to another machine.
 
-use std::fs::{self, DirBuilder, OpenOptions};
-use std::io::Write as _;
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
+use std::fs::DirBuilder;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
+
+use mainstay_net::atomic_file;
 
 use crate::failure::Failure;
 
@@ -65,11 +66,8 @@ impl Directory {
 
     /// Replaces a file by renaming, since a running program may be reading it.
     fn write_with_mode(&self, name: &str, content: &str, mode: u32) -> Result<(), Failure> {
-        let (path, temporary) = (self.0.join(name), self.0.join(format!("{name}.new")));
-        let _absent = fs::remove_file(&temporary);
-        let file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary);
-        file.and_then(|mut file| file.write_all(content.as_bytes()).and_then(|()| file.sync_all()))
-            .and_then(|()| fs::rename(&temporary, &path))
+        let path = self.0.join(name);
+        atomic_file::replace(&path, content, mode, |_| Ok(()))
             .map_err(Failure::file("writing", &path))
     }
 }

@@ -1,19 +1,17 @@
 //! The files and systemd units of an installed package.
 
 use std::fs;
-use std::io::Write as _;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use mainstay_join::token::Token;
-use tempfile::NamedTempFile;
+use mainstay_net::atomic_file;
 
 use super::config::Config;
 use crate::components::{self, Api};
 use crate::credentials::DataDir;
 use crate::failure::Failure;
-use crate::files::sync_parent;
 use crate::link::{on_path, server_program};
 
 const CONFIG_FILE: &str = "/etc/mainstay/mainstay.yaml";
@@ -174,15 +172,10 @@ fn systemctl(arguments: &[&str]) -> Result<(), Failure> {
 
 /// Replaces a file durably. It gets the owner of `model`, and those of its permissions that `mask` has.
 fn replace(path: &Path, text: &str, model: &Path, mask: u32) -> Result<(), Failure> {
-    let write = || {
-        let (model, mut file) =
-            (model.metadata()?, NamedTempFile::new_in(path.with_file_name(""))?);
-        fchown(&file, Some(model.uid()), Some(model.gid()))?;
-        file.as_file().set_permissions(fs::Permissions::from_mode(model.mode() & mask))?;
-        file.write_all(text.as_bytes())?;
-        file.as_file().sync_all()?;
-        file.persist(path).map_err(|error| error.error)
+    let like_model = |file: &fs::File| {
+        let model = model.metadata()?;
+        fchown(file, Some(model.uid()), Some(model.gid()))?;
+        file.set_permissions(fs::Permissions::from_mode(model.mode() & mask))
     };
-    write().map_err(Failure::file("writing", path))?;
-    sync_parent(path)
+    atomic_file::replace(path, text, 0o600, like_model).map_err(Failure::file("writing", path))
 }

@@ -1,11 +1,12 @@
 //! Atomic file writes for certificates and keys.
 
-use std::fs::{self, DirBuilder, File, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, fchown};
-use std::path::{Path, PathBuf};
+use std::fs::{self, DirBuilder, File};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, fchown};
+use std::path::Path;
 
 use super::PkiError;
+use crate::atomic_file::{replace, sync_parent, write_temporary};
 
 /// Permissions of keys.
 pub(super) const SECRET: u32 = 0o600;
@@ -42,10 +43,6 @@ pub(super) fn remove(path: &Path) -> Result<(), PkiError> {
     }
 }
 
-fn sync_parent(path: &Path) -> io::Result<()> {
-    path.parent().map_or(Ok(()), |directory| File::open(directory)?.sync_all())
-}
-
 /// The file's text, or `None` if it does not exist.
 pub(super) fn read(path: &Path) -> Result<Option<String>, PkiError> {
     match fs::read_to_string(path) {
@@ -63,18 +60,14 @@ pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, PkiError> {
 /// Writes a temporary file, syncs and renames it, so that a crash leaves either the old or the new
 /// file.
 pub(super) fn write(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
-    let written = write_temporary(path, content, mode).and_then(|(file, temporary)| {
-        file.sync_all()?;
-        fs::rename(temporary, path)?;
-        sync_parent(path)
-    });
+    let written = replace(path, content, mode, |file| inherit_owner(file, path));
     written.map_err(|error| at(path, error))
 }
 
 /// Writes without syncing, for files that every start validates and regenerates if necessary.
 pub(super) fn write_derived(path: &Path, content: &str, mode: u32) -> Result<(), PkiError> {
-    let written =
-        write_temporary(path, content, mode).and_then(|(_, temporary)| fs::rename(temporary, path));
+    let written = write_temporary(path, content, mode, |file| inherit_owner(file, path))
+        .and_then(|(_, temporary)| fs::rename(temporary, path));
     written.map_err(|error| at(path, error))
 }
 
@@ -85,20 +78,6 @@ pub(super) fn read_derived(path: &Path) -> Result<Option<String>, PkiError> {
         Err(PkiError::File { error, .. }) if error.kind() == io::ErrorKind::InvalidData => Ok(None),
         read => read,
     }
-}
-
-fn write_temporary(path: &Path, content: &str, mode: u32) -> io::Result<(File, PathBuf)> {
-    let mut temporary = path.as_os_str().to_owned();
-    temporary.push(".new");
-    // A temporary file left by a crash may have different permissions.
-    match fs::remove_file(&temporary) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary)?;
-    inherit_owner(&file, path)?;
-    file.write_all(content.as_bytes())?;
-    Ok((file, temporary.into()))
 }
 
 /// `sudo mainstayctl` must leave files that the server's user can read.

@@ -1,10 +1,11 @@
 //! What a follower keeps in `DIR/incomplete`, so that it can continue after its own restart.
 
 use std::fs::{self, File, TryLockError};
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
+use mainstay_net::atomic_file;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
@@ -113,12 +114,8 @@ impl Workspace {
 
     fn write(&self, name: &str, text: &str) -> Result<(), Failure> {
         let path = self.directory.join(name);
-        let draft = path.with_extension("tmp");
-        File::create(&draft)
-            .and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()))
-            .and_then(|()| fs::rename(&draft, &path))
-            .map_err(Failure::file("writing", &path))?;
-        sync_parent(&path)
+        atomic_file::replace(&path, text, 0o666, |_| Ok(()))
+            .map_err(Failure::file("writing", &path))
     }
 }
 
