@@ -17,6 +17,7 @@ mod files;
 mod history;
 mod import;
 mod keys;
+mod kube_client;
 mod link;
 mod location;
 mod log;

@@ -89,7 +89,7 @@ fn strings<const N: usize>(texts: [&str; N]) -> Vec<String> {
 }
 
 /// Lets nodes get a certificate with a join token, and renew their own.
-fn bind_node_roles(api: &Api<'_>) -> Result<(), Failure> {
+fn bind_node_roles(api: &Api) -> Result<(), Failure> {
     for (name, role, group) in [
         ("request", "system:node-bootstrapper".to_owned(), JOINING),
         ("approve", format!("{CSR_ROLES}:nodeclient"), JOINING),
@@ -100,7 +100,7 @@ fn bind_node_roles(api: &Api<'_>) -> Result<(), Failure> {
     Ok(())
 }
 
-fn bind(api: &Api<'_>, name: &str, role: &str, group: &str) -> Result<(), Failure> {
+fn bind(api: &Api, name: &str, role: &str, group: &str) -> Result<(), Failure> {
     let rbac = "rbac.authorization.k8s.io";
     let binding = json!({
         "metadata": {"name": name},
@@ -142,7 +142,7 @@ pub(crate) fn node_name(given: Option<String>, flag: &str) -> Result<String, Fai
 pub(crate) fn write(
     path: &Path,
     data_dir: &DataDir,
-    api: &Api<'_>,
+    api: &Api,
     node: &str,
     pod_cidr: Option<String>,
 ) -> Result<PathBuf, Failure> {
@@ -247,7 +247,7 @@ impl JoinToken {
     }
 }
 
-fn create_token(api: &Api<'_>, hours: u16) -> Result<String, Failure> {
+fn create_token(api: &Api, hours: u16) -> Result<String, Failure> {
     let mut random = [0; 22];
     aws_lc_rs::rand::fill(&mut random).map_err(Failure::other)?;
     let letters =

@@ -8,7 +8,7 @@ mod endpoints;
 mod keys;
 mod reader;
 mod snapshot;
-pub(crate) mod tls;
+mod tls;
 pub(crate) mod variables;
 
 use std::path::{Path, PathBuf};

@@ -29,14 +29,6 @@ pub(super) fn connector(access: &Access) -> Result<TlsConnector, Failure> {
     with_files(roots, access.cert.as_deref().zip(access.key.as_deref()))
 }
 
-/// A connector that trusts the PEM bundle `authority`, and presents a certificate and key file.
-pub(crate) fn connector_for(
-    authority: &[u8],
-    identity: Option<(&Path, &Path)>,
-) -> Result<TlsConnector, Failure> {
-    with_files(roots_of(authority), identity)
-}
-
 /// A connector with the CA and the client certificate of a kubeconfig.
 pub(super) fn connector_of(endpoint: &Endpoint) -> Result<TlsConnector, Failure> {
     let Some(authority) = &endpoint.authorities else {

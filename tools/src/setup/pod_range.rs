@@ -9,7 +9,7 @@ const CONFIG_MAPS: &str = "/api/v1/namespaces/kube-system/configmaps";
 const NAME: &str = "mainstay-components";
 
 /// Returns the cluster's range. The first member decides it.
-pub(super) fn agree(api: &Api<'_>, given: Option<&str>) -> Result<Option<String>, Failure> {
+pub(super) fn agree(api: &Api, given: Option<&str>) -> Result<Option<String>, Failure> {
     let proposed =
         json!({"metadata": {"name": NAME}, "data": {"pod-cidr": given.unwrap_or_default()}});
     api.request(CONFIG_MAPS, Some(&proposed))?;

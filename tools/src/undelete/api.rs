@@ -1,21 +1,17 @@
-//! A Kubernetes client for objects of any kind.
+//! Finds, reads and writes objects of any kind.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::path::Path;
-use std::time::Duration;
 
-use http::{Method, Request};
-use mainstay_gate::kubeconfig::{self, Endpoint};
+use http::Method;
+use mainstay_gate::kubeconfig;
 use mainstay_json::Value;
-use mainstay_location::http_agent;
 use mainstay_machinery::codec::yaml;
 
 use super::plan::{list, text};
 use crate::failure::Failure;
-
-/// How often a request is repeated after a 429, a second apart, as by kubectl.
-const RETRIES: usize = 10;
+use crate::kube_client::{KubeClient, message_of};
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Error {
@@ -30,8 +26,7 @@ pub(super) enum Error {
 }
 
 pub(super) struct Api {
-    endpoint: Endpoint,
-    agent: ureq::Agent,
+    client: KubeClient,
     /// The resources of each group version.
     discovery: RefCell<HashMap<String, Value>>,
 }
@@ -50,47 +45,19 @@ impl Api {
         let endpoint =
             kubeconfig::read(&document, &|name| read(&path.with_file_name("").join(name)))
                 .map_err(invalid)?;
-        let identity =
-            (!endpoint.key.is_empty()).then_some((&endpoint.certificate[..], &endpoint.key[..]));
-        let agent = http_agent::new(endpoint.authorities.as_deref(), identity).map_err(invalid)?;
-        Ok(Api { endpoint, agent, discovery: RefCell::default() })
+        Ok(Api {
+            client: KubeClient::new(endpoint).map_err(invalid)?,
+            discovery: RefCell::default(),
+        })
     }
 
     /// A PATCH is a merge patch.
     pub(super) fn send(&self, method: Method, path: &str, body: &Value) -> Result<Value, Error> {
-        let content_type = if method == Method::PATCH {
-            "application/merge-patch+json"
-        } else {
-            "application/json"
-        };
-        let mut request = Request::builder()
-            .method(method)
-            .uri(self.endpoint.url.trim_end_matches('/').to_owned() + path)
-            .header("content-type", content_type);
-        if !self.endpoint.authorization.is_empty() {
-            request = request.header("authorization", &self.endpoint.authorization);
-        }
-        let (request, mut retries) = (request.body(()).map_err(ureq::Error::from)?, 0..RETRIES);
-        loop {
-            let mut response = match body {
-                Value::Null => self.agent.run(request.clone()),
-                body => self.agent.run(request.clone().map(|()| body.to_string())),
-            }?;
-            let value: Value =
-                mainstay_json::parser::parse_enclosing(&response.body_mut().read_to_vec()?)
-                    .unwrap_or_default();
-            match response.status().as_u16() {
-                200..300 => return Ok(value),
-                429 if retries.next().is_some() => std::thread::sleep(Duration::from_secs(1)),
-                code => {
-                    return Err(Error::Refused(
-                        code,
-                        value["message"].as_str().map_or(response.status().to_string(), |text| {
-                            text.replace(char::is_control, " ")
-                        }),
-                    ));
-                }
-            }
+        let body = (!body.is_null()).then(|| body.to_string());
+        let response = self.client.send(method, path, body.as_deref())?;
+        match response.status().as_u16() {
+            200..300 => Ok(response.into_body()),
+            code => Err(Error::Refused(code, message_of(&response))),
         }
     }
 

@@ -1,0 +1,81 @@
+//! A blocking client of the Kubernetes API.
+
+use std::time::Duration;
+
+use http::{Method, Request, Response};
+use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_json::Value;
+use mainstay_location::http_agent;
+use ureq::{Agent, AsSendBody, Body};
+
+/// How often a request is repeated after a 429, a second apart, as by kubectl.
+const RETRIES: usize = 10;
+/// The timeout of a request to this machine's server.
+const LOCAL_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub(crate) struct KubeClient {
+    endpoint: Endpoint,
+    agent: Agent,
+    is_local: bool,
+}
+
+/// The message of a response that is not a success.
+pub(crate) fn message_of(response: &Response<Value>) -> String {
+    let message = response.body()["message"].as_str();
+    message.map_or(response.status().to_string(), |text| text.replace(char::is_control, " "))
+}
+
+impl KubeClient {
+    pub(crate) fn new(endpoint: Endpoint) -> Result<KubeClient, String> {
+        let identity =
+            (!endpoint.key.is_empty()).then_some((&endpoint.certificate[..], &endpoint.key[..]));
+        let agent = http_agent::new(endpoint.authorities.as_deref(), identity)?;
+        Ok(KubeClient { endpoint, agent, is_local: false })
+    }
+
+    /// A client of this machine's server, which ignores the proxies of the environment.
+    pub(crate) fn local(endpoint: Endpoint) -> Result<KubeClient, String> {
+        Ok(KubeClient { is_local: true, ..KubeClient::new(endpoint)? })
+    }
+
+    /// Sends a request with a body of JSON, which for a PATCH is a merge patch.
+    pub(crate) fn send(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&str>,
+    ) -> Result<Response<Value>, ureq::Error> {
+        let content_type = match method {
+            Method::PATCH => "application/merge-patch+json",
+            _ => "application/json",
+        };
+        let mut request = Request::builder()
+            .method(method)
+            .uri(self.endpoint.url.trim_end_matches('/').to_owned() + path)
+            .header("content-type", content_type);
+        if !self.endpoint.authorization.is_empty() {
+            request = request.header("authorization", &self.endpoint.authorization);
+        }
+        let (request, mut retries) = (request.body(())?, 0..RETRIES);
+        loop {
+            let mut response = match body {
+                None => self.run(request.clone()),
+                Some(body) => self.run(request.clone().map(|()| body)),
+            }?;
+            let bytes = response.body_mut().read_to_vec()?;
+            if response.status() != 429 || retries.next().is_none() {
+                let value = mainstay_json::parser::parse_enclosing(&bytes).unwrap_or_default();
+                return Ok(response.map(|_| value));
+            }
+            std::thread::sleep(Duration::from_secs(1));
+        }
+    }
+
+    fn run(&self, mut request: Request<impl AsSendBody>) -> Result<Response<Body>, ureq::Error> {
+        if self.is_local {
+            let config = self.agent.configure_request(request);
+            request = config.proxy(None).timeout_global(Some(LOCAL_TIMEOUT)).build();
+        }
+        self.agent.run(request)
+    }
+}
