@@ -7,6 +7,7 @@ use crate::limits;
 use crate::load::wire::put_varint;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use mainstay_machinery::codec::protobuf::wire::take_varint;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -135,13 +136,11 @@ impl<'de, const COLUMNS: usize> Deserialize<'de> for Table<COLUMNS> {
         let invalid = || <D::Error as de::Error>::custom("a shard's journal is damaged");
         let bytes =
             BASE64_STANDARD.decode(String::deserialize(deserializer)?).map_err(|_| invalid())?;
-        let mut varints = bytes.split_inclusive(|byte| *byte < 0x80).peekable();
+        let mut rest = &bytes[..];
         let (mut table, mut row) = (Self::default(), [0u64; COLUMNS]);
-        while varints.peek().is_some() {
+        while !rest.is_empty() {
             for value in &mut row {
-                let varint = varints.next().filter(|bytes| bytes[bytes.len() - 1] < 0x80);
-                let groups = varint.ok_or_else(invalid)?.iter().rev();
-                let zigzag = groups.fold(0, |sum: u64, byte| sum << 7 | u64::from(byte & 0x7f));
+                let zigzag = take_varint(&mut rest).map_err(|_| invalid())?;
                 *value = value.wrapping_add(zigzag >> 1 ^ (zigzag & 1).wrapping_neg());
             }
             table.push(row);

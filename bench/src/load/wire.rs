@@ -2,6 +2,7 @@
 //! with the server, so it neither allocates nor decodes unused fields. Tests compare it with
 //! prost's encoding.
 
+use mainstay_machinery::codec::protobuf::wire::{put_raw_varint, take_varint};
 use thiserror::Error;
 
 #[doc(hidden)]
@@ -44,15 +45,7 @@ impl<'a> Fields<'a> {
     }
 
     fn varint(&mut self) -> Result<u64, WireError> {
-        let mut value = 0u64;
-        for (position, byte) in self.rest.iter().enumerate().take(10) {
-            value |= u64::from(byte & 0x7f) << (7 * position);
-            if byte & 0x80 == 0 {
-                self.rest = &self.rest[position + 1..];
-                return Ok(value);
-            }
-        }
-        Err(WireError)
+        take_varint(&mut self.rest).map_err(|_| WireError)
     }
 
     fn take(&mut self, length: u64) -> Result<&'a [u8], WireError> {
@@ -94,12 +87,8 @@ impl<'a> Iterator for Fields<'a> {
 }
 
 /// Appends a varint.
-pub fn put_varint(out: &mut Vec<u8>, mut value: u64) {
-    while value >= 0x80 {
-        out.push((value as u8) | 0x80);
-        value >>= 7;
-    }
-    out.push(value as u8);
+pub fn put_varint(out: &mut Vec<u8>, value: u64) {
+    put_raw_varint(out, value);
 }
 
 /// Appends a varint field; a zero is left out, as proto3 does.

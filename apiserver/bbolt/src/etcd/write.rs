@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use prost::Message;
+use prost::encoding::{encode_varint, encoded_len_varint};
 use serde_json::json;
 
 use super::message::StoredLease;
@@ -270,10 +271,10 @@ fn numbers(version: &impl KeyVersion) -> [(u8, i64); 4] {
 pub(super) fn key_value_bytes(version: &impl KeyVersion) -> usize {
     let bytes = |length: usize| match length {
         0 => 0,
-        length => 1 + varint_bytes(length as u64) + length,
+        length => 1 + encoded_len_varint(length as u64) + length,
     };
     let number =
-        |(_, value): (u8, i64)| if value == 0 { 0 } else { 1 + varint_bytes(value as u64) };
+        |(_, value): (u8, i64)| if value == 0 { 0 } else { 1 + encoded_len_varint(value as u64) };
     let numbers: usize = numbers(version).into_iter().map(number).sum();
     bytes(version.key().len()) + bytes(version.value().len()) + numbers
 }
@@ -292,7 +293,7 @@ pub(super) fn write_key_value(version: &impl KeyVersion, out: &mut Vec<u8>) {
 fn write_number((tag, value): (u8, i64), out: &mut Vec<u8>) {
     if value != 0 {
         out.push(tag << 3);
-        write_varint(value as u64, out);
+        encode_varint(value as u64, out);
     }
 }
 
@@ -300,19 +301,7 @@ fn write_bytes(tag: u8, bytes: &[u8], out: &mut Vec<u8>) {
     const LENGTH_DELIMITED: u8 = 2;
     if !bytes.is_empty() {
         out.push(tag << 3 | LENGTH_DELIMITED);
-        write_varint(bytes.len() as u64, out);
+        encode_varint(bytes.len() as u64, out);
         out.extend_from_slice(bytes);
     }
-}
-
-fn varint_bytes(value: u64) -> usize {
-    (u64::BITS - (value | 1).leading_zeros()).div_ceil(7) as usize
-}
-
-fn write_varint(mut value: u64, out: &mut Vec<u8>) {
-    while value >= 0x80 {
-        out.push(value as u8 | 0x80);
-        value >>= 7;
-    }
-    out.push(value as u8);
 }
