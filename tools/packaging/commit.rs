@@ -10,8 +10,8 @@ const OF_ARCHIVE: &str = "tools/packaging/commit.txt";
 const OF_CRATE: &str = ".cargo_vcs_info.json";
 
 /// What the programs are compiled from.
-const SOURCES: [&str; 8] =
-    ["Cargo.lock", "Cargo.toml", "apiserver", "bench", "engine", "raft", "src", "tools"];
+const SOURCES: [&str; 7] =
+    ["Cargo.lock", "Cargo.toml", "apiserver", "bench", "engine", "raft", "tools"];
 
 const HASH_DIGITS: usize = 12;
 

@@ -49,7 +49,7 @@ fn the_commit_is_found_in_a_checkout_an_archive_and_a_crate() {
     }
     let directory = Directory::new();
     let path = directory.path();
-    shell(path, "mkdir -p tools/packaging src archive copy; touch src/lib.rs");
+    shell(path, "mkdir -p tools/packaging raft archive copy; touch raft/lib.rs");
     std::fs::copy(project().join(".gitattributes"), path.join(".gitattributes")).unwrap();
     std::fs::write(path.join("tools/packaging/commit.txt"), "$Format:%H$\n").unwrap();
     let full = shell(
@@ -70,7 +70,7 @@ fn the_commit_is_found_in_a_checkout_an_archive_and_a_crate() {
     let info = format!("{{\"git\": {{\"sha1\": \"{full}\"}}}}");
     std::fs::write(path.join("copy/.cargo_vcs_info.json"), info).unwrap();
     assert_eq!(commit::find(&path.join("copy")).commit, hash);
-    std::fs::write(path.join("src/lib.rs"), "//").unwrap();
+    std::fs::write(path.join("raft/lib.rs"), "//").unwrap();
     assert_eq!(commit::find(path).commit, hash.map(|hash| hash + "-modified"));
 }
 
