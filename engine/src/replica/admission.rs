@@ -6,9 +6,14 @@
 //!
 //! The leader pauses, and waits for the requests in progress, before it does one of two things:
 //!
-//! * It changes users or roles. Every write that the old ones allowed is then before the change in the log.
+//! * It changes the [`AuthVersion`]. Every write that the old one allowed is then before the change in the log.
 //! * It gives up the leadership. No request is then left with an unknown outcome.
+//!
+//! Renewals and other questions about leases never wait. They can be repeated, and leases expire meanwhile.
 
+use bytes::Bytes;
+
+use super::dispatch::is_about_leases;
 use super::{Outbox, Output, Replica, StoreController, reply};
 use crate::admission::{Class, RequestState};
 use crate::auth_version::{AUTH_DOCUMENT, AuthVersion};
@@ -69,13 +74,17 @@ fn needs_leader(request: &Request) -> bool {
     )
 }
 
-fn changes_auth(request: &Request) -> bool {
-    matches!(request, Request::PutDocument { name, .. } if name == AUTH_DOCUMENT)
+/// The new content, if the request writes the document of users and roles.
+fn auth_content(request: &Request) -> Option<&Bytes> {
+    match request {
+        Request::PutDocument { name, content, .. } if name == AUTH_DOCUMENT => Some(content),
+        _ => None,
+    }
 }
 
 /// Such a request would wait for itself if it counted as in progress, so core 0 admits it.
 fn may_pause_others(request: &Request) -> bool {
-    changes_auth(request)
+    auth_content(request).is_some()
         || matches!(request, Request::MoveLeader { .. } | Request::ChangeMember(_))
 }
 
@@ -111,7 +120,8 @@ impl Replica {
         request: Request,
         out: &mut Output,
     ) {
-        let is_admitted_here = needs_leader(&request) && !may_pause_others(&request);
+        let is_admitted_here =
+            needs_leader(&request) && !may_pause_others(&request) && !is_about_leases(&request);
         if !(is_admitted_here && matches!(self.admit(request_id, out), Verdict::Refused)) {
             self.forward(request_id, request, out);
         }
@@ -186,14 +196,20 @@ impl StoreController {
     /// Publishes which requests must wait. Returns whether the first waiting one may go on.
     fn update_pause(&self, shared: &Shared) -> bool {
         let admission = shared.admission();
+        let is_new = |content| AuthVersion::of(Some(content)) != admission.auth_version();
         if self.is_clustered() && (self.leading_term().is_none() || self.is_giving_up_leadership())
         {
             admission.pause(&Class::ALL);
             false
-        } else if self.ordered_documents.contains_key(AUTH_DOCUMENT) {
+        } else if self
+            .ordered_documents
+            .get(AUTH_DOCUMENT)
+            .is_some_and(|(content, _)| is_new(content))
+        {
             admission.pause(&[Class::Versioned]);
             false
-        } else if self.cluster.forwarding.first_waiting().is_some_and(changes_auth) {
+        } else if self.cluster.forwarding.first_waiting().and_then(auth_content).is_some_and(is_new)
+        {
             admission.pause(&[Class::Versioned]);
             admission.is_drained(Class::Versioned)
         } else {

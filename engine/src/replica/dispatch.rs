@@ -104,13 +104,17 @@ impl StoreController {
         outbox: &mut Outbox<'_>,
     ) {
         let state = shared.admission().receive_state(requester.core, requester.local_id());
+        let skips_pause = self.leads() && is_about_leases(&request);
         let outcome = match request {
             Request::Document { name } => {
                 Ok(Response::Document(self.documents.get(&name).cloned()))
             }
             Request::Members { .. } => Ok(Response::Members(self.members())),
             Request::ClusterStatus => Ok(Response::ClusterStatus(Box::new(self.status(shared)))),
-            request if state.admitted_in == Some(self.cluster.epoch) => {
+            _ if skips_pause && shared.admission().is_stale(state.auth) => {
+                Err(StoreError::AuthChanged)
+            }
+            request if skips_pause || state.admitted_in == Some(self.cluster.epoch) => {
                 return self.decide(requester, request, now_ms, shared, outbox);
             }
             Request::MoveLeader { .. } if !self.is_elected() => Err(StoreError::NotLeader),
@@ -410,6 +414,14 @@ pub(crate) fn may_write(request: &Request) -> bool {
         | Request::Members { .. }
         | Request::ClusterStatus => false,
     }
+}
+
+/// Whether a request renews leases or asks about them.
+pub(super) fn is_about_leases(request: &Request) -> bool {
+    matches!(
+        request,
+        Request::LeaseKeepAlive { .. } | Request::LeaseTimeToLive { .. } | Request::Leases
+    )
 }
 
 /// Whether a request whose outcome is unknown may be sent again.

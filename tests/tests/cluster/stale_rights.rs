@@ -1,8 +1,9 @@
 //! A member that lags decides nothing by the users, roles and admission rules that it still has.
 
+use std::pin::pin;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{Either, join_all, select};
 use mainstay_proto::auth::{
     AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthUserListRequest,
 };
@@ -97,7 +98,7 @@ fn each_change_of_permissions_holds_for_the_next_request_at_a_lagging_member() {
     });
 }
 
-/// One after another, they would take ten minutes.
+/// One after another, they would take five minutes.
 #[test]
 fn renewals_on_one_stream_share_their_round_trips() {
     const LEASES: i64 = 1500;
@@ -200,4 +201,48 @@ fn a_member_that_was_cut_off_learns_of_a_revocation_before_it_writes() {
         response.text()
     );
     assert_eq!(admin.get(&account).status, 200);
+}
+
+#[test]
+fn a_series_of_changes_starves_no_request_of_a_distant_member() {
+    let _exclusive = one_at_a_time();
+    let (cluster, leader, follower) = start();
+    block_on(async {
+        let (near, far) = (
+            Client::connect(cluster.client(leader)).await,
+            Client::connect(cluster.client(follower)).await,
+        );
+        add_users(&near).await;
+        auth(&near, "AuthEnable", &AuthEnableRequest {}).await.unwrap();
+        let (root, bob) = (logged_in(&near, "root").await, logged_in(&far, "bob").await);
+        grant_lease(&bob, 1).await.unwrap();
+        cluster.network().delay(leader, follower, LAG);
+        let change = async |revokes: bool| {
+            for key in (0..5000).map(|number| format!("z{number}")) {
+                auth(&root, "RoleGrantPermission", &permission(2, &key, "")).await.unwrap();
+                if revokes {
+                    auth(&root, "RoleRevokePermission", &revocation(&key, "")).await.unwrap();
+                }
+            }
+        };
+        let writing = async {
+            for _ in 0..3 {
+                write(&bob, "a").await.unwrap();
+            }
+        };
+        assert!(matches!(select(pin!(writing), pin!(change(false))).await, Either::Left(_)));
+        let renewing = async {
+            for _ in 0..2 {
+                let renewed: LeaseKeepAliveResponse = call(
+                    &bob,
+                    "etcdserverpb.Lease/LeaseKeepAlive",
+                    LeaseKeepAliveRequest { id: 1 },
+                )
+                .await
+                .unwrap();
+                assert_eq!(renewed.ttl, 600);
+            }
+        };
+        assert!(matches!(select(pin!(renewing), pin!(change(true))).await, Either::Left(_)));
+    });
 }

@@ -20,7 +20,7 @@ pub(crate) struct Authorized {
 }
 
 impl Authorized {
-    /// For the steps that complete or undo a request's first write.
+    /// For the steps that complete or undo a request's first write, and for a renewal after a read index.
     pub(crate) fn unconditionally(server: &Rc<EtcdServer>) -> Authorized {
         Authorized { server: server.clone(), store: server.store.clone() }
     }
@@ -47,10 +47,14 @@ impl EtcdServer {
         if request.needs_read_index() {
             self.auth.catch_up().await?;
         }
-        for _ in 0..limits::AUTHORIZATION_ATTEMPTS {
+        for attempt in 0..limits::AUTHORIZATION_ATTEMPTS {
             let (version, permit) = self.auth.admit(caller, &request).await?;
-            let authorized =
-                Authorized { server: self.clone(), store: self.store.authorized_by(version) };
+            let authorized = match Q::IS_RENEWAL && attempt > 0 {
+                true => Authorized::unconditionally(self),
+                false => {
+                    Authorized { server: self.clone(), store: self.store.authorized_by(version) }
+                }
+            };
             let is_read = request.is_read();
             let outcome = match &permit {
                 Some(permit) if Q::WAITS => {

@@ -9,7 +9,7 @@ use super::state::{AuthState, Role, User};
 /// The document's name.
 pub(super) const NAME: &[u8] = mainstay_engine::auth_version::AUTH_DOCUMENT;
 
-/// This is an on-disk format: field numbers must not change.
+/// This is an on-disk format: field numbers must not change. Field 15 is the engine's `AuthVersion`.
 #[derive(Clone, PartialEq, Message)]
 struct Document {
     #[prost(bool, tag = "1")]
@@ -127,6 +127,8 @@ mod tests {
         assert_eq!(decode(None), Ok(AuthState::default()));
         let mut state = everything();
         assert_eq!(decode(Some(&encode(&state))), Ok(state.clone()));
+        let version = mainstay_engine::auth_version::AuthVersion::of(None);
+        assert_eq!(decode(Some(&version.attach(&encode(&state)))), Ok(state.clone()));
         state.disable();
         assert_eq!(decode(Some(&encode(&state))), Ok(state));
     }

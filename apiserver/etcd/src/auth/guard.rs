@@ -137,7 +137,7 @@ pub(crate) struct Auth {
 pub(super) struct Known {
     pub(super) content: Option<Bytes>,
     pub(super) view: Rc<View>,
-    version: AuthVersion,
+    pub(super) version: AuthVersion,
 }
 
 /// The tasks that wait for a change.

@@ -146,6 +146,8 @@ impl Guarded for lease::LeaseRevokeRequest {
 
 /// A renewal keeps the lease's keys, so it requires what writing them does.
 impl Guarded for lease::LeaseKeepAliveRequest {
+    const IS_RENEWAL: bool = true;
+
     fn required(&self) -> Result<RequiredPermissions, Status> {
         Ok(RequiredPermissions::who(Who::User).lease(Access::Write, self.id))
     }

@@ -22,6 +22,10 @@ pub(crate) trait Guarded {
     /// The method blocks on other clients, so permissions are rechecked while it waits.
     const WAITS: bool = false;
 
+    /// The request takes no place in the log, so rules from after its arrival suffice. No series of changes can
+    /// then let a lease expire.
+    const IS_RENEWAL: bool = false;
+
     /// The request may hold very many nested messages, so decoding a large one is slow.
     const HAS_OPERATIONS: bool = false;
 

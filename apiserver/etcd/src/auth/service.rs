@@ -6,6 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
 use mainstay_engine::StoreError;
+use mainstay_engine::auth_version::AuthVersion;
 use mainstay_engine::runtime::{run_blocking, timer};
 use mainstay_net::grpc::Status;
 use mainstay_proto::auth::{
@@ -48,12 +49,22 @@ async fn change(
             return Ok(header(server));
         }
         let content = document::encode(&state);
+        // A new version sends the requests of other members back, so only a lost right makes one.
+        let version = if state.allows_all_of(&view.state) {
+            newest.version
+        } else {
+            AuthVersion::of(Some(&content))
+        };
         if content.len() > limits::AUTH_DOCUMENT_BYTES
             && newest.content.as_ref().is_none_or(|before| before.len() < content.len())
         {
             return Err(errors::AUTH_TOO_LARGE.into());
         }
-        match server.store.swap_document(document::NAME, newest.content, content).await {
+        match server
+            .store
+            .swap_document(document::NAME, newest.content, version.attach(&content))
+            .await
+        {
             Ok(()) => return Ok(header(server)),
             Err(StoreError::DocumentChanged) => timer::sleep(limits::AUTH_CHANGE_WAIT).await,
             Err(error) => return Err(from_store(error)),

@@ -58,6 +58,23 @@ impl User {
 }
 
 impl AuthState {
+    /// Whether every request that `before` allowed is still allowed.
+    pub(super) fn allows_all_of(&self, before: &AuthState) -> bool {
+        let keeps_user = |(name, old): (&String, &User)| {
+            self.users.get(name).is_some_and(|new| {
+                new.password_revision == old.password_revision && new.roles.is_superset(&old.roles)
+            })
+        };
+        let keeps_role = |(name, old): (&String, &Role)| {
+            // Both lists have the same order.
+            let mut new = self.roles.get(name).into_iter().flat_map(|role| &role.permissions);
+            old.permissions.iter().all(|permission| new.any(|one| one == permission))
+        };
+        self.enabled == before.enabled
+            && (!self.enabled
+                || (before.users.iter().all(keeps_user) && before.roles.iter().all(keeps_role)))
+    }
+
     fn user(&mut self, name: &str) -> Result<&mut User, EtcdError> {
         self.users.get_mut(name).ok_or(errors::USER_NOT_FOUND)
     }

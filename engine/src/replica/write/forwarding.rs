@@ -12,6 +12,7 @@ use crate::limits;
 use crate::log::replay::LogPosition;
 use crate::message::{Outcome, Request, RequestId};
 use crate::peer::{PeerMessage, PeerReleaseCondition, request_number};
+use crate::replica::dispatch::is_about_leases;
 use crate::replica::{GlobalRequestId, Outbox, Output, is_repeatable, reply};
 
 #[derive(Debug)]
@@ -42,11 +43,6 @@ pub(crate) struct Forwarding {
     /// Requests from other members: sender and its request number, by ID.
     remote: HashMap<RequestId, (u64, u64)>,
     next_request_id: RequestId,
-}
-
-fn is_about_leases(request: &Request) -> bool {
-    use Request::{LeaseKeepAlive, LeaseTimeToLive, Leases};
-    matches!(request, LeaseKeepAlive { .. } | LeaseTimeToLive { .. } | Leases)
 }
 
 /// Whether a request changes keys or leases. An operator needs the other writes to repair a member.
