@@ -4,7 +4,7 @@
 //! | bits | request |
 //! |---|---|
 //! | `0` | a forwarded request |
-//! | `100` | a report about a disk |
+//! | `100` | a report about a disk or a departure |
 //! | `101` | a forwarded request, with its [`AuthVersion`] in the next 28 bits |
 //! | `11` | a request for a member's hash |
 

@@ -1,9 +1,10 @@
 //! A planned change of leader fails no request, and applies none twice.
 
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use futures_util::future::join_all;
+use futures_util::future::{Either, join_all, select};
 use mainstay_proto::cluster::MemberRemoveRequest;
 use mainstay_proto::maintenance::MoveLeaderRequest;
 use mainstay_tests::cluster::scenario::one_at_a_time;
@@ -83,6 +84,8 @@ fn a_leader_that_stops_fails_no_request_at_the_others() {
     let _exclusive = one_at_a_time();
     let mut cluster = start();
     let (leader, followers) = cluster.roles();
+    cluster.network().delay(leader, followers[1], Duration::from_millis(300));
+    cluster.network().delay(followers[1], leader, Duration::from_millis(300));
     under_load(&mut cluster, &followers, |cluster| cluster.stop(leader));
 }
 
@@ -100,5 +103,33 @@ fn a_leader_that_is_removed_fails_no_request_at_the_others() {
             MemberRemoveRequest { id },
         );
         cluster.wait_exit(leader);
+    });
+}
+
+#[test]
+fn a_move_to_an_absent_member_pauses_no_write() {
+    let _exclusive = one_at_a_time();
+    let mut cluster = start();
+    let (leader, followers) = cluster.roles();
+    let target_id = number(&cluster, followers[0]);
+    cluster.kill(followers[0]);
+    block_on(async {
+        let client = Client::connect(cluster.client(leader)).await;
+        write(&client, "key").await.unwrap();
+        let moving = call::<_, Anything>(
+            &client,
+            "etcdserverpb.Maintenance/MoveLeader",
+            MoveLeaderRequest { target_id },
+        );
+        let writing = async {
+            for _ in 0..3 {
+                write(&client, "key").await.unwrap();
+            }
+        };
+        let (moving, writing) = (pin!(moving), pin!(writing));
+        let Either::Right(((), moving)) = select(moving, writing).await else {
+            panic!("the writes have waited")
+        };
+        assert!(moving.await.unwrap_err().message.contains("leader transfer took too long"));
     });
 }

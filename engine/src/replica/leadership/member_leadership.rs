@@ -28,6 +28,7 @@ impl StoreController {
     /// Abandons uncommitted work and fails its waiters.
     pub(crate) fn step_down(&mut self, now_ms: u64, outbox: &mut Outbox<'_>) -> LeadershipEpoch {
         self.finish_change(outbox);
+        self.note_followers();
         self.sequencer.end_leadership();
         let mut requesters = self.coordinator.abandon();
         // Physical compactions that wait for completion are committed and continue.

@@ -1,6 +1,7 @@
 //! A core's handling of leadership changes. On the leader, cores evaluate requests before they are
 //! committed. When leadership is lost, they all roll back before anything else is applied.
 
+mod departure;
 pub(super) mod disk_monitor;
 mod disk_reports;
 mod follower_commit;

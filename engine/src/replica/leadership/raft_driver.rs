@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use mainstay_raft::{EntryKind, Install, Role};
 
+use super::departure::Departure;
 use super::disk_monitor::DiskMonitor;
 use super::disk_reports::DiskReports;
 use super::progress::ProgressMonitor;
@@ -95,6 +96,7 @@ pub(crate) struct ClusterState {
     pub(crate) peer_activity: PeerActivity,
     pub(crate) initial_members: Vec<MemberInfo>,
     pub(crate) stopping: Stopping,
+    pub(super) departure: Departure,
     pub(crate) disk: DiskMonitor,
     pub(super) disk_reports: DiskReports,
     pub(super) progress: ProgressMonitor,
@@ -156,6 +158,7 @@ impl ClusterState {
             peer_activity: PeerActivity::default(),
             initial_members: Vec::new(),
             stopping: Stopping::default(),
+            departure: Departure::default(),
             disk: DiskMonitor::default(),
             disk_reports: DiskReports::default(),
             progress: ProgressMonitor::default(),
@@ -410,7 +413,8 @@ impl Replica {
     /// Handles a message from a peer. Malformed messages are dropped.
     pub fn peer_message(&mut self, from: u64, message: PeerMessage, now_ms: u64, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 has peers");
-        if controller.take_disk_message((from, &message), now_ms, &self.shared, out)
+        if controller.take_departure_message(from, &message, out)
+            || controller.take_disk_message((from, &message), now_ms, &self.shared, out)
             || controller.compare_disks(from, &message, out)
         {
             return;

@@ -12,11 +12,22 @@ use crate::shared::Shared;
 #[derive(Debug)]
 pub(super) struct Transfer {
     to: u64,
-    requester: Option<GlobalRequestId>,
-    /// Raft has not been told yet.
-    is_draining: bool,
-    /// The end of the draining, and then that of Raft's transfer.
+    /// The client that waits, and the member that it has asked for.
+    requester: Option<(GlobalRequestId, u64)>,
+    stage: Stage,
+    /// The end of the stage.
     deadline_ms: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    /// Requests go on until the target is active and has this index, so that nobody waits for an absent member.
+    CatchingUp {
+        index: u64,
+    },
+    Draining,
+    /// Raft transfers the leadership.
+    Electing,
 }
 
 /// Whether a transfer waits for the requests in progress.
@@ -29,7 +40,10 @@ pub(super) enum Urgency {
 
 impl StoreController {
     pub(crate) fn is_transferring(&self) -> bool {
-        self.cluster.transfer.is_some()
+        self.cluster
+            .transfer
+            .as_ref()
+            .is_some_and(|transfer| !matches!(transfer.stage, Stage::CatchingUp { .. }))
     }
 
     pub(crate) fn is_giving_up_leadership(&self) -> bool {
@@ -49,8 +63,18 @@ impl StoreController {
         } else if !node.membership().is_voter(to) {
             reply(requester, Err(StoreError::BadTransferee(to)), outbox);
         } else {
-            assert!(self.cluster.transfer.is_none(), "requests wait during a transfer");
-            self.begin_transfer(to, Some(requester), Urgency::Planned);
+            let stage = Stage::CatchingUp { index: node.commit() };
+            let transfer = Transfer {
+                to,
+                requester: Some((requester, to)),
+                stage,
+                deadline_ms: self.deadline_of(stage),
+            };
+            if let Some(Transfer { requester: Some((earlier, _)), .. }) =
+                self.cluster.transfer.replace(transfer)
+            {
+                reply(earlier, Err(StoreError::TransferTimedOut), outbox);
+            }
         }
     }
 
@@ -65,55 +89,86 @@ impl StoreController {
 
     /// Begins a transfer to the best successor. Returns whether there is one.
     pub(super) fn hand_over(&mut self, urgency: Urgency) -> bool {
-        self.successor().inspect(|to| self.begin_transfer(*to, None, urgency)).is_some()
-    }
-
-    /// A transfer that has begun keeps its target.
-    fn begin_transfer(&mut self, to: u64, requester: Option<GlobalRequestId>, urgency: Urgency) {
-        let deadline_ms = self.cluster.peer_activity.now_ms
-            + TRANSFER_DRAIN_ELECTIONS * self.cluster.rules.election_ms;
-        let transfer = self.cluster.transfer.get_or_insert(Transfer {
-            to,
-            requester,
-            is_draining: true,
-            deadline_ms,
-        });
-        if transfer.is_draining && urgency == Urgency::AtOnce {
-            transfer.deadline_ms = 0;
+        let Some(to) = self.successor() else { return false };
+        if !self.is_transferring() {
+            // A client whose target is not ready learns afterwards that another member leads.
+            let requester = self.cluster.transfer.take().and_then(|waiting| waiting.requester);
+            self.cluster.transfer = Some(Transfer {
+                to,
+                requester,
+                stage: Stage::Draining,
+                deadline_ms: self.deadline_of(Stage::Draining),
+            });
+        }
+        if urgency == Urgency::AtOnce
+            && self.cluster.transfer.as_ref().is_some_and(|one| one.stage == Stage::Draining)
+        {
+            self.expire_transfer();
         }
         self.cluster.raft_pending = true;
+        true
     }
 
+    fn deadline_of(&self, stage: Stage) -> u64 {
+        let timeouts = if stage == Stage::Draining { TRANSFER_DRAIN_ELECTIONS } else { 1 };
+        self.cluster.peer_activity.now_ms + timeouts * self.cluster.rules.election_ms
+    }
+
+    /// Ends the present stage.
     pub(super) fn expire_transfer(&mut self) {
         self.cluster.transfer.iter_mut().for_each(|transfer| transfer.deadline_ms = 0);
     }
 
     pub(super) fn advance_transfer(&mut self, shared: &Shared, outbox: &mut Outbox<'_>) {
         let Some(mut transfer) = self.cluster.transfer.take() else { return };
-        let now_ms = self.cluster.peer_activity.now_ms;
-        let is_late = now_ms >= transfer.deadline_ms;
-        let is_drained = self.drain(shared) && self.cluster.reconfiguring.is_idle();
-        let node = self.sequencer.node_mut();
-        let outcome = if node.leader() == transfer.to {
-            Some(Ok(Response::Done))
-        } else if !transfer.is_draining {
-            is_late.then_some(Err(StoreError::TransferTimedOut))
-        } else if node.role() != Role::Leader {
-            Some(Err(StoreError::NotLeader))
-        } else if is_drained || is_late {
-            (transfer.is_draining, transfer.deadline_ms) =
-                (false, now_ms + self.cluster.rules.election_ms);
-            self.cluster.raft_pending = true;
-            node.transfer_leader(transfer.to)
-                .is_err()
-                .then_some(Err(StoreError::BadTransferee(transfer.to)))
-        } else {
-            None
+        match (self.next_stage(&transfer, shared), transfer.requester) {
+            (Ok(Some(stage)), _) => {
+                if stage != transfer.stage {
+                    (transfer.stage, transfer.deadline_ms) = (stage, self.deadline_of(stage));
+                    self.cluster.raft_pending = true;
+                }
+                self.cluster.transfer = Some(transfer);
+            }
+            (_, None) => {}
+            (Ok(None), Some((requester, to))) if to == transfer.to => {
+                reply(requester, Ok(Response::Done), outbox)
+            }
+            (ended, Some((requester, _))) => {
+                reply(requester, Err(ended.err().unwrap_or(StoreError::NotLeader)), outbox)
+            }
+        }
+    }
+
+    /// `None` when the target leads.
+    fn next_stage(
+        &mut self,
+        transfer: &Transfer,
+        shared: &Shared,
+    ) -> Result<Option<Stage>, StoreError> {
+        let (node, activity, to) =
+            (self.sequencer.node(), &self.cluster.peer_activity, transfer.to);
+        let is_late = activity.now_ms >= transfer.deadline_ms;
+        let has = |index| {
+            activity.active_within(self.cluster.rules.election_ms).contains(&to)
+                && node.peers().get(&to).is_some_and(|peer| peer.matched >= index)
         };
-        match (outcome, transfer.requester) {
-            (None, _) => self.cluster.transfer = Some(transfer),
-            (Some(outcome), Some(requester)) => reply(requester, outcome, outbox),
-            (Some(_), None) => {}
+        match transfer.stage {
+            _ if node.leader() == to => Ok(None),
+            Stage::CatchingUp { .. } | Stage::Draining if node.role() != Role::Leader => {
+                Err(StoreError::NotLeader)
+            }
+            Stage::CatchingUp { index } if has(index) => Ok(Some(Stage::Draining)),
+            Stage::Draining
+                if (self.drain(shared) && self.cluster.reconfiguring.is_idle()) || is_late =>
+            {
+                self.sequencer
+                    .node_mut()
+                    .transfer_leader(to)
+                    .map_err(|_| StoreError::BadTransferee(to))?;
+                Ok(Some(Stage::Electing))
+            }
+            _ if is_late => Err(StoreError::TransferTimedOut),
+            stage => Ok(Some(stage)),
         }
     }
 

@@ -93,6 +93,11 @@ impl Forwarding {
         self.waiting.push_back(forwarded);
     }
 
+    /// Whether requests wait for this member, or would be sent to it.
+    pub(crate) fn depends_on(&self, member: u64) -> bool {
+        self.leader == member || self.sent.values().any(|sent| sent.recipient == member)
+    }
+
     pub(crate) fn first_waiting(&self) -> Option<&Request> {
         self.waiting.front().map(|waiting| &waiting.request)
     }

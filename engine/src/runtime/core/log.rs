@@ -4,7 +4,6 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::CoreState;
-use crate::replica::StoreController;
 use crate::replica::{Output, Replica};
 use crate::runtime::cluster_config::Connected;
 use crate::runtime::pipeline::DEPTH;
@@ -152,17 +151,13 @@ impl CoreState {
     /// Transfers leadership before shutdown, to avoid an election timeout.
     pub(in crate::runtime) async fn hand_over(self: &Rc<Self>) {
         const PAUSE: Duration = Duration::from_millis(5);
-        if self.wal.is_none() || !self.shared.is_clustered() || !self.shared.is_leader() {
+        if self.wal.is_none() || !self.shared.is_clustered() {
             return;
         }
         self.drive(|replica, out| replica.hand_over(monotonic_ms(), out));
-        // The transfer has its own deadlines.
-        while self.with_controller(StoreController::is_transferring) {
+        // Each step has its own deadline.
+        while !self.drive(|replica, out| replica.may_depart(monotonic_ms(), out)) {
             sleep(PAUSE).await;
-        }
-        if !self.shared.is_leader() {
-            // Requests may still be on their way here. A closed connection would leave their outcome unknown.
-            sleep(self.heartbeat.get()).await;
         }
     }
 
