@@ -141,8 +141,8 @@ pub(crate) const GROUP_COMMIT_BYTES: usize = 4 << 20;
 pub(crate) const CLAIM_AFTER_LOSSES: usize = 2;
 
 /// A server ignores the claim of one whose round trip to the store is longer than this, and also so many times
-/// as long as its own. Among five voters, a healthy follower needs twice as long as the leader.
-pub(crate) const SLOW_ROUND_TRIP_MS: u64 = 100;
+/// as long as its own. The time spans continents, and among five voters a healthy follower needs twice as long as the leader.
+pub(crate) const SLOW_ROUND_TRIP_MS: u64 = 250;
 pub(crate) const SLOW_ROUND_TRIP_FACTOR: u64 = 3;
 
 /// How long a claim holds up other servers at most, in round trips of its server and in time: enough for the
@@ -496,8 +496,8 @@ pub(crate) const AUDITED_RESPONSE_BYTES: usize = 32 << 20;
 pub(crate) const AUDIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long the check of a service account token waits for a quorum before it trusts one member. A
-/// healthy cluster responds in milliseconds, and during an outage every request waits this long.
-pub(crate) const TOKEN_QUORUM_WAIT: Duration = Duration::from_millis(500);
+/// healthy cluster responds in milliseconds, and only a token that would otherwise fail waits at all.
+pub(crate) const TOKEN_QUORUM_WAIT: Duration = Duration::from_millis(RULES_LAG_MS);
 
 // Controllers
 

@@ -36,7 +36,8 @@ impl Rights {
         self.auth.charge(&self.caller, mainstay_net::usage::key_prefix(&create.key));
         let mut permit = self.auth.permit_locally(&self.caller, create.required()?).await;
         if permit.is_err() && needs_read_index() {
-            self.auth.catch_up().await?;
+            // Without a quorum the refusal stands, because an error would end the other watchers too.
+            let _unconfirmed = self.auth.catch_up().await;
             permit = self.auth.permit_locally(&self.caller, create.required()?).await;
         }
         match permit {

@@ -376,6 +376,9 @@ impl Replica {
             controller.abandon_former_leaders(&mut outbox);
             controller.cluster.forwarding.tick(now_ms, &mut outbox);
             controller.cluster.reading.expire(now_ms, &mut outbox);
+            if !controller.cluster.progress.is_stuck {
+                controller.cluster.reading.repeat_lost(controller.sequencer.node_mut());
+            }
             controller.tick_stopping(&mut outbox);
         }
         self.resume(now_ms, out);

@@ -9,6 +9,9 @@ use crate::error::StoreError;
 use crate::message::Message;
 use crate::replica::Outbox;
 
+/// Ticks after which a request may have been lost with its connection.
+const REPEAT_TICKS: u32 = 3;
+
 /// One core's read round.
 #[derive(Debug, Clone, Copy)]
 struct Requester {
@@ -22,6 +25,9 @@ pub(crate) struct ReadIndexRequests {
     /// Pending in Raft, by context.
     pending: BTreeMap<u64, Requester>,
     next_context: u64,
+    /// `next_context` at the last look for lost requests, and the ticks since.
+    checked_context: u64,
+    ticks: u32,
     /// To be retried: there was no leader, or it changed.
     again: Vec<Requester>,
     /// Waiting for their read index to be applied, by index.
@@ -66,9 +72,26 @@ impl ReadIndexRequests {
         }
     }
 
-    /// Raft returned a read index.
+    /// Asks Raft once more if a request has been pending for a while.
+    pub(crate) fn repeat_lost(&mut self, node: &mut Node) {
+        self.ticks = (self.ticks + 1) % REPEAT_TICKS;
+        if self.ticks > 0 {
+            return;
+        }
+        if self
+            .pending
+            .first_key_value()
+            .is_some_and(|(context, _)| *context <= self.checked_context)
+        {
+            self.next_context += 1;
+            let _repeated_later = node.read_index(self.next_context);
+        }
+        self.checked_context = self.next_context;
+    }
+
+    /// Raft returned a read index. It also serves the requests that began earlier.
     pub(crate) fn found(&mut self, context: u64, index: u64) {
-        if let Some(requester) = self.pending.remove(&context) {
+        for (_, requester) in self.pending.extract_if(..=context, |_, _| true) {
             self.confirmed.entry(index).or_default().push(requester);
         }
     }

@@ -7,7 +7,7 @@ use mainstay_raft::{Body, Message, Node};
 
 use super::operator::{ELECTION_US, STEP_US};
 use crate::planted::Plant;
-use crate::world::World;
+use crate::world::{Requester, World};
 
 const ROUNDS: usize = 8;
 
@@ -52,6 +52,16 @@ impl World {
     pub(super) fn silence_leader(&mut self, leader: u64) {
         let lease = i64::MAX - self.now_us() as i64;
         self.request(leader, Request::LeaseGrant { id: lease, ttl: 600, random: 0 });
+        // A read whose request was lost is repeated long before Raft gives up on it.
+        let follower = self.up().into_iter().find(|id| *id != leader).expect("there are three");
+        self.operator.loses_raft_messages_of = Some(follower);
+        (0..8).for_each(|_| self.submit(follower, 0, Request::Confirm, Requester::Probe));
+        self.run_for(STEP_US);
+        self.operator.loses_raft_messages_of = None;
+        let sent_us = self.now_us();
+        self.request(follower, Request::Confirm);
+        assert!(self.now_us() - sent_us < ELECTION_US, "a read waits for lost ones");
+
         let write =
             Request::PutDocument { name: "drill".into(), content: "".into(), expected: None };
         for (request, error) in
