@@ -30,13 +30,16 @@ pub use crate::compat::peer::*;
 
 /// The oldest and the newest version of the protocol that this program speaks.
 pub const LEAST_VERSION: u16 = 1;
-pub const NEWEST_VERSION: u16 = 3;
+pub const NEWEST_VERSION: u16 = 4;
 
 /// A program that speaks this version reads format 4 of the data directory.
 pub(crate) const DENSE_FORMAT_VERSION: u16 = 2;
 
 /// A follower that speaks this version commits for itself, and holds early responses.
 pub(crate) const FOLLOWER_COMMIT_VERSION: u16 = 3;
+
+/// A leader that speaks this version tells a member which incarnation it lists.
+pub(crate) const INCARNATION_REPORT_VERSION: u16 = 4;
 
 /// From this version on, frames may be compressed.
 const COMPRESSION_VERSION: u16 = 3;

@@ -13,7 +13,7 @@ use serde_json::json;
 
 use crate::object_load::ObjectLoad;
 use crate::release::served;
-use crate::support::wait_for;
+use crate::support::{wait_for, wait_for_voters};
 
 const WHAT: &str = "upgrade from the last release";
 
@@ -176,4 +176,21 @@ fn format_4_is_written_only_after_the_last_member_is_upgraded() {
     cluster.wait_healthy();
     run.wait_for_responses(RESPONSES);
     judge(WHAT, &run.finish(&cluster));
+}
+
+#[test]
+fn an_upgraded_member_replaces_its_disk_under_a_leader_of_the_last_release() {
+    let Some(released) = program("MAINSTAY_TEST_RELEASED_BINARY") else { return };
+    let _exclusive = one_at_a_time();
+    let mut cluster = Cluster::start_from(Options::three(Kind::Mainstay), Some(&released));
+    wait_for_voters(&cluster, 0..3, 3);
+    cluster.set_binary(2, None);
+    // Each random incarnation is more likely than the last to be below the listed one.
+    for _ in 0..4 {
+        cluster.kill(2);
+        std::fs::remove_dir_all(cluster.data(2)).unwrap();
+        cluster.join_member(2);
+        cluster.wait_member_healthy(2);
+        wait_for_voters(&cluster, 0..3, 3);
+    }
 }

@@ -4,7 +4,7 @@
 use super::raft_driver::Phase;
 use crate::message::{Outcome, ReleaseCondition, Request, RequestId, Response};
 use crate::mvcc::historical_ranges;
-use crate::peer::{FOLLOWER_COMMIT_VERSION, PeerReleaseCondition};
+use crate::peer::{FOLLOWER_COMMIT_VERSION, INCARNATION_REPORT_VERSION, PeerReleaseCondition};
 use crate::replica::{Replica, StoreController, is_serializable};
 use crate::shared::Shared;
 
@@ -58,6 +58,11 @@ impl Replica {
     /// being current: an earlier release ignores an announcement, and times out on an early response.
     pub(crate) fn note_peer_versions(&mut self, version_of: impl Fn(u64) -> Option<u16>) {
         let controller = self.controller.as_mut().expect("only core 0 has peers");
+        if version_of(controller.sequencer.node().leader())
+            .is_some_and(|version| version < INCARNATION_REPORT_VERSION)
+        {
+            controller.rejoin_without_report();
+        }
         let members = controller.sequencer.node().membership().members();
         let oldest = members.into_iter().filter_map(version_of).min();
         controller.cluster.peers_know_follower_commit = oldest >= Some(FOLLOWER_COMMIT_VERSION);
