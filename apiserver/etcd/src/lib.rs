@@ -164,6 +164,7 @@ impl EtcdServer {
     ) -> Rc<EtcdServer> {
         let auth = Auth::new(store.clone(), options.auth.clone());
         spawn_local(auth.clone().notify_changes(shutdown.clone()));
+        spawn_local(auth.clone().follow_logins(shutdown.clone()));
         let leaderless = options.election.map(|election| {
             let (leaderless, store) = (Rc::new(Leaderless::default()), store.clone());
             let is_a_leader = move || !store.lacks_leader();

@@ -371,6 +371,17 @@ impl Auth {
         .await;
     }
 
+    /// Keeps the age of other members' tokens known. Runs until shutdown.
+    pub(crate) async fn follow_logins(self: Rc<Self>, shutdown: Shutdown) {
+        if self.options.is_clustered {
+            select(
+                pin!(self.options.tokens.follow_logins(&self.store)),
+                pin!(shutdown.requested()),
+            )
+            .await;
+        }
+    }
+
     /// Wakes the tasks that wait for changes. Runs until shutdown.
     pub(crate) async fn notify_changes(self: Rc<Self>, shutdown: Shutdown) {
         let mut notified = (self.store.documents_version(), self.version());

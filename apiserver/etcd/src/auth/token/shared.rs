@@ -1,5 +1,7 @@
 //! The store documents by which members accept each other's simple tokens.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
@@ -13,8 +15,10 @@ use crate::limits;
 /// The secret that members sign with. The first one to need it chooses it.
 const SECRET: &[u8] = b"auth/token-secret";
 
-/// The numbers of the newest [batches of logins](super::logins), newest first, as little-endian `u64`.
-const LOGINS: &[u8] = b"auth/logins";
+/// The numbers of a member's newest [batches of logins](super::logins), newest first, as little-endian `u64`.
+fn logins_of(member: u64) -> Vec<u8> {
+    format!("auth/logins/{member:x}").into()
+}
 
 impl Tokens {
     /// Reads the documents. It must be called after each change.
@@ -25,9 +29,28 @@ impl Tokens {
         {
             tokens.seal().set(&secret);
         }
-        let listed = store.document(LOGINS).await.unwrap_or_default();
-        let listed = Vec::from_iter(listed.as_chunks().0.iter().copied().map(u64::from_le_bytes));
+        let mut listed = Vec::new();
+        if tokens.seal().is_known() {
+            for member in store.members(false).await.unwrap_or_default() {
+                let batches = store.document(&logins_of(member.id)).await.unwrap_or_default();
+                listed.extend(batches.as_chunks().0.iter().copied().map(u64::from_le_bytes));
+            }
+        }
         tokens.logins().observe(&listed, timer::monotonic_ms());
+    }
+
+    /// Regularly confirms that this member knows of all logins.
+    pub(in crate::auth) async fn follow_logins(&self, store: &Store) {
+        let Tokens::Simple(tokens) = self else { return };
+        loop {
+            let (begun_ms, mut pause) = (timer::monotonic_ms(), limits::AUTH_CHANGE_INTERVAL);
+            if store.read_barrier().await.is_ok() {
+                self.load_shared(store).await;
+                tokens.logins().set_current(begun_ms);
+                pause = Duration::from_millis(tokens.logins().precision_ms());
+            }
+            timer::sleep(pause).await;
+        }
     }
 
     /// Prepares the other members for a token, and returns the batch that it must name.
@@ -44,7 +67,7 @@ impl Tokens {
             self.load_shared(store).await;
             match written {
                 Ok(Some(batch)) => {
-                    tokens.logins().set_own(batch);
+                    tokens.logins().set_own(batch, timer::monotonic_ms());
                     return Ok(Some(batch));
                 }
                 Ok(None) => {}
@@ -63,10 +86,11 @@ async fn add_secret(store: &Store) -> Result<(), StoreError> {
 }
 
 async fn add_batch(store: &Store) -> Result<u64, StoreError> {
-    let (batch, before) = (random()?, store.document(LOGINS).await);
+    let name = logins_of(store.member_id());
+    let (batch, before) = (random()?, store.document(&name).await);
     let mut listed = [&batch, before.as_deref().unwrap_or_default()].concat();
     listed.truncate(limits::LOGIN_BATCHES_LISTED * batch.len());
-    store.swap_document(LOGINS, before, listed.into()).await?;
+    store.swap_document(&name, before, listed.into()).await?;
     Ok(u64::from_le_bytes(batch))
 }
 

@@ -196,7 +196,7 @@ mod tests {
         let [one, two] = [(); 2].map(|()| SimpleTokens::new(Duration::from_secs(300), 10));
         [&one, &two].into_iter().for_each(|tokens| tokens.seal().set(&[7; 32]));
         let token = one.make("u", 7, Some(42), random(1), (0, 50_000));
-        two.logins().observe(&[], 0);
+        two.logins().set_current(1_000);
         two.logins().observe(&[42], 1_000);
         for now_s in [0, 50_000, 100_000] {
             assert!(two.adopt(&token, 300_999, now_s).is_some(), "at {now_s}");
