@@ -5,18 +5,23 @@ use std::cell::Cell;
 use std::future::{poll_fn, ready};
 use std::pin::pin;
 use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use futures_util::future::{Either, LocalBoxFuture, select};
 use futures_util::stream::{self, FuturesOrdered, StreamExt as _};
 use http::Response;
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_net::grpc::{Code, Messages, Status};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::lease::LeaseKeepAliveRequest;
 
 use super::{Caller, EtcdServer, errors, lease, limits};
 use crate::metrics::CallGuard;
+
+const RESPONSES_PER_FRAME: usize = 64;
 
 /// Each renewal is authorized, and as in etcd a refusal ends the stream.
 pub(super) async fn serve(
@@ -31,6 +36,7 @@ pub(super) async fn serve(
         requests: Some(Messages::new(body, limits::MESSAGE_BYTES)),
         running: FuturesOrdered::new(),
         of_connection: caller.connection().remembered(RenewalCount::default),
+        of_member: OF_MEMBER.get(),
     };
     let messages = stream::unfold(Some((renewals, call)), |state| async {
         let (mut renewals, call) = state?;
@@ -49,12 +55,29 @@ pub(super) async fn serve(
             }
         }
     });
-    server.stream(&caller, messages).await
+    server
+        .stream(
+            &caller,
+            messages.ready_chunks(RESPONSES_PER_FRAME).map(joined).flat_map(stream::iter),
+        )
+        .await
+}
+
+/// Puts responses into one frame, because some clients take many small ones for a flood. An error is the last.
+fn joined(
+    mut responses: Vec<Result<Bytes, Status>>,
+) -> impl Iterator<Item = Result<Bytes, Status>> {
+    let error = responses.pop_if(|last| last.is_err());
+    let frame = Vec::from_iter(responses.into_iter().flatten()).concat();
+    (!frame.is_empty()).then(|| Ok(frame.into())).into_iter().chain(error)
 }
 
 /// The renewals of a connection whose responses have not been sent.
 #[derive(Default)]
 struct RenewalCount(Cell<usize>);
+
+/// The same for all connections.
+static OF_MEMBER: ServerLocal<AtomicUsize> = ServerLocal::new(AtomicUsize::default);
 
 type Renewal = LocalBoxFuture<'static, Result<Bytes, Status>>;
 
@@ -65,6 +88,7 @@ struct Renewals {
     requests: Option<Messages<RequestBody>>,
     running: FuturesOrdered<Renewal>,
     of_connection: Rc<RenewalCount>,
+    of_member: Arc<AtomicUsize>,
 }
 
 impl Renewals {
@@ -86,8 +110,7 @@ impl Renewals {
         context: &mut Context<'_>,
         call: &CallGuard,
     ) -> Poll<Option<Result<Bytes, Status>>> {
-        while (self.running.is_empty()
-            || self.of_connection.0.get() < limits::RENEWALS_PER_CONNECTION)
+        while self.has_room()
             && let Some(requests) = &mut self.requests
             && let Poll::Ready(received) = requests.poll_next(context)
         {
@@ -108,11 +131,24 @@ impl Renewals {
             return Poll::Pending;
         }
         let response = std::task::ready!(self.running.poll_next_unpin(context));
-        Poll::Ready(response.inspect(|_| self.of_connection.0.update(|count| count - 1)))
+        Poll::Ready(response.inspect(|_| self.count_ended(1)))
+    }
+
+    fn has_room(&self) -> bool {
+        let is_busy = self.of_member.load(Ordering::Relaxed) >= limits::RENEWALS_PER_MEMBER;
+        let is_full = self.of_connection.0.get() >= limits::RENEWALS_PER_CONNECTION
+            || (is_busy && self.running.len() >= limits::RENEWALS_PER_BUSY_STREAM);
+        self.running.is_empty() || !is_full
+    }
+
+    fn count_ended(&self, renewals: usize) {
+        self.of_connection.0.update(|count| count - renewals);
+        self.of_member.fetch_sub(renewals, Ordering::Relaxed);
     }
 
     fn push(&mut self, renewal: Renewal) {
         self.of_connection.0.update(|count| count + 1);
+        self.of_member.fetch_add(1, Ordering::Relaxed);
         self.running.push_back(renewal);
     }
 
@@ -129,6 +165,6 @@ impl Renewals {
 
 impl Drop for Renewals {
     fn drop(&mut self) {
-        self.of_connection.0.update(|count| count - self.running.len());
+        self.count_ended(self.running.len());
     }
 }

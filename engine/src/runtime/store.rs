@@ -247,7 +247,7 @@ impl Store {
     /// Renews a lease and returns its granted TTL.
     pub async fn lease_keep_alive(&self, id: LeaseId) -> Result<i64, StoreError> {
         let request = Request::LeaseKeepAlive { id };
-        expect_response!(self.submit(request).await, Response::TimeToLive(ttl) => ttl)
+        expect_response!(self.submit_when_there_is_room(request).await, Response::TimeToLive(ttl) => ttl)
     }
 
     pub async fn lease_time_to_live(
