@@ -1,12 +1,14 @@
 //! The files and systemd units of an installed package.
 
 use std::fs;
+use std::io::Write as _;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use mainstay_join::token::Token;
 use mainstay_net::atomic_file;
+use tempfile::NamedTempFile;
 
 use super::config::Config;
 use crate::components::{self, Api};
