@@ -26,9 +26,12 @@ use mainstay_engine as engine;
 use mainstay_etcd as etcd;
 use mainstay_fairness as fairness;
 use mainstay_gate as gate;
+use mainstay_grpc as grpc;
+use mainstay_join as join;
 use mainstay_json as json;
 use mainstay_jwt as jwt;
 use mainstay_kube as kube;
+use mainstay_location as location;
 use mainstay_machinery as machinery;
 use mainstay_net as net;
 use mainstay_podsecurity as podsecurity;
@@ -40,6 +43,7 @@ use mainstay_simulation as simulation;
 use mainstay_test_support as test_support;
 use mainstay_tests as tests;
 use mainstay_tools as tools;
+use mainstay_version as version;
 
 /// Matches `value` against its struct or all variants of its enum, and checks the fields' types.
 /// Without `..` or `_`, it also fails when there is a new field or variant.

@@ -180,3 +180,26 @@ const _: () = { use bbolt::keys::Keys as T_;
     fn of_data_directory(_0: &Path) -> std::io::Result<T_> { T_::of_data_directory(_0) }
     fn traits_() where T_: Clone + Default + Eq + PartialEq + Send + Sync {}
 };
+
+const _: () = { use bbolt::etcd::read as T_;
+    const _: () = { use bbolt::etcd::read::{DatabaseMetadata, Version, Versions, metadata, versions}; };
+    fn metadata<S: bbolt::reader::Source + ?Sized>(_0: &bbolt::reader::Database<'_, S>) -> Result<bbolt::etcd::read::DatabaseMetadata, bbolt::Error> { T_::metadata::<S>(_0) }
+};
+
+const _: () = { use bbolt::etcd::read::DatabaseMetadata as T_;
+    fn members_(value: &T_) { members!(value, [T_ { compacted: i64, leases: Vec<bbolt::etcd::Lease>, auth: bbolt::etcd::Auth, consistent_index: u64, term: u64, storage_version: Option<String>, cluster_version: Option<String>, alarms: usize, unknown_buckets: Vec<String> }]) }
+    fn traits_() where T_: Clone + Debug + Default + PartialEq + Send + Sync {}
+};
+
+const _: () = { use bbolt::etcd::write as T_;
+    const _: () = { use bbolt::etcd::write::{Chunks, Contents, DatabaseMetadata, KeyVersion, STORAGE_VERSION}; };
+};
+
+const _: () = { use bbolt::etcd::write::Contents as T_;
+    fn new<V: bbolt::etcd::write::KeyVersion>(_0: &bbolt::etcd::write::DatabaseMetadata, _1: Vec<V>) -> Result<T_<V>, bbolt::Error> { <T_<V>>::new(_0, _1) }
+};
+
+const _: () = { use bbolt::etcd::write::DatabaseMetadata as T_;
+    fn members_(value: &T_) { members!(value, [T_ { revision: i64, compacted: i64, raft_index: u64, raft_term: u64, leases: Vec<bbolt::etcd::Lease>, auth: bbolt::etcd::Auth, members: Vec<bbolt::etcd::Member> }]) }
+    fn traits_() where T_: Clone + Debug + Default + PartialEq + Send + Sync {}
+};

@@ -1246,3 +1246,64 @@ const _: () = { use bench::load::command as T_;
 const _: () = { use bench::start as T_;
     const _: () = { use bench::start::{}; };
 };
+
+const _: () = { use bench::catchup::measure::Outcome as T_;
+    fn latencies<'this>(_0: &'this T_) -> &'this [bench::catchup::measure::PhaseLatency; 3] { T_::latencies(_0) }
+};
+
+const _: () = { use bench::catchup::report::Report as T_;
+    fn members_(value: &T_) { members!(value, [T_ { facts: bench::compare::machine::MachineInfo, peers: Vec<bench::compare::comparison::PeerInfo>, members: usize, keys: u64, value_size_bytes: usize, rate: f64, outcomes: Vec<bench::catchup::measure::Outcome> }]) }
+};
+
+const _: () = { use bench::compare as T_;
+    const _: () = { use bench::compare::{command, comparison, fleet, machine, measure, page, peer, server, statistics}; };
+};
+
+const _: () = { use bench::compare::command as T_;
+    const _: () = { use bench::compare::command::{peer_info}; };
+    fn peer_info(_0: &bench::compare::peer::Peer, _1: usize) -> bench::compare::comparison::PeerInfo { T_::peer_info(_0, _1) }
+};
+
+const _: () = { use bench::compare::comparison as T_;
+    const _: () = { use bench::compare::comparison::{BARS, CLIENT_METRICS, CORES, COST_METRICS, CPU, Comparison, CurvePoint, DISK, IDLE, IDLE_CPU, IDLE_MEMORY, LOADER, MEMORY_PEAK, Metric, OTHERS, P50, P99, P999, PeerInfo, Run, SHORT, SLOWEST, START, THROUGHPUT, Unit}; };
+};
+
+const _: () = { use bench::compare::comparison::Comparison as T_;
+    fn members_(value: &T_) { members!(value, [T_ { facts: bench::compare::machine::MachineInfo, peers: Vec<bench::compare::comparison::PeerInfo>, members: usize, began_unix_seconds: u64, rounds: usize, runs: Vec<bench::compare::comparison::Run> }]) }
+};
+
+const _: () = { use bench::compare::comparison::PeerInfo as T_;
+    fn members_(value: &T_) { members!(value, [T_ { name: String, version: String, command: String }]) }
+    fn traits_() where T_: Clone + Debug + Send + Sync + serde::Serialize {}
+};
+
+const _: () = { use bench::compare::machine as T_;
+    const _: () = { use bench::compare::machine::{MachineInfo, version}; };
+    fn version(_0: &Path) -> String { T_::version(_0) }
+};
+
+const _: () = { use bench::compare::machine::MachineInfo as T_;
+    fn collect(_0: &Path) -> T_ { T_::collect(_0) }
+    fn members_(value: &T_) { members!(value, [T_ { processor: String, cores: usize, memory_bytes: u64, kernel: String, filesystem: String, tool_version: String, command: String }]) }
+    fn traits_() where T_: Clone + Debug + Default + PartialEq + Send + Sync + serde::Serialize {}
+};
+
+const _: () = { use bench::data::report::Report as T_;
+    fn members_(value: &T_) { members!(value, [T_ { facts: bench::compare::machine::MachineInfo, peers: Vec<bench::compare::comparison::PeerInfo>, keys: u64, value_size_bytes: usize, rewrite_keys: u64, rewrite_clients: usize, filled: Vec<bench::data::measure::Filled>, rewritten: Vec<bench::data::measure::Rewritten> }]) }
+};
+
+const _: () = { use bench::failover::report::Report as T_;
+    fn members_(value: &T_) { members!(value, [T_ { facts: bench::compare::machine::MachineInfo, peers: Vec<bench::compare::comparison::PeerInfo>, members: usize, every_ms: f64, outcomes: Vec<bench::failover::measure::Outcome> }]) }
+};
+
+const _: () = { use bench::kube::client::Client as T_;
+    async fn exchange(_0: &T_, _1: bench::kube::client::ApiRequest<'_>, _2: Duration) -> Result<(http::StatusCode, Bytes), bench::load::grpc::CallError> { T_::exchange(_0, _1, _2).await }
+};
+
+const _: () = { use bench::load::grpc::CallError as T_;
+    fn traits_() where T_: Clone + Debug + Eq + From<bench::load::wire::WireError> + From<grpc::Error> + From<h2::Error> + PartialEq + Send + Sync + std::error::Error + std::fmt::Display {}
+};
+
+const _: () = { use bench::result::figures::Figures as T_;
+    fn parameters<'this>(_0: &'this T_) -> &'this bench::result::figures::Parameters { T_::parameters(_0) }
+};

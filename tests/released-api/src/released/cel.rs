@@ -229,3 +229,8 @@ const _: () = { use cel::string_format as T_;
     fn checker(_0: &str) -> Option<fn(&str) -> bool> { T_::checker(_0) }
     fn is_date_time(_0: &str) -> bool { T_::is_date_time(_0) }
 };
+
+const _: () = { use cel::quantity::Quantity as T_;
+    fn is_stored_text(_0: &str) -> bool { T_::is_stored_text(_0) }
+    fn stored_text(_0: &str) -> Result<String, cel::quantity::QuantityError> { T_::stored_text(_0) }
+};

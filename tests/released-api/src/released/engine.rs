@@ -2547,3 +2547,238 @@ const _: () = { use engine::runtime::simulated::FileSystem as T_;
 const _: () = { use engine::runtime::simulated::Transport as T_;
     const _: () = { struct Own_<T>(T); impl<Any_> T_ for Own_<(Any_,)> { fn send(self: &Self, _: u64, _: engine::peer::PeerMessage) { panic!() } fn set_members(self: &Self, _: &[engine::cluster::MemberInfo], _: Vec<u64>) { panic!() } fn stop(self: &Self) { panic!() } fn version_of(self: &Self, _: u64) -> Option<u16> { panic!() } } };
 };
+
+const _: () = { use engine::log::append::Appender as T_;
+    fn new(_0: u64, _1: &engine::log::scan::LogEnd, _2: u64, _3: engine::log::replay::LogPosition) -> T_ { T_::new(_0, _1, _2, _3) }
+};
+
+const _: () = { use engine::log::append::EntryMeta as T_;
+    fn members_(value: &T_) { members!(value, [T_ { revision_before: engine::Revision, reached: engine::log::replay::LogPosition }]) }
+};
+
+const _: () = { use engine::log::replay as T_;
+    const _: () = { use engine::log::replay::{Commitment, EMPTY_BATCH, FramePosition, LogPosition, Replay, Replayed, Voter, entry_of}; };
+};
+
+const _: () = { use engine::log::replay::LogPosition as T_;
+    fn members_(value: &T_) { members!(value, [T_ { index: u64, term: u64, revision: engine::Revision }]) }
+    fn traits_() where T_: Clone + Copy + Debug + Default + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use engine::log::replay::Replay as T_;
+    fn after_snapshot<S: engine::log::segment::SegmentBytes>(_0: T_<S>, _1: engine::log::replay::LogPosition) -> T_<S> { <T_<S>>::after_snapshot(_0, _1) }
+    fn begins_after<S: engine::log::segment::SegmentBytes>(_0: &T_<S>) -> Option<engine::log::replay::LogPosition> { <T_<S>>::begins_after(_0) }
+    fn reached<S: engine::log::segment::SegmentBytes>(_0: &T_<S>) -> engine::log::replay::LogPosition { <T_<S>>::reached(_0) }
+};
+
+const _: () = { use engine::log::replay::Replayed as T_;
+    fn members_(value: &T_) { members!(value, [T_ { hard_state: engine::log::HardState, reached: engine::log::replay::LogPosition, applied: engine::log::replay::LogPosition, begins_after: engine::log::replay::LogPosition, pending: Vec<engine::sequencer::LogEntry>, terms: engine::log::terms::Terms, memberships: Vec<(u64, raft::Membership)>, damaged: Vec<raft::Damage>, end: engine::log::scan::LogEnd, cut: Option<engine::log::scan::CutTail> }]) }
+};
+
+const _: () = { use engine::message as T_;
+    const _: () = { use engine::message::{Gather, Gathered, LeadershipEpoch, Message, Outcome, RangeDeletion, ReleaseCondition, Replacement, Request, RequestId, Response, Slice}; };
+    fn RequestId(value: *mut T_::RequestId) -> *mut u64 { value }
+};
+
+const _: () = { use engine::message::Message as T_;
+    fn members_(value: &T_) { members!(value, [T_::Evaluate { token: engine::message::RequestId, transaction: engine::request::Transaction, reign: engine::message::LeadershipEpoch }, T_::Evaluated { token: engine::message::RequestId, outcome: engine::message::Outcome, due: engine::message::ReleaseCondition }, T_::Forward { token: engine::message::RequestId, request: engine::message::Request }, T_::Forwarded { token: engine::message::RequestId, outcome: engine::message::Outcome, due: engine::message::ReleaseCondition }, T_::Effect { effect: engine::effect::Effect, reign: engine::message::LeadershipEpoch }, T_::Committed { 0: engine::effect::SharedBatch }, T_::ReadSlice { token: engine::message::RequestId, slice: engine::message::Slice }, T_::SliceRead { token: engine::message::RequestId, result: Result<engine::mvcc::Chunk, engine::StoreError> }, T_::Count { token: engine::message::RequestId, range: engine::request::KeyRange, revision: engine::Revision, resume_from: Option<Bytes> }, T_::Counted { token: engine::message::RequestId, result: Result<engine::mvcc::CountChunk, engine::StoreError> }, T_::TakeSlice { token: engine::message::RequestId, part: engine::snapshot::Part }, T_::SliceTaken { token: engine::message::RequestId, slice: engine::snapshot::Slice }, T_::Gather { 0: engine::message::Gather }, T_::Gathered { job: u64, gathered: engine::message::Gathered }, T_::Install { job: u64, changes: Vec<engine::effect::Change> }, T_::End { job: u64, ended: Box<engine::message::RangeDeletion> }, T_::Installed { job: u64 }, T_::CompactionDone { revision: engine::Revision }, T_::Replicate { job: u64, records: Vec<engine::Record> }, T_::Replicated { job: u64, previous: Vec<Option<engine::Record>> }, T_::TakeLead { reign: engine::message::LeadershipEpoch }, T_::StepDown { reign: engine::message::LeadershipEpoch }, T_::SteppedDown { reign: engine::message::LeadershipEpoch }, T_::Confirm { number: u64 }, T_::Confirmed { number: u64, result: Result<(), engine::StoreError> }, T_::Replace { 0: Box<engine::message::Replacement> }]) }
+};
+
+const _: () = { use engine::message::RangeDeletion as T_;
+    fn members_(value: &T_) { members!(value, [T_ { revision: engine::Revision, ranges: Vec<engine::request::KeyRange> }]) }
+    fn traits_() where T_: Clone + Debug + Send + Sync {}
+};
+
+const _: () = { use engine::message::ReleaseCondition as T_;
+    fn epoch(_0: &T_) -> engine::message::LeadershipEpoch { T_::epoch(_0) }
+    fn members_(value: &T_) { members!(value, [T_ { visible_at: engine::Revision, reign: engine::message::LeadershipEpoch, confirm: bool }]) }
+    fn needs_read_index(_0: &T_) -> bool { T_::needs_read_index(_0) }
+    fn traits_() where T_: Clone + Copy + Debug + Default + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use engine::message::Replacement as T_;
+    fn members_(value: &T_) { members!(value, [T_ { shard: engine::shard::Shard, reached: engine::log::replay::LogPosition }]) }
+};
+
+const _: () = { use engine::mvcc as T_;
+    const _: () = { use engine::mvcc::{Chunk, CountChunk, Evaluation, Gathered, Lookup, Mvcc, Restoring, Settled, SettledChunk, Usage, View, Visible, check_revision, evaluate, fill_in_historical, historical_ranges, range, transaction}; };
+    fn fill_in_historical(_0: &mut engine::request::Transaction, _1: &mut dyn Iterator<Item = Result<engine::request::RangeResponse, engine::StoreError>>) { T_::fill_in_historical(_0, _1) }
+    fn historical_ranges(_0: &engine::request::Transaction) -> Vec<&engine::request::RangeRequest> { T_::historical_ranges(_0) }
+};
+
+const _: () = { use engine::mvcc::transaction as T_;
+    const _: () = { use engine::mvcc::transaction::{Evaluation, Gathered, View, evaluate, fill_in_historical, historical_ranges}; };
+};
+
+const _: () = { use engine::peer as T_;
+    const _: () = { use engine::peer::{Event, Hello, Identity, JoinResponse, LEAST_VERSION, NEWEST_VERSION, Outbox, PeerInfo, PeerMessage, PeerUrl, Refusal, RefusalReason, Roster, Session, SessionError, UrlError, frame, limits, outbox, session, wire}; };
+};
+
+const _: () = { use engine::peer::Event as T_;
+    fn members_(value: &T_) { members!(value, [T_::Opened { 0: engine::peer::PeerInfo }, T_::Message { 0: engine::peer::PeerMessage }, T_::Pong { 0: u64 }, T_::JoinQuestion { 0: Vec<String> }, T_::JoinAnswer { 0: engine::peer::JoinResponse }]) }
+};
+
+const _: () = { use engine::peer::Outbox as T_;
+    fn complete(_0: &mut T_, _1: u64) -> bool { T_::complete(_0, _1) }
+};
+
+const _: () = { use engine::peer::PeerInfo as T_;
+    fn members_(value: &T_) { members!(value, [T_ { identity: engine::peer::Identity, version: u16, peer_urls: Vec<String> }]) }
+    fn traits_() where T_: Clone + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use engine::peer::Session as T_;
+    fn peer<'this>(_0: &'this T_) -> Option<&'this engine::peer::PeerInfo> { T_::peer(_0) }
+};
+
+const _: () = { use engine::peer::session as T_;
+    const _: () = { use engine::peer::session::{Event, PeerInfo, Roster, Session, SessionError, removed}; };
+};
+
+const _: () = { use engine::replica as T_;
+    const _: () = { use engine::replica::{GlobalRequestId, Installed, OffloadedEvaluation, OffloadedResult, Output, Replica, Rules, StoreController}; };
+};
+
+const _: () = { use engine::replica::GlobalRequestId as T_;
+    fn local_id(_0: &T_) -> engine::message::RequestId { T_::local_id(_0) }
+    fn members_(value: &T_) { members!(value, [T_ { core: usize, token: engine::message::RequestId }]) }
+    fn traits_() where T_: Clone + Copy + Debug + Eq + Hash + PartialEq + Send + Sync {}
+};
+
+const _: () = { use engine::replica::Installed as T_;
+    fn members_(value: &T_) { members!(value, [T_ { state: engine::restored::State, reached: engine::log::replay::LogPosition }]) }
+};
+
+const _: () = { use engine::replica::OffloadedEvaluation as T_;
+    fn run(_0: T_) -> engine::replica::OffloadedResult { T_::run(_0) }
+    fn traits_() where T_: Debug + Send + Sync {}
+};
+
+const _: () = { use engine::replica::OffloadedResult as T_;
+    fn payload<'this>(_0: &'this mut T_) -> Option<&'this mut engine::sequencer::Payload> { T_::payload(_0) }
+    fn traits_() where T_: Debug + Send + Sync {}
+};
+
+const _: () = { use engine::replica::Output as T_;
+    fn members_(value: &T_) { members!(value, [T_ { commits: Vec<engine::effect::SharedBatch>, messages: Vec<(usize, engine::message::Message)>, answers: Vec<(engine::message::RequestId, engine::message::Outcome)>, writes: Vec<engine::sequencer::LogWrite>, peer: Vec<(u64, engine::peer::PeerMessage)>, watchers: Vec<engine::watch::WatcherId>, pump: bool, resume: bool, lookups: Vec<(u64, Vec<engine::mvcc::Lookup>)>, heavy: Vec<engine::replica::OffloadedEvaluation>, work: bool, compact: bool, entries_wanted: Vec<raft::EntriesWanted>, snapshots_wanted: Vec<raft::SnapshotWanted>, install: Option<Box<raft::Install>>, members: Option<Arc<[engine::cluster::MemberInfo]>> }]) }
+    fn offloaded<'this>(_0: &'this T_) -> &'this [engine::replica::OffloadedEvaluation] { T_::offloaded(_0) }
+    fn responses<'this>(_0: &'this T_) -> &'this [(engine::message::RequestId, engine::message::Outcome)] { T_::responses(_0) }
+};
+
+const _: () = { use engine::replica::Replica as T_;
+    fn controller<'this>(_0: &'this T_) -> Option<&'this engine::replica::StoreController> { T_::controller(_0) }
+    fn evaluated(_0: &mut T_, _1: engine::replica::OffloadedResult, _2: u64, _3: &mut engine::replica::Output) { T_::evaluated(_0, _1, _2, _3) }
+    fn forget(_0: &mut T_, _1: engine::message::RequestId) { T_::forget(_0, _1) }
+    fn new(_0: usize, _1: usize, _2: Arc<engine::shared::Shared>, _3: engine::shard::Shard, _4: engine::watch::WatchHub, _5: Option<engine::replica::StoreController>, _6: u64) -> T_ { T_::new(_0, _1, _2, _3, _4, _5, _6) }
+    fn request(_0: &mut T_, _1: engine::message::RequestId, _2: engine::message::Request, _3: u64, _4: &mut engine::replica::Output) { T_::request(_0, _1, _2, _3, _4) }
+};
+
+const _: () = { use engine::replica::StoreController as T_;
+    fn introduce(_0: &T_, _1: &engine::shared::Shared) { T_::introduce(_0, _1) }
+    fn is_clustered(_0: &T_) -> bool { T_::is_clustered(_0) }
+    fn lease_count(_0: &T_) -> usize { T_::lease_count(_0) }
+    fn members(_0: &T_) -> Vec<engine::cluster::MemberInfo> { T_::members(_0) }
+    fn new(_0: usize, _1: engine::sequencer::Sequencer, _2: engine::lease::LeaseTable, _3: std::collections::BTreeMap<Bytes, Bytes>, _4: engine::Revision) -> T_ { T_::new(_0, _1, _2, _3, _4) }
+    fn removed_members(_0: &T_) -> Vec<u64> { T_::removed_members(_0) }
+    fn sequencer<'this>(_0: &'this T_) -> &'this engine::sequencer::Sequencer { T_::sequencer(_0) }
+    fn set_classes(_0: &mut T_, _1: engine::durability::Classes) { T_::set_classes(_0, _1) }
+    fn set_initial_members(_0: &mut T_, _1: Vec<engine::cluster::MemberInfo>) { T_::set_initial_members(_0, _1) }
+    fn set_lease_checkpoint_seconds(_0: &mut T_, _1: i64) { T_::set_lease_checkpoint_seconds(_0, _1) }
+    fn set_rules(_0: &mut T_, _1: engine::replica::Rules) { T_::set_rules(_0, _1) }
+    fn skip_what_was_lost(_0: &mut T_, _1: engine::Revision) -> engine::Revision { T_::skip_what_was_lost(_0, _1) }
+    fn start(_0: &mut T_, _1: u64) { T_::start(_0, _1) }
+    fn traits_() where T_: Debug + Send + Sync {}
+    fn waits_for_begun_writes(_0: &T_) -> bool { T_::waits_for_begun_writes(_0) }
+};
+
+const _: () = { use engine::request as T_;
+    const _: () = { use engine::request::{Compare, CompareTarget, Comparison, DeleteRange, Event, HashKv, HistoricalRange, KeyRange, LeaseStatus, Operation, OperationResponse, PrefixUsage, Put, RangeRequest, RangeResponse, SortDirection, SortTarget, Transaction, TransactionResponse, WatchBatch, WatchRequest}; };
+};
+
+const _: () = { use engine::request::HistoricalRange as T_;
+    fn members_(value: &T_) { members!(value, [T_ { revision: engine::Revision, outcome: Result<engine::request::RangeResponse, engine::StoreError> }]) }
+    fn traits_() where T_: Clone + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use engine::request::Operation as T_;
+    fn members_(value: &T_) { members!(value, [T_::Range { 0: engine::request::RangeRequest }, T_::Put { 0: engine::request::Put }, T_::DeleteRange { 0: engine::request::DeleteRange }, T_::Transaction { 0: engine::request::Transaction }, T_::Past { 0: engine::request::HistoricalRange }]) }
+};
+
+const _: () = { use engine::restored::Rest as T_;
+    fn into_lone_member(_0: T_, _1: usize, _2: engine::log::HardState, _3: engine::log::replay::LogPosition) -> engine::replica::StoreController { T_::into_lone_member(_0, _1, _2, _3) }
+    fn into_member(_0: T_, _1: usize, _2: engine::restored::Restart) -> engine::replica::StoreController { T_::into_member(_0, _1, _2) }
+};
+
+const _: () = { use engine::restored::Restart as T_;
+    fn after_replay(_0: (u64, u64), _1: &engine::log::replay::Replayed, _2: engine::log::HardState, _3: Option<(raft::Snapshot, u64)>) -> T_ { T_::after_replay(_0, _1, _2, _3) }
+};
+
+const _: () = { use engine::runtime::disk::DataDirectory as T_;
+    fn recover_after(_0: T_, _1: engine::log::replay::Commitment, _2: engine::log::replay::LogPosition) -> Result<engine::runtime::disk::Recovery, engine::runtime::disk::DiskError> { T_::recover_after(_0, _1, _2) }
+};
+
+const _: () = { use engine::runtime::disk::LogWriter as T_;
+    fn restart(_0: &mut T_, _1: engine::log::replay::LogPosition, _2: raft::Membership) -> Result<u64, engine::runtime::disk::LogFailure> { T_::restart(_0, _1, _2) }
+};
+
+const _: () = { use engine::runtime::disk::Recovery as T_;
+    fn begins_after(_0: &T_) -> Option<engine::log::replay::LogPosition> { T_::begins_after(_0) }
+    fn reached(_0: &T_) -> engine::log::replay::LogPosition { T_::reached(_0) }
+    fn replayed_bytes(_0: &T_) -> u64 { T_::replayed_bytes(_0) }
+};
+
+const _: () = { use engine::runtime::disk::SnapshotFile as T_;
+    fn as_retained(_0: &T_) -> engine::snapshot::policy::RetainedSnapshot { T_::as_retained(_0) }
+};
+
+const _: () = { use engine::runtime::disk::offline::IdleDirectory as T_;
+    fn batches(_0: &T_, _1: engine::log::replay::LogPosition) -> Result<engine::runtime::disk::offline::Batches, engine::runtime::disk::DiskError> { T_::batches(_0, _1) }
+};
+
+const _: () = { use engine::runtime::disk::offline::Survey as T_;
+    fn reached(_0: &T_) -> engine::log::replay::LogPosition { T_::reached(_0) }
+};
+
+const _: () = { use engine::runtime::peers::PeerCounts as T_;
+    fn members_(value: &T_) { members!(value, [T_ { id: u64, is_active: bool, disconnects: u64, sent_bytes: u64, received_bytes: u64, sent_failures: u64, received_failures: u64, round_trips: runtime::counters::durations::DurationCounts }]) }
+};
+
+const _: () = { use engine::runtime::store::StoreStatus as T_;
+    fn members_(value: &T_) { members!(value, [T_ { revision: engine::Revision, compacted_revision: engine::Revision, raft_index: u64, raft_applied_index: u64, raft_term: u64, cluster_id: u64, member_id: u64, leader: u64, is_learner: bool, leader_changes: u64, log_bytes: u64, log_times: runtime::counters::durations::DurationCounts, logged_bytes: u64, uncommitted_revisions: u64, live_bytes: u64, quota_bytes: u64, no_space: bool, keys: u64, watchers: u64, leases: u64 }]) }
+};
+
+const _: () = { use engine::sequencer::Committed as T_;
+    fn control_ids<'this>(_0: &'this T_) -> &'this [u64] { T_::control_ids(_0) }
+};
+
+const _: () = { use engine::shard as T_;
+    const _: () = { use engine::shard::{Done, Footprint, FreezeId, Outcome, RequestId, Restoring, Resumed, Shard, TakeRevision}; };
+    fn FreezeId(value: *mut T_::FreezeId) -> *mut u64 { value }
+};
+
+const _: () = { use engine::shard::Resumed as T_;
+    fn members_(value: &T_) { members!(value, [T_::Request { request: engine::shard::RequestId, outcome: engine::shard::Outcome }, T_::Frozen { 0: engine::shard::FreezeId }]) }
+};
+
+const _: () = { use engine::shard::Shard as T_;
+    fn begin_ending(_0: &mut T_, _1: engine::shard::FreezeId, _2: engine::Revision, _3: Vec<engine::request::KeyRange>) { T_::begin_ending(_0, _1, _2, _3) }
+    fn end_slice(_0: &mut T_, _1: usize) -> Option<engine::shard::FreezeId> { T_::end_slice(_0, _1) }
+    fn freeze(_0: &mut T_, _1: engine::shard::FreezeId, _2: Vec<engine::request::KeyRange>, _3: Vec<engine::LeaseId>) -> bool { T_::freeze(_0, _1, _2, _3) }
+    fn freeze_leases(_0: &mut T_, _1: engine::shard::FreezeId, _2: &[engine::LeaseId]) -> bool { T_::freeze_leases(_0, _1, _2) }
+    fn release(_0: &mut T_, _1: engine::shard::FreezeId, _2: engine::Revision, _3: engine::shard::TakeRevision<'_>) -> Vec<engine::shard::Resumed> { T_::release(_0, _1, _2, _3) }
+};
+
+const _: () = { use engine::shared as T_;
+    const _: () = { use engine::shared::{CoreStatus, Shared}; };
+};
+
+const _: () = { use engine::shared::CoreStatus as T_;
+    fn members_(value: &T_) { members!(value, [T_ { keys: std::sync::atomic::AtomicU64, live_bytes: std::sync::atomic::AtomicU64, watchers: std::sync::atomic::AtomicU64, leases: std::sync::atomic::AtomicU64 }]) }
+    fn note(_0: &T_, _1: engine::mvcc::Usage) { T_::note(_0, _1) }
+    fn traits_() where T_: Debug + Default + Send + Sync {}
+};
+
+const _: () = { use engine::shared::Shared as T_;
+    fn core_statuses<'this>(_0: &'this T_) -> &'this [engine::shared::CoreStatus] { T_::core_statuses(_0) }
+    fn log_times(_0: &T_) -> runtime::counters::durations::DurationCounts { T_::log_times(_0) }
+};

@@ -177,3 +177,15 @@ const _: () = { use etcd::auto_compaction as T_;
 const _: () = { use etcd::backup::Schedule as T_;
     async fn run(_0: &T_, _1: &engine::Store, _2: &etcd::EtcdServerOptions, _3: &runtime::signal::Shutdown) { T_::run(_0, _1, _2, _3).await }
 };
+
+const _: () = { use etcd::metrics::CoreMetrics as T_;
+    fn members_(value: &T_) { members!(value, [T_ { range_total: runtime::counters::Counter, put_total: runtime::counters::Counter, delete_total: runtime::counters::Counter, transaction_total: runtime::counters::Counter, events_total: runtime::counters::Counter, watch_streams: runtime::counters::Counter, watchers: runtime::counters::Counter, lease_granted_total: runtime::counters::Counter, lease_revoked_total: runtime::counters::Counter, lease_renewed_total: runtime::counters::Counter, health_success: runtime::counters::Counter, health_failures: runtime::counters::Counter; .. }]) }
+};
+
+const _: () = { use etcd::metrics::Gauge as T_;
+    fn up(_0: &'static runtime::counters::Counter) -> T_ { T_::up(_0) }
+};
+
+const _: () = { use etcd::metrics::ServerMetrics as T_;
+    fn members_(value: &T_) { members!(value, [T_ { quota_bytes: _, auto_compactions: runtime::counters::Counter, compactions: runtime::counters::Counter, defragments: runtime::counters::Counter, failed_writes: runtime::counters::Counter, refused_writes: runtime::counters::Counter, failed_read_indexes: runtime::counters::Counter, auth_revision: _; .. }]) }
+};

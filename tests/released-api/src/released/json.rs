@@ -172,3 +172,7 @@ const _: () = { use json::parser::Skipped as T_;
 const _: () = { use json::parser::Tree as T_;
     const _: () = { struct Own_<T>(T); impl<'a, Name_: , Any_> T_<'a> for Own_<(Name_, Any_,)> where Self: Sized { type Name = Name_; fn null() -> Self { panic!() } fn boolean(_: bool) -> Self { panic!() } fn number(_: std::borrow::Cow<'a, str>) -> Self { panic!() } fn string(_: std::borrow::Cow<'a, str>) -> Self { panic!() } fn list(_: std::vec::Drain<'_, Self>) -> Self { panic!() } fn name(_: std::borrow::Cow<'a, str>) -> Self::Name { panic!() } fn object(_: std::vec::Drain<'_, (Self::Name, Self)>) -> Self { panic!() } } };
 };
+
+const _: () = { use json::parser::Parser as T_;
+    fn consumed<'a>(_0: &T_<'a>) -> &'a [u8] { <T_<'a>>::consumed(_0) }
+};

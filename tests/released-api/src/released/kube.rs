@@ -2742,3 +2742,119 @@ const _: () = { use kube::write_context::WriteContext as T_;
     fn members_(value: &T_) { members!(value, [T_ { options: machinery::request::options::WriteOptions, field_manager: String, now: machinery::clock::Now, warnings: kube::write_context::Warnings, user: Rc<gate::User> }]) }
     fn traits_() where T_: Debug {}
 };
+
+const _: () = { use mainstay_kube as T_;
+    const _: () = { use kube::{Kube, KubeOptions, admission, aggregation, allocator, audit, authn, authz, bootstrap, catalog, compaction, config_file, controllers, crd, detached, discovery, encoding, fairness, filters, handlers, informer, metadata, metrics, options, proxy, random, reader, registry, response, server, storage, time_slicer, watch, webhook, write_context}; };
+};
+
+const _: () = { use kube::KubeOptions as T_;
+    fn authentication_config_map<'this>(_0: &'this T_) -> &'this [(&'static str, String)] { T_::authentication_config_map(_0) }
+    fn registry_options(_0: &T_) -> kube::options::RegistryOptions { T_::registry_options(_0) }
+    fn serving<'this>(_0: &'this T_) -> &'this Arc<kube::options::ServingOptions> { T_::serving(_0) }
+};
+
+const _: () = { use kube::admission::webhook::hook::Hook as T_;
+    fn client<'this>(_0: &'this T_) -> &'this kube::webhook::WebhookClient { T_::client(_0) }
+    fn members_(value: &T_) { members!(value, [T_ { configuration: String, name: String, id: String, callee: kube::webhook::WebhookClient, matching: kube::admission::extension::matching::Matching, conditions: kube::admission::extension::conditions::Conditions, fails_open: bool, takes_dry_runs: bool, timeout: Duration, version: Option<kube::admission::webhook::hook::ReviewVersion>, is_reinvoked: bool }]) }
+};
+
+const _: () = { use kube::audit::policy as T_;
+    const _: () = { use kube::audit::policy::{AuditConfig, Level, Policy, Stage}; };
+};
+
+const _: () = { use kube::audit::policy::AuditConfig as T_;
+    fn members_(value: &T_) { members!(value, [T_ { level: kube::audit::policy::Level, omitted: Vec<kube::audit::policy::Stage>, omit_managed_fields: bool }]) }
+    fn traits_() where T_: Clone + Debug + Default + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::audit::policy::Policy as T_;
+    fn config_for(_0: &T_, _1: &gate::User, _2: &machinery::request::path::RequestInfo) -> kube::audit::policy::AuditConfig { T_::config_for(_0, _1, _2) }
+};
+
+const _: () = { use kube::catalog::Entry as T_;
+    fn heartbeat_fields() { let _ = T_::heartbeat_fields; }
+};
+
+const _: () = { use kube::discovery::openapi as T_;
+    const _: () = { use kube::discovery::openapi::{CustomOpenApi, OpenApi, SWAGGER_PROTOBUF_TYPES, SwaggerFormat}; };
+};
+
+const _: () = { use kube::discovery::openapi::CustomOpenApi as T_;
+    async fn swagger(_0: &T_, _1: &'static kube::discovery::openapi::OpenApi, _2: kube::discovery::openapi::SwaggerFormat) -> Arc<kube::discovery::Document> { T_::swagger(_0, _1, _2).await }
+};
+
+const _: () = { use kube::discovery::openapi::OpenApi as T_;
+    fn swagger<'this>(_0: &'this T_, _1: kube::discovery::openapi::SwaggerFormat) -> &'this kube::discovery::Document { T_::swagger(_0, _1) }
+};
+
+const _: () = { use kube::discovery::openapi::SwaggerFormat as T_;
+    fn members_(value: &T_) { members!(value, [T_::Json {}, T_::Protobuf {}]) }
+    fn traits_() where T_: Clone + Copy + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::fairness as T_;
+    const _: () = { use kube::fairness::{Configured, Fairness, FlowControlState, Seats, bootstrap, controller, counts, dump, estimate, in_flight, is_long_running, level, metrics, report, shared}; };
+};
+
+const _: () = { use kube::fairness::FlowControlState as T_;
+    fn add_headers(_0: &T_, _1: &mut http::header::HeaderMap) { T_::add_headers(_0, _1) }
+    fn take(_0: &T_) -> Option<kube::fairness::Seats> { T_::take(_0) }
+    fn traits_() where T_: Default {}
+};
+
+const _: () = { use kube::fairness::Seats as T_;
+    fn begun(_0: T_) -> Option<kube::fairness::shared::Counted> { T_::begun(_0) }
+};
+
+const _: () = { use kube::fairness::counts as T_;
+    fn Histogram<const N: usize>(value: *mut T_::Histogram<N>) -> *mut runtime::counters::Distribution<[u64; N]> { value }
+};
+
+const _: () = { use kube::filters::chain::RequestContext as T_;
+    fn audit<'this>(_0: &'this T_) -> &'this kube::audit::AuditContext { T_::audit(_0) }
+    fn flow_control<'this>(_0: &'this T_) -> &'this kube::fairness::FlowControlState { T_::flow_control(_0) }
+    fn members_(value: &T_) { members!(value, [T_ { head: http::request::Parts, info: machinery::request::path::RequestInfo, query: machinery::request::query::Query, warnings: kube::write_context::Warnings, turn: kube::fairness::FlowControlState, trail: kube::audit::AuditContext, phase: u64 }]) }
+};
+
+const _: () = { use kube::filters::cors::CorsRequest as T_;
+    fn ACTUAL() -> T_ { T_::ACTUAL }
+    fn PREFLIGHT() -> T_ { T_::PREFLIGHT }
+};
+
+const _: () = { use kube::handlers::health as T_;
+    const _: () = { use kube::handlers::health::{Check, HealthState, Report, report, storage_works}; };
+};
+
+const _: () = { use kube::handlers::health::HealthState as T_;
+    fn checks(_0: T_) -> Vec<kube::handlers::health::Check> { T_::checks(_0) }
+    fn members_(value: &T_) { members!(value, [T_ { stopping: bool, bootstrapped: bool, storage_works: bool }]) }
+    fn traits_() where T_: Clone + Copy + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::options::ServingOptions as T_;
+    fn cors<'this>(_0: &'this T_) -> &'this kube::filters::cors::CorsPolicy { T_::cors(_0) }
+    fn goaway_chance(_0: &T_) -> f64 { T_::goaway_chance(_0) }
+};
+
+const _: () = { use kube::time_slicer as T_;
+    const _: () = { use kube::time_slicer::{Slice, TimeSlicer}; };
+};
+
+const _: () = { use kube::time_slicer::TimeSlicer as T_;
+    async fn acquire<'this>(_0: &'this T_) -> kube::time_slicer::Slice<'this> { T_::acquire(_0).await }
+    fn of_a_core() -> T_ { T_::of_a_core() }
+    fn traits_() where T_: Debug + Default + Send {}
+};
+
+const _: () = { use kube::watch::WatchRequest as T_;
+    fn members_(value: &T_) { members!(value, [T_ { target: kube::catalog::Target, options: machinery::request::options::ListOptions, representation: machinery::request::negotiation::Representation, include: kube::response::shape::IncludeObject, seconds: u64, phase: u64, held: Option<kube::fairness::Seats> }]) }
+};
+
+const _: () = { use kube::webhook as T_;
+    const _: () = { use kube::webhook::{ReviewCache, Reviewer, ServiceAddress, WebhookClient}; };
+};
+
+const _: () = { use kube::webhook::WebhookClient as T_;
+    fn read(_0: &machinery::object::Object) -> T_ { T_::read(_0) }
+    fn traits_() where T_: Clone + Debug + Send + Sync {}
+};

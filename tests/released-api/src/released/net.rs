@@ -849,3 +849,43 @@ const _: () = { use net::peers as T_;
     fn network(_0: &[net::listen_url::ListenUrl], _1: &net::peers::PeerTlsOptions) -> Result<Arc<dyn runtime::peer::PeerNetwork>, net::peers::PeerNetworkError> { T_::network(_0, _1) }
     fn network_without_address_check(_0: &[net::listen_url::ListenUrl], _1: &net::peers::PeerTlsOptions) -> Result<Arc<dyn runtime::peer::PeerNetwork>, net::peers::PeerNetworkError> { T_::network_without_address_check(_0, _1) }
 };
+
+const _: () = { use mainstay_net as T_;
+    const _: () = { use net::{Bounds, BoxError, BoxedBody, ConnectionInfo, GoAway, METRICS_CONTENT_TYPE, RequestBody, Server, body, bounds, client, client_memory, grpc, http, http2, in_a_box, limits, listen_url, listener, local_user, log, metrics, open_files, peers, pki, raw, ready, tls, wake_flag, websocket}; };
+};
+
+const _: () = { use net::client_memory as T_;
+    const _: () = { use net::client_memory::{Pressure, ReservedBytes, default_budget, pressure, set_budget}; };
+    fn default_budget() -> usize { T_::default_budget() }
+    fn pressure() -> net::client_memory::Pressure { T_::pressure() }
+    fn set_budget(_0: usize) { T_::set_budget(_0) }
+};
+
+const _: () = { use net::client_memory::Pressure as T_;
+    fn members_(value: &T_) { members!(value, [T_::Low {}, T_::High {}, T_::Over {}]) }
+    fn traits_() where T_: Clone + Copy + Debug + Eq + Ord + PartialEq + PartialOrd + Send + Sync {}
+};
+
+const _: () = { use net::client_memory::ReservedBytes as T_;
+    fn bytes(_0: &T_) -> usize { T_::bytes(_0) }
+    fn connection() -> T_ { T_::connection() }
+    fn received() -> T_ { T_::received() }
+    fn set(_0: &mut T_, _1: usize) { T_::set(_0, _1) }
+    fn total(_0: &T_) -> usize { T_::total(_0) }
+    fn traits_() where T_: Debug + Send + Sync {}
+};
+
+const _: () = { use net::grpc as T_;
+    const _: () = { use net::grpc::{Code, Head, Messages, PREFIX_BYTES, Replies, Status, decode, decompressed, encode, encode_with, field, frame, is_grpc, method_not_allowed, parse_timeout, read_response, refuse, request, stream, too_busy, unary, unknown_outcome, write_response}; };
+};
+
+const _: () = { use net::http2 as T_;
+    const _: () = { use net::http2::{Connection, ErrorCode, Event, Fault, PREFACE, ReceivedBody, StreamKey, connection, driver, error}; };
+};
+
+const _: () = { use net::limits as T_;
+    const _: () = { use net::limits::{ACCEPT_RETRY, BODY_BYTES, BODY_PACE, BODY_PACE_BYTES, CHECK_INTERVAL, CLIENT_CONFIGURATIONS, CLIENT_CONNECTION_BYTES, CLIENT_MEMORY_BYTES, CLIENT_MEMORY_BYTES_ALWAYS, CLIENT_MEMORY_PIECE_BYTES, CLIENT_PING_INTERVAL, CLIENT_PING_TIMEOUT, CLIENT_STREAM_BYTES, CONNECTIONS, CONNECTION_BYTES, CONNECTION_OUTPUT_BYTES, CONNECTION_WINDOW_BYTES, CONTINUATION_FRAMES, CONTROL_FRAMES, DIAL_TIMEOUT, FETCHED_BYTES, FETCH_TIMEOUT, FILE_CHECK_INTERVAL_MS, FILE_TIME_GRAIN, FIRST_BYTES_TIMEOUT, FIRST_HEAD_TIMEOUT, FRAME_CHECKS, HEADER_CHECKS, HEADER_LIST_BYTES, HELD_BYTES_MIN, HTTP1_HEADER_BYTES, IDLE_PING_MS, IDLE_TIMEOUT, KEEP_ALIVE_INTERVAL, KEEP_ALIVE_TIMEOUT, LINGER, LINGER_BYTES, PASSED_BYTES, PEER_CONNECT_TIMEOUT, PENDING_BYTES, PENDING_BYTES_FREE, PENDING_BYTES_MOVING, PING_STRIKES, POOLED_CONNECTIONS, POOLED_PER_SERVER, POOLED_READY_TIMEOUT, POOL_SWEEP_INTERVAL, PRODUCED_BYTES, PROGRESS_BYTES, PROGRESS_SHARE, READ_BYTES, RECEIVED_BYTES_PER_CORE, REFUSALS_PER_CORE, REFUSAL_LOG_MS, REFUSAL_TIMEOUT, RENEWAL_CHECKS, RESETS, SENT_MESSAGE_BYTES, SHUTDOWN_GRACE, SMALL_DATA_BYTES, STALLED_CHECKS, STREAMS_ALWAYS, STREAMS_PER_CONNECTION, STREAM_BYTES, STREAM_SEND_BUFFER_BYTES, STREAM_WINDOW_BYTES, TIMER_TICK, TINY_DATA_BYTES, TLS_HANDSHAKE_TIMEOUT, WRITE_RETRY, WRITE_RETRY_MAX}; };
+    fn CLIENT_MEMORY_BYTES() { let _: usize = T_::CLIENT_MEMORY_BYTES; }
+    fn CLIENT_MEMORY_BYTES_ALWAYS() { let _: usize = T_::CLIENT_MEMORY_BYTES_ALWAYS; }
+    fn CLIENT_MEMORY_PIECE_BYTES() { let _: usize = T_::CLIENT_MEMORY_PIECE_BYTES; }
+};

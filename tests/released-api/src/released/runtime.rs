@@ -145,3 +145,42 @@ const _: () = { use runtime::timer as T_;
     fn monotonic_us() -> u64 { T_::monotonic_us() }
     fn wall_clock() -> std::time::SystemTime { T_::wall_clock() }
 };
+
+const _: () = { use mainstay_runtime as T_;
+    const _: () = { use runtime::{barriers, blocking, busy_time, counters, huge_pages, io_backend, net, peer, random, recycling, run_blocking, run_standalone, signal, spawn_local, timer, yield_now}; };
+};
+
+const _: () = { use runtime::counters as T_;
+    const _: () = { use runtime::counters::{Counter, Distribution, durations}; };
+};
+
+const _: () = { use runtime::counters::Counter as T_;
+    const fn new() -> T_ { T_::new() }
+    fn add(_0: &T_, _1: u64) { T_::add(_0, _1) }
+    fn get(_0: &T_) -> u64 { T_::get(_0) }
+    fn traits_() where T_: Debug + Default + Send + Sync {}
+};
+
+const _: () = { use runtime::counters::Distribution as T_;
+    fn add<B: AsRef<[u64]> + std::convert::AsMut<[u64]>>(_0: &mut T_<B>, _1: &[f64], _2: f64) { <T_<B>>::add(_0, _1, _2) }
+    fn members_<B>(value: &T_<B>) { members!(value, [T_ { buckets: B, count: u64, sum: f64 }]) }
+    fn merge<B: AsRef<[u64]> + std::convert::AsMut<[u64]>>(_0: &mut T_<B>, _1: &T_<B>) { <T_<B>>::merge(_0, _1) }
+};
+
+const _: () = { use runtime::counters::durations as T_;
+    const _: () = { use runtime::counters::durations::{BUCKETS_US, DurationCounts, Durations}; };
+    fn BUCKETS_US() { let _: [u64; 17] = T_::BUCKETS_US; }
+};
+
+const _: () = { use runtime::counters::durations::DurationCounts as T_;
+    fn and(_0: T_, _1: T_) -> T_ { T_::and(_0, _1) }
+    fn members_(value: &T_) { members!(value, [T_ { buckets: [u64; 17], count: u64, sum_us: u64 }]) }
+    fn traits_() where T_: Clone + Copy + Debug + Default + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use runtime::counters::durations::Durations as T_;
+    const fn new() -> T_ { T_::new() }
+    fn counts(_0: &T_) -> runtime::counters::durations::DurationCounts { T_::counts(_0) }
+    fn record(_0: &T_, _1: u64) { T_::record(_0, _1) }
+    fn traits_() where T_: Debug + Default + Send + Sync {}
+};

@@ -250,3 +250,11 @@ const _: () = { use simulation::cluster::Drill as T_;
 const _: () = { use simulation::cluster::DrillBug as T_;
     fn members_(value: &T_) { members!(value, [T_::RestoredAlone {}, T_::OldMembersAccepted {}, T_::RollbackUnnoticed {}, T_::JoinNeedsLeader {}, T_::TransferLost {}, T_::DirectorySyncSkipped {}, T_::DurablePositionUnrecorded {}, T_::LockEndsEarly {}, T_::FlushPerFrame {}] _) }
 };
+
+const _: () = { use simulation::cluster::Drill as T_;
+    fn members_(value: &T_) { members!(value, [T_::AddVoter {}, T_::AddLearnerAndPromote {}, T_::Remove {}, T_::Replace {}, T_::ForceNewCluster {}, T_::Restore {}, T_::OlderCopy {}, T_::StallLeaderDisk {}, T_::DamageEntries {}, T_::ReplaceEntries {}, T_::LoseDisk {}, T_::RestartAll {}, T_::SnapshotAfter { 0: u64 }, T_::RefusedChanges {}, T_::HandOver {}, T_::StopLastMember {}, T_::PowerCuts {}, T_::Traffic {}, T_::LoseTail {}, T_::LateWrites {}, T_::FailedFlush {}, T_::SlowFollower {}, T_::FillDisks {}, T_::FillFollower {}, T_::DamageLeader {}, T_::AddVoterAndLosePower {}, T_::LaggingFollower {}, T_::CutLearnerOff {}, T_::LoseDiskEarly {}, T_::SlowLeader {}, T_::OvertakeLeader {}, T_::LoseRespondedEntry {}, T_::StallElectedLeader {}] _) }
+};
+
+const _: () = { use simulation::cluster::DrillBug as T_;
+    fn members_(value: &T_) { members!(value, [T_::RestoredAlone {}, T_::OldMembersAccepted {}, T_::RollbackUnnoticed {}, T_::JoinNeedsLeader {}, T_::TransferLost {}, T_::DirectorySyncSkipped {}, T_::DurablePositionUnrecorded {}, T_::LockEndsEarly {}, T_::FlushPerFrame {}, T_::CompactionNotShared {}, T_::NoSnapshotForDamage {}, T_::AddressUnapplied {}, T_::UnappliedAcknowledged {}, T_::EarlyResponseOfAnyTerm {}] _) }
+};
