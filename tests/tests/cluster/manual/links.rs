@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use super::{PRODUCT, files, has_extension, project, read};
 
 fn project_files() -> Vec<PathBuf> {
-    let others = [".ci", ".github", "docs", "tests", "tools/monitoring", "tools/packaging"];
+    let others = [".ci", ".github", "docs", "tests"];
     let top = std::fs::read_dir(project()).unwrap().map(|entry| entry.unwrap().file_name().into());
     let pages = top.filter(|path: &PathBuf| has_extension(path, "md"));
     PRODUCT.iter().chain(&others).flat_map(files).chain(pages).collect()

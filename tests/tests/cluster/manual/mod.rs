@@ -11,7 +11,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The folders of the product's crates.
-const PRODUCT: [&str; 6] = ["apiserver", "bench", "engine", "raft", "src", "tools"];
+const PRODUCT: [&str; 5] = ["apiserver", "bench", "engine", "raft", "tools"];
 
 fn project() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
