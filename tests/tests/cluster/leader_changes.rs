@@ -1,8 +1,9 @@
 //! A planned change of leader fails no request, and applies none twice.
 
 use std::pin::pin;
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use futures_util::future::{Either, join_all, select};
 use mainstay_proto::cluster::MemberRemoveRequest;
@@ -10,10 +11,12 @@ use mainstay_proto::maintenance::MoveLeaderRequest;
 use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::cluster::{Cluster, Kind, NetworkKind, Options};
 use mainstay_tests::grpc::{Client, block_on};
+use mainstay_tests::process::{Directory, mainstay_bench};
 use mainstay_tests::users::{Anything, call, read, write};
+use serde_json::Value;
 
 use crate::support::{TIMEOUT, get, id, wait_for, wait_for_voters};
-use crate::workload::set_round_trip;
+use crate::workload::{self, set_round_trip};
 
 fn start() -> Cluster {
     let flags = ["--cores=2", "--election-timeout=3000"].map(str::to_owned).into();
@@ -61,22 +64,71 @@ fn number(cluster: &Cluster, member: usize) -> u64 {
     u64::from_str_radix(&id(cluster, member), 16).unwrap()
 }
 
+fn move_leader(cluster: &Cluster) {
+    let leader = cluster.leader();
+    let target_id = number(cluster, (leader + 1) % 3);
+    request(
+        cluster,
+        leader,
+        "etcdserverpb.Maintenance/MoveLeader",
+        MoveLeaderRequest { target_id },
+    );
+    get(cluster.client(leader), "0");
+}
+
 #[test]
 fn moves_of_the_leader_fail_no_request() {
     let _exclusive = one_at_a_time();
     under_load(&mut start(), &[0, 1, 2], |cluster| {
         for _ in 0..20 {
-            let leader = cluster.leader();
-            let target_id = number(cluster, (leader + 1) % 3);
-            request(
-                cluster,
-                leader,
-                "etcdserverpb.Maintenance/MoveLeader",
-                MoveLeaderRequest { target_id },
-            );
-            get(cluster.client(leader), "0");
+            move_leader(cluster);
         }
     });
+}
+
+#[test]
+fn a_hundred_nodes_lose_no_request_and_no_event_in_fifty_moves() {
+    let _exclusive = one_at_a_time();
+    let (cluster, apis) = workload::start(&[]);
+    let directory = Directory::new();
+    let report = directory.path().join("report.json");
+    let mut nodes = Command::new(mainstay_bench());
+    nodes
+        .args(["cluster", "--nodes=100", "--duration=40s", "--pod-churn=20"])
+        .args(["--request-slo=20s", "--watch-slo=20s", "--json"])
+        .arg(&report)
+        .env("KUBECONFIG", cluster.data(0).join("admin.kubeconfig"));
+    let mut moves = Vec::new();
+    let output = std::thread::scope(|threads| {
+        let nodes = threads.spawn(|| nodes.output().unwrap());
+        while !nodes.is_finished() {
+            move_leader(&cluster);
+            moves.push(UNIX_EPOCH.elapsed().unwrap().as_secs_f64());
+            // Each leader serves some requests.
+            std::thread::sleep(Duration::from_millis(100));
+        }
+        nodes.join().unwrap()
+    });
+    eprintln!("{}", String::from_utf8_lossy(&[output.stderr, output.stdout].concat()));
+    assert!(output.status.success());
+
+    let report: Value = serde_json::from_slice(&std::fs::read(report).unwrap()).unwrap();
+    let run = &report["servers"][0]["measurements"][0];
+    let began = run["began_unix_seconds"].as_f64().unwrap();
+    moves.retain(|at| (began..began + run["window_seconds"].as_f64().unwrap()).contains(at));
+    eprintln!("{} moves in the window, {}", moves.len(), run["counts"]);
+    assert!(moves.len() >= 50);
+    for row in run["rows"].as_array().unwrap() {
+        assert_eq!(row["failed"], 0, "{}: {}", row["name"], row["errors"]);
+    }
+    for count in ["events_lost", "events_out_of_order", "watch_errors", "watches_down"] {
+        assert_eq!(run["counts"][count], 0, "{count}");
+    }
+    // The benchmark repeats a request that fails with `Retry-After`.
+    let metrics = apis[0].connect().get("/metrics");
+    for line in metrics.text().lines().filter(|line| line.starts_with("apiserver_request_total")) {
+        assert!(!line.contains(r#"code="5"#) || line.contains("readyz"), "{line}");
+    }
 }
 
 #[test]
