@@ -135,10 +135,8 @@ impl Renewals {
     }
 
     fn has_room(&self) -> bool {
-        let is_busy = self.of_member.load(Ordering::Relaxed) >= limits::RENEWALS_PER_MEMBER;
-        let is_full = self.of_connection.0.get() >= limits::RENEWALS_PER_CONNECTION
-            || (is_busy && self.running.len() >= limits::RENEWALS_PER_BUSY_STREAM);
-        self.running.is_empty() || !is_full
+        let of_member = self.of_member.load(Ordering::Relaxed);
+        has_room(self.running.len(), self.of_connection.0.get(), of_member)
     }
 
     fn count_ended(&self, renewals: usize) {
@@ -166,5 +164,30 @@ impl Renewals {
 impl Drop for Renewals {
     fn drop(&mut self) {
         self.count_ended(self.running.len());
+    }
+}
+
+/// Whether a stream may start a renewal while so many are in progress.
+fn has_room(of_stream: usize, of_connection: usize, of_member: usize) -> bool {
+    let is_busy = of_member >= limits::RENEWALS_PER_MEMBER / 2;
+    let is_full = of_member >= limits::RENEWALS_PER_MEMBER
+        || of_connection >= limits::RENEWALS_PER_CONNECTION
+        || (is_busy && of_stream >= limits::RENEWALS_PER_BUSY_STREAM);
+    of_stream == 0 || !is_full
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_streams_all_advance_and_leave_room_for_writes() {
+        let mut of_member = 0;
+        for _ in 0..5000 {
+            let started = (0..2000).take_while(|own| has_room(*own, *own, of_member + own)).count();
+            assert!(started > 0);
+            of_member += started;
+        }
+        assert!(of_member < mainstay_engine::limits::FORWARDED_REQUESTS, "{of_member}");
     }
 }

@@ -216,9 +216,10 @@ pub(super) const LEASE_LOOKUPS: usize = 256;
 /// take about 2 KiB each.
 pub(super) const RENEWALS_PER_CONNECTION: usize = 1024;
 
-/// With so many in progress on a member, each stream gets only a few, so that the queue to the leader has room
-/// for writes.
-pub(super) const RENEWALS_PER_MEMBER: usize = mainstay_engine::limits::FORWARDED_REQUESTS / 4;
+/// The same for a member, so that the queue to the leader has room for writes.
+pub(super) const RENEWALS_PER_MEMBER: usize = mainstay_engine::limits::FORWARDED_REQUESTS / 2;
+
+/// A stream's limit while the member has half of those, so that a few streams do not take them all.
 pub(super) const RENEWALS_PER_BUSY_STREAM: usize = 16;
 
 /// The size of the requests that a watch stream reads ahead, so that their refusals share one read index.
