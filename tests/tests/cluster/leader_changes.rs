@@ -127,7 +127,10 @@ fn a_hundred_nodes_lose_no_request_and_no_event_in_fifty_moves() {
     // The benchmark repeats a request that fails with `Retry-After`.
     let metrics = apis[0].connect().get("/metrics");
     for line in metrics.text().lines().filter(|line| line.starts_with("apiserver_request_total")) {
-        assert!(!line.contains(r#"code="5"#) || line.contains("readyz"), "{line}");
+        assert!(
+            !line.contains(r#"code="5"#) || line.ends_with(" 0") || line.contains("readyz"),
+            "{line}"
+        );
     }
 }
 

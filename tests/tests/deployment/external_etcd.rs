@@ -61,7 +61,9 @@ fn an_external_etcd_may_require_certificates_on_a_unix_socket() {
     let key = rcgen::KeyPair::from_pem(&authority("ca.key")).unwrap();
     let issuer = rcgen::Issuer::from_ca_cert_pem(&authority("ca.crt"), key).unwrap();
     let key = rcgen::KeyPair::generate().unwrap();
-    let client = rcgen::CertificateParams::default().signed_by(&key, &issuer).unwrap();
+    let mut client = rcgen::CertificateParams::default();
+    client.distinguished_name.push(rcgen::DnType::OrganizationName, "system:masters");
+    let client = client.signed_by(&key, &issuer).unwrap();
     std::fs::write(path.join("client.crt"), client.pem()).unwrap();
     std::fs::write(path.join("client.key"), key.serialize_pem()).unwrap();
     let line = "apiserver --data-dir=api --secure-port=0 --etcd-servers=unixs://etcd.sock \
