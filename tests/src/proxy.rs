@@ -136,7 +136,8 @@ impl End {
     /// Connects a dialer to the member. Connections from unknown processes are dropped.
     async fn connect(self, stream: TcpStream, dialer: SocketAddr) -> Option<()> {
         let processes = self.processes.lock().expect("no panic while held").clone();
-        let from = processes.iter().find(|(process, _)| owns(**process, dialer));
+        let socket = socket_of(dialer)?;
+        let from = processes.iter().find(|(process, _)| owns(**process, socket));
         let from = *from?.1;
         let target = TcpStream::connect(&self.target).await.ok()?;
         stream.set_nodelay(true).ok()?;
@@ -202,9 +203,8 @@ async fn pump(
     }
 }
 
-/// Whether a process has the socket that is bound to this address and connected.
-fn owns(process: u32, address: SocketAddr) -> bool {
-    let Some(socket) = socket_of(address) else { return false };
+/// Whether a process has this socket open.
+fn owns(process: u32, socket: u64) -> bool {
     let expected = format!("socket:[{socket}]");
     let Ok(entries) = std::fs::read_dir(format!("/proc/{process}/fd")) else { return false };
     entries.flatten().any(|entry| {
