@@ -39,7 +39,7 @@ pub mod webhook;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use mainstay_machinery::object::Object;
+use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::kinds::certificates::certificate_signing_request;
 
@@ -105,7 +105,13 @@ impl Admission {
         new: &Object,
         old: Option<&Object>,
     ) -> Vec<String> {
+        // What controllers create in every new namespace must not use up the check of a client's first write.
+        let is_automatic = matches!(
+            (&*target.entry.resource.plural, object::name(new)),
+            ("serviceaccounts", "default") | ("configmaps", "kube-root-ca.crt")
+        );
         let applies = match old {
+            None if is_automatic => false,
             // Events may be in another etcd, and their creation is a single key's write.
             None => target.entry.resource.namespaced && !target.entry.kind.storage.expires,
             Some(old) => {

@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use super::GenericRegistry;
@@ -31,14 +31,7 @@ impl GenericRegistry {
     ) -> Result<Vec<String>, ApiError> {
         let mut unconfirmed = Vec::new();
 
-        // What controllers create in every new namespace must not use up the check of a client's first write.
-        let is_automatic = || {
-            matches!(
-                (&*target.entry.resource.plural, object::name(new)),
-                ("serviceaccounts", "default") | ("configmaps", "kube-root-ca.crt")
-            )
-        };
-        if self.has_other_servers() && !is_automatic() {
+        if self.has_other_servers() {
             for path in self.admission.optional_inputs(target, new, old) {
                 let is_trusted = self
                     .absences
