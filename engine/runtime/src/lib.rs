@@ -56,6 +56,8 @@ mod timer_queue;
 #[doc(hidden)]
 pub mod watchdog;
 
+#[doc(hidden)]
+pub use mainstay_request::allocation;
 pub use tasks::{spawn_local, yield_now};
 pub use thread::{blocking, run_blocking};
 

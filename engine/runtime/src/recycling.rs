@@ -11,6 +11,8 @@ use std::alloc::{GlobalAlloc, Layout};
 use std::cell::Cell;
 use std::ptr;
 
+use mainstay_request::allocation::{charge, credit};
+
 /// The largest cached block: request futures, most objects, TLS records and the chunks of a list.
 const LARGEST_BYTES: usize = 64 << 10;
 /// The alignment of cached blocks. Larger alignments bypass the cache.
@@ -77,7 +79,7 @@ pub fn begin_on_this_thread() {
     }
 }
 
-/// An allocator wrapped with the per-core cache.
+/// An allocator wrapped with the per-core cache. It also counts the memory of each request.
 pub struct Recycling<A>(A);
 
 impl<A> Recycling<A> {
@@ -111,6 +113,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     // SAFETY: a cached block has the size of its class and leaves the stack when it is returned.
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let (class, layout) = classed(layout);
+        charge(layout.size());
         let cached = STACKS.with(|stacks| stacks.get(class?)?.pop());
         // SAFETY: the layout is at least as large as the caller's, which is not empty.
         cached.unwrap_or_else(|| unsafe { self.0.alloc(layout) })
@@ -120,6 +123,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     // SAFETY: the caller passes the layout that it allocated with, so the class is the same.
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         let (class, layout) = classed(layout);
+        credit(layout.size());
         if STACKS.with(|stacks| stacks.get(class?)?.push(block)).is_none() {
             // SAFETY: the inner allocator returned it for this layout.
             unsafe { self.0.dealloc(block, layout) };
@@ -129,8 +133,10 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     // SAFETY: bypasses the cache, whose blocks are not zeroed, but uses the class size because the
     // block may be cached later.
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
+        let (_, layout) = classed(layout);
+        charge(layout.size());
         // SAFETY: as in `alloc`. The inner allocator knows which pages are already zero.
-        unsafe { self.0.alloc_zeroed(classed(layout).1) }
+        unsafe { self.0.alloc_zeroed(layout) }
     }
 
     // SAFETY: a block is resized in place only within its class, so `dealloc` finds the right
@@ -139,8 +145,12 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
         // SAFETY: the caller guarantees that this is a valid layout.
         let requested = unsafe { Layout::from_size_align_unchecked(bytes, layout.align()) };
         match (classed(layout).0, classed(requested).0) {
-            // SAFETY: both layouts go to the inner allocator unchanged.
-            (None, None) => unsafe { self.0.realloc(block, layout, bytes) },
+            (None, None) => {
+                credit(layout.size());
+                charge(bytes);
+                // SAFETY: both layouts go to the inner allocator unchanged.
+                unsafe { self.0.realloc(block, layout, bytes) }
+            }
             (before, now) if before == now => block,
             // SAFETY: the blocks are distinct and both hold the smaller size.
             _ => unsafe {
@@ -217,6 +227,22 @@ mod tests {
                 assert_eq!(memory.0.0.borrow().len(), cached);
                 assert_eq!(memory.alloc(layout), blocks[cached - 1]);
             }
+        });
+    }
+
+    #[test]
+    fn every_kind_of_call_is_counted() {
+        with_stacks(|memory| {
+            let layout = |bytes| Layout::from_size_align(bytes, 1).unwrap();
+            // SAFETY: each call has the block's current layout.
+            let (block, bytes) = crate::allocation::measure(|| unsafe {
+                memory.dealloc(memory.alloc_zeroed(layout(30)), layout(30));
+                let block = memory.realloc(memory.alloc(layout(100)), layout(100), 1 << 20);
+                memory.realloc(block, layout(1 << 20), 3 << 20)
+            });
+            assert_eq!(bytes, 3 << 20);
+            // SAFETY: as above.
+            unsafe { memory.dealloc(block, layout(3 << 20)) };
         });
     }
 

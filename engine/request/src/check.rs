@@ -1,0 +1,127 @@
+//! Counts steps, and checks the limits.
+
+use std::panic::resume_unwind;
+
+use rustix::time::{ClockId, clock_gettime};
+
+use crate::state::{CHECK_WORK, Progress, STATE, State};
+use crate::{Section, with_owner};
+
+/// A step takes about as long as allocating and filling this many bytes of a tree.
+const STEP_WORK: usize = 32;
+/// The CPU clock takes a system call, so an ordinary request, which does less work, never reads it.
+const UNTIMED_WORK: usize = 256 << 10;
+/// Ends a slice whose steps are slow. Unoptimized code is about ten times slower.
+const SLICE_CPU_NS: u64 = if cfg!(debug_assertions) { 100_000_000 } else { 10_000_000 };
+/// Ends a computation that has no deadline, such as one for a watch: kube-apiserver's request timeout.
+const COMPUTATION_CPU_NS: u64 = 60_000_000_000;
+
+/// Why work was interrupted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Stop {
+    /// It takes too long for this thread.
+    Slice,
+    /// It needs more memory than one request may have.
+    TooLarge {
+        limit_bytes: usize,
+    },
+    /// It needs at least this much memory, which is in use.
+    Busy {
+        bytes: usize,
+    },
+    Deadline,
+    /// Nobody waits for its result.
+    Abandoned,
+}
+
+/// What a request did between two checks.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Interval {
+    pub cpu_ns: u64,
+    /// How much its memory grew.
+    pub bytes: usize,
+}
+
+/// Counts a small amount of work, such as one node of a tree. In a [`Section`] it may unwind.
+#[inline]
+pub fn step() {
+    steps(1);
+}
+
+/// Like [`step`], for `count` of them.
+#[inline]
+pub fn steps(count: usize) {
+    let left = STATE.with(|state| {
+        let left = state.work_left.get().wrapping_sub_unsigned(count.wrapping_mul(STEP_WORK));
+        state.work_left.set(left);
+        left
+    });
+    if left < 0 {
+        check();
+    }
+}
+
+#[cold]
+#[inline(never)]
+fn check() {
+    if let Err(stop) = STATE.with(judge) {
+        resume_unwind(Box::new(stop));
+    }
+}
+
+fn judge(state: &State) -> Result<(), Stop> {
+    let work = CHECK_WORK.abs_diff(state.work_left.replace(CHECK_WORK));
+    let section = state.section.get();
+    // A destructor must not unwind again.
+    if section == Section::NONE || std::thread::panicking() || cfg!(panic = "abort") {
+        return Ok(());
+    }
+    let work = state.progress.get().work.saturating_add(work);
+    state.progress.set(Progress { work, ..state.progress.get() });
+    let slice_work = state.slice_work.get();
+    if work > UNTIMED_WORK || slice_work == 0 {
+        end_interval(state);
+    }
+    let cpu_ns = state.progress.get().cpu_ns;
+    if section.has_slice() && (work > slice_work || cpu_ns > SLICE_CPU_NS) {
+        Err(Stop::Slice)
+    } else if !section.is_limited() {
+        Ok(())
+    } else if cpu_ns > COMPUTATION_CPU_NS {
+        Err(Stop::Deadline)
+    } else {
+        let is_long = work > slice_work;
+        with_owner(|owner| owner.map_or(Ok(()), |owner| owner.check(state.bytes.get(), is_long)))
+    }
+}
+
+/// Reads the CPU clock, and tells the owner what has happened since the last reading.
+#[cold]
+pub(crate) fn end_interval(state: &State) {
+    let time = clock_gettime(ClockId::ThreadCPUTime);
+    let clock_ns = time.tv_sec.cast_unsigned() * 1_000_000_000 + time.tv_nsec.cast_unsigned();
+    let (last, bytes) = (state.progress.get(), state.bytes.get());
+    let cpu_ns = if last.clock_ns == 0 { 0 } else { clock_ns - last.clock_ns };
+    state.progress.set(Progress { cpu_ns: last.cpu_ns + cpu_ns, clock_ns, bytes, ..last });
+    let bytes = bytes.wrapping_sub(last.bytes).max(0).cast_unsigned();
+    with_owner(|owner| owner.iter().for_each(|owner| owner.record(Interval { cpu_ns, bytes })));
+}
+
+/// Interrupts the current section because a part of it was stopped. Returns if it is not limited.
+pub fn raise(stop: Stop) {
+    if Section::current().is_limited() {
+        resume_unwind(Box::new(stop));
+    }
+}
+
+/// Counts the text of an error. Returns how much the current section had collected before, and 0
+/// outside one.
+pub fn count_error_bytes(bytes: usize) -> usize {
+    STATE.with(|state| {
+        let last = state.progress.get();
+        state
+            .progress
+            .set(Progress { error_bytes: last.error_bytes.saturating_add(bytes), ..last });
+        if state.section.get() == Section::NONE { 0 } else { last.error_bytes }
+    })
+}

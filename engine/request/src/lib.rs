@@ -1,0 +1,28 @@
+//! Measures what a request costs while it runs, and interrupts one that passes a limit. It serves only
+//! this project's crates.
+//!
+//! * The allocator reports every block to `allocation`, which charges it to the thread's current `Owner`.
+//! * The primitives through which growth and long work pass call `step`. After each 64 KiB of *work*,
+//!   which is the allocated bytes plus 32 for each step, a step checks the limits.
+//! * A failed check unwinds to the enclosing `Section`, which frees the memory and releases the locks on
+//!   the way. Outside a section nothing is interrupted, and the allocator itself never is.
+//!
+//! Code in a section must therefore not take a step while shared state is half changed.
+
+#[doc(hidden)]
+pub mod allocation;
+mod check;
+mod lazy;
+mod owner;
+mod section;
+mod state;
+#[cfg(test)]
+mod tests;
+
+#[doc(hidden)]
+pub use self::{
+    check::{Interval, Stop, count_error_bytes, raise, step, steps},
+    lazy::Lazy,
+    owner::{Owner, carry, enter, with_owner, without_request},
+    section::{Section, Unmetered, set_slice_of_thread},
+};

@@ -1,0 +1,53 @@
+//! What a thread knows of the request that it is working for.
+
+use std::cell::Cell;
+use std::sync::Arc;
+
+use crate::{Owner, Section};
+
+/// The work between two checks, which takes some tens of microseconds.
+pub(crate) const CHECK_WORK: isize = 64 << 10;
+
+pub(crate) struct State {
+    /// The allocated bytes minus the freed ones, since the owner was entered.
+    pub(crate) bytes: Cell<isize>,
+    /// The work that is left until the next check.
+    pub(crate) work_left: Cell<isize>,
+    /// Null, or the argument of a call of `enter` that is in progress.
+    pub(crate) owner: Cell<*const Arc<dyn Owner>>,
+    pub(crate) section: Cell<Section>,
+    pub(crate) progress: Cell<Progress>,
+    /// The work of one slice; 0 on a thread that may do long work.
+    pub(crate) slice_work: Cell<usize>,
+}
+
+/// What a section has done without giving up its thread, as of its last check.
+#[derive(Clone, Copy)]
+pub(crate) struct Progress {
+    pub(crate) work: usize,
+    pub(crate) cpu_ns: u64,
+    /// The thread's CPU clock, or 0 if it has not been read.
+    pub(crate) clock_ns: u64,
+    /// The value of [`State::bytes`].
+    pub(crate) bytes: isize,
+    pub(crate) error_bytes: usize,
+}
+
+impl Progress {
+    pub(crate) const NONE: Progress =
+        Progress { work: 0, cpu_ns: 0, clock_ns: 0, bytes: 0, error_bytes: 0 };
+}
+
+thread_local! {
+    // It has no destructor, because registering one would allocate.
+    pub(crate) static STATE: State = const {
+        State {
+            bytes: Cell::new(0),
+            work_left: Cell::new(CHECK_WORK),
+            owner: Cell::new(std::ptr::null()),
+            section: Cell::new(Section::NONE),
+            progress: Cell::new(Progress::NONE),
+            slice_work: Cell::new(0),
+        }
+    };
+}
