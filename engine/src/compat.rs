@@ -4,6 +4,9 @@ pub(crate) mod limits {
     #[doc(hidden)]
     #[deprecated(note = "renamed or moved")]
     pub use crate::limits::PENDING_RESPONSES as HIDDEN_ANSWERS;
+    #[doc(hidden)]
+    #[deprecated(note = "the leader sends a part again after an election timeout")]
+    pub const SNAPSHOT_PART_RETRY: std::time::Duration = std::time::Duration::from_secs(1);
 }
 
 pub(crate) mod log_key_index {

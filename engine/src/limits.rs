@@ -396,9 +396,6 @@ pub const LOG_BYTES_FOR_PEERS: u64 = 1 << 30;
 /// Beyond it the archive gets a gap, so that it cannot fill the disk.
 pub(crate) const LOG_BYTES_FOR_ARCHIVE: u64 = 1 << 30;
 
-/// Delay before a failed write of a received snapshot part is retried.
-pub const SNAPSHOT_PART_RETRY: Duration = Duration::from_secs(1);
-
 /// How long a leader fails to give a peer a snapshot before it transfers the leadership.
 pub(crate) const SNAPSHOT_FAILING_MS: u64 = 15_000;
 

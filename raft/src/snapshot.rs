@@ -240,6 +240,19 @@ impl Node {
         }
     }
 
+    /// Reports that a part of the incoming snapshot was not stored, before its write is reported as
+    /// done. The leader sends it again.
+    #[doc(hidden)]
+    pub fn snapshot_part_lost(&mut self) {
+        assert!(
+            !self.is_installing(),
+            "a snapshot is installed only after all its parts are stored"
+        );
+        self.writes.forget_snapshot();
+        self.receiving =
+            self.receiving.take().map(|own| Receiving::resumed((own.snapshot, own.durable)));
+    }
+
     /// Reports that the snapshot named by [`Ready::install`] is durably installed.
     ///
     /// [`Ready::install`]: crate::Ready::install

@@ -17,9 +17,8 @@ use super::disk::{HistoryReader, LogFailure, LogWriter, Partial, RingOptions, St
 use super::io_backend::{self, IoBackend};
 use super::local::{Flag, exit_after};
 use super::pipeline::{self, Allowance, CommitLatency};
-use super::timer::{monotonic_us, sleep};
+use super::timer::monotonic_us;
 use super::{blocking, scheduler, spawn_local};
-use crate::limits;
 use crate::log::frame::{HEADER_BYTES, frame_bytes};
 use crate::log::key_index::ChangedKey;
 use crate::log::replay::LogPosition;
@@ -64,6 +63,10 @@ struct SideQueue {
     queued: Cell<u64>,
     done: Cell<u64>,
     progress: Flag,
+    /// A part was not stored, and Raft has not been told.
+    has_lost_part: Cell<bool>,
+    /// The last part was not stored, which has been logged.
+    is_failing: Cell<bool>,
 }
 
 pub(super) struct WalHandle {
@@ -109,6 +112,8 @@ impl WalHandle {
                 queued: Cell::new(0),
                 done: Cell::new(0),
                 progress: Flag::default(),
+                has_lost_part: Cell::new(false),
+                is_failing: Cell::new(false),
             }),
             hard_state: Cell::new(hard_state),
             hard_state_after: Cell::new(0),
@@ -379,6 +384,11 @@ impl WalHandle {
         self.side.partial.borrow_mut().take()
     }
 
+    /// Whether a snapshot part has failed since the last call. Its write counts as done all the same.
+    pub(super) fn take_lost_part(&self) -> bool {
+        self.side.has_lost_part.take()
+    }
+
     pub(super) fn return_partial(&self, partial: Partial) {
         *self.side.partial.borrow_mut() = Some(partial);
     }
@@ -500,28 +510,24 @@ impl SideQueue {
         next
     }
 
-    /// Retries while the disk is full. Later side work waits.
+    /// Does not wait for space, because later writes would wait too, and with them this member's vote. Only
+    /// a leader can tell the member to free its history.
     async fn write_part(&self, part: SnapshotPart) {
-        let part = Arc::new(part);
-        let mut warned = false;
-        loop {
-            let taken = self.partial.borrow_mut().take();
-            let mut partial = taken.expect("one part is written at a time");
-            let theirs = Arc::clone(&part);
-            let (partial, written) = blocking(move || {
-                let written = partial.check_room(&theirs).and_then(|()| partial.write(&theirs));
-                (partial, written)
-            })
-            .await;
-            *self.partial.borrow_mut() = Some(partial);
-            let Err(error) = written else { return };
-            if !std::mem::replace(&mut warned, true) {
-                tracing::warn!(
-                    "cannot store the leader's snapshot: {error}. It is tried again; check the free space \
-                     and the disk of the data directory"
-                );
-            }
-            sleep(limits::SNAPSHOT_PART_RETRY).await;
+        let mut partial = self.partial.take().expect("one part is written at a time");
+        let (partial, written) = blocking(move || {
+            let written = partial.check_room(&part).and_then(|()| partial.write(&part));
+            (partial, written)
+        })
+        .await;
+        *self.partial.borrow_mut() = Some(partial);
+        let was_failing = self.is_failing.replace(written.is_err());
+        let Err(error) = written else { return };
+        self.has_lost_part.set(true);
+        if !was_failing {
+            tracing::warn!(
+                "cannot store the leader's snapshot: {error}. It is tried again; check the free space \
+                 and the disk of the data directory"
+            );
         }
     }
 }

@@ -86,6 +86,11 @@ impl Replica {
         self.with_raft(now_ms, out, |node| node.snapshot_unavailable(to));
     }
 
+    /// A part of the incoming snapshot was not stored.
+    pub(crate) fn snapshot_part_lost(&mut self, now_ms: u64, out: &mut Output) {
+        self.with_raft(now_ms, out, |node| node.snapshot_part_lost());
+    }
+
     /// Whether the log up to `index`, which a snapshot covers, may be deleted.
     pub fn may_compact_log(&mut self, index: u64) -> bool {
         let controller = self.controller.as_mut().expect("only core 0 has raft");

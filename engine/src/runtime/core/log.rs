@@ -78,6 +78,9 @@ impl CoreState {
         let wal = self.wal.as_ref().expect("started on core 0");
         loop {
             let durable = wal.durable().await;
+            if wal.take_lost_part() {
+                self.drive(|replica, out| replica.snapshot_part_lost(monotonic_ms(), out));
+            }
             if wal.is_low_on_space() {
                 self.check_space();
             }

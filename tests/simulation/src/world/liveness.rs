@@ -7,7 +7,7 @@ use bytes::Bytes;
 use mainstay_engine::StoreError;
 use mainstay_engine::cluster::MemberChange;
 use mainstay_engine::message::Request;
-use mainstay_raft::{Membership, Node};
+use mainstay_raft::Membership;
 
 use super::{End, World};
 
@@ -149,12 +149,13 @@ impl World {
                 shared.committed_revision(),
                 shared.compacted_revision(),
                 shared.no_space(),
+                shared.disk_is_stalled(),
                 shared.obstacle(),
             );
             self.log(|| {
                 format!(
                     "{id}: {state:?} {:?} {}",
-                    self.node(id, Node::peers),
+                    self.node(id, |node| format!("{node:?}")),
                     self.members[&id].disk.describe()
                 )
             });
