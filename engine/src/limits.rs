@@ -423,3 +423,11 @@ pub(crate) const FULL_DISK_TRANSFER_MS: u64 = 30_000;
 /// How long the store waits for a file descriptor. Clients that are served from the reserve, and the
 /// server's own calls, end within this time.
 pub(crate) const DESCRIPTOR_WAIT_MS: u64 = 30_000;
+
+/// What a record takes in a response besides its key and value, until that is encoded.
+#[doc(hidden)]
+pub const RESPONSE_RECORD_BYTES: usize = 128;
+
+/// The intervals of keys in a transaction that a core evaluates itself. Only nesting allows more, unless
+/// `--max-txn-ops` is raised.
+pub(crate) const INTERVALS_ON_A_CORE: usize = 3 * 128;

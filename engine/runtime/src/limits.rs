@@ -127,3 +127,6 @@ pub(crate) const TCP_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
 
 /// How long an attempt to connect runs before the host's next address is tried beside it, as in Go.
 pub(crate) const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);
+
+/// The users whose long work one core runs at the same time, each on a thread of its own.
+pub const OFFLOADING_USERS: usize = 8;

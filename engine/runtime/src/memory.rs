@@ -51,9 +51,13 @@ pub fn budget_bytes() -> Option<u64> {
 
 /// Measures the process's anonymous resident memory, which [`level`] then judges. 0 if unknown.
 pub fn measure() -> u64 {
+    set_used_bytes(resident_bytes())
+}
+
+/// The process's anonymous resident memory at this moment. 0 if unknown.
+pub fn resident_bytes() -> u64 {
     let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
-    let bytes = anonymous_pages(&statm).unwrap_or(0) * rustix::param::page_size() as u64;
-    set_used_bytes(bytes)
+    anonymous_pages(&statm).unwrap_or(0) * rustix::param::page_size() as u64
 }
 
 /// Takes the place of [`measure`] for a server that shares its process. Returns `bytes`.

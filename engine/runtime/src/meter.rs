@@ -218,15 +218,8 @@ pub fn add(cost: Cost, amount: usize) {
 
 /// Wraps a job for another thread, so that the calling task is charged for it.
 pub fn offloaded<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
-    let work = offloaded_with(|()| work());
-    move || work(())
-}
-
-/// The same for a job that gets an argument from that thread.
-pub fn offloaded_with<A, T>(work: impl FnOnce(A) -> T) -> impl FnOnce(A) -> T {
     let meter = current();
-    move |argument| {
-        let work = || work(argument);
+    move || {
         let Some(meter) = meter else { return work() };
         let begun_ns = read_ns(ClockId::ThreadCPUTime);
         let result = work();

@@ -217,9 +217,11 @@ pub(crate) fn is_stopped() -> bool {
     IS_STOPPED.get()
 }
 
-/// Spawns `future` on this core and polls it once before returning.
+/// Spawns `future` on this core and polls it once before returning. The task is the server's own, and
+/// outlives the request that may have started it.
 pub fn spawn_local<F: Future<Output = ()> + 'static>(future: F) {
-    spawn_boxed(Box::pin(future));
+    let future = Box::pin(future);
+    mainstay_request::without_request(|| spawn_boxed(future));
 }
 
 fn spawn_boxed(future: LocalBoxFuture<'static, ()>) {

@@ -1,6 +1,7 @@
 //! Runs blocking or long work off the executors, on unpinned low-priority threads.
 
-use std::collections::VecDeque;
+use std::cell::RefCell;
+use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -13,7 +14,7 @@ use super::affinity::unpin_and_lower_priority;
 use super::local::AbortOnPanic;
 use super::simulated::{self, JobKind};
 use crate::context::Context;
-use crate::limits::BLOCKING_THREADS;
+use crate::limits::{BLOCKING_THREADS, OFFLOADING_USERS};
 
 /// How long an idle pool thread waits for a job before it exits.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -37,12 +38,13 @@ pub fn in_this_context<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
     }
 }
 
-/// Splits `work` into a job and the future of its result, which propagates a panic.
+/// Splits `work` into a job, which belongs to the caller's request, and the future of its result, which
+/// propagates a panic or an interruption.
 fn job<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> (Job, impl Future<Output = T>) {
     let (sender, receiver) = oneshot::channel();
-    let work = crate::meter::offloaded(work);
+    let work = crate::meter::offloaded(mainstay_request::carry(work));
     let job = Box::new(move || drop(sender.send(catch_unwind(AssertUnwindSafe(work)))));
     let result = async {
         let result = receiver.await.expect("an accepted job is run");
@@ -154,28 +156,35 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     POOL.with(Arc::clone).run(work).await
 }
 
-/// Runs a request's computation on the calling core's pool, one at a time, so that requests leave
-/// threads for the store.
+/// Runs a request's computation on another thread. A core runs one at a time for each user, so that
+/// nobody waits for another user's.
 pub async fn offload<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    type Permit = futures_util::lock::Mutex<()>;
     thread_local! {
-        static PERMIT: Arc<futures_util::lock::Mutex<()>> = Arc::default();
+        static POOL: Arc<Pool> = Pool::new("offloaded", OFFLOADING_USERS);
+        static PERMITS: RefCell<HashMap<usize, Arc<Permit>>> = RefCell::default();
     }
-    // The job has the permit, because it goes on if its request is canceled.
-    let permit = PERMIT.with(Arc::clone).lock_owned().await;
-    blocking(move || {
+    let user = mainstay_request::with_owner(|owner| owner.map_or(0, |owner| owner.user_id()));
+    let permit = PERMITS.with_borrow_mut(|permits| {
+        permits.retain(|_, permit| Arc::strong_count(permit) > 1);
+        permits.entry(user).or_default().clone()
+    });
+    // The job has the permit, because it may go on after its request is canceled.
+    let permit = permit.lock_owned().await;
+    let job = move || {
         let _permit = permit;
         work()
-    })
-    .await
+    };
+    POOL.with(Arc::clone).run(job).await
 }
 
-/// Offloads `work` if its input `is_large`, and otherwise runs it at once.
-pub async fn offload_if<T: Send + 'static>(
-    is_large: bool,
-    work: impl FnOnce() -> T + Send + 'static,
-) -> T {
-    // Boxed to keep the future of a small request small.
-    if is_large { Box::pin(offload(work)).await } else { work() }
+/// Runs `work` at once. If it turns out to take too long for this thread, it is offloaded and repeated.
+pub async fn compute<T: Send + 'static>(work: impl Fn() -> T + Send + 'static) -> T {
+    match mainstay_request::Section::attempt(&work) {
+        Some(result) => result,
+        // Boxed to keep the future of a small request small.
+        None => Box::pin(offload(work)).await,
+    }
 }
 
 /// Runs `first` on a new executor with a low priority, which needs no locked memory. If that cannot

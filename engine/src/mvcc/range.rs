@@ -357,6 +357,7 @@ pub fn build_response(
     let more = request.limit > 0 && records.len() > request.limit;
     if more {
         records.truncate(request.limit);
+        records.shrink_to(2 * request.limit);
     }
     RangeResponse { revision, records, more, count }
 }

@@ -11,7 +11,7 @@ use super::range::build_response;
 pub use crate::compat::mvcc_transaction::*;
 use crate::effect::Change;
 use crate::error::StoreError;
-use crate::limits::{DELETE_KEY_BYTES, DELETE_OVERHEAD_BYTES};
+use crate::limits::{DELETE_KEY_BYTES, DELETE_OVERHEAD_BYTES, RESPONSE_RECORD_BYTES};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{
     Compare, CompareTarget, Comparison, DeleteRange, HistoricalRange, KeyRange, Operation,
@@ -23,6 +23,7 @@ mod historical;
 mod written;
 pub use gathered::Gathered;
 pub use historical::{fill_in_historical, historical_ranges};
+use mainstay_request::{allocation, steps};
 use written::Written;
 
 /// The state that a transaction is evaluated against.
@@ -153,6 +154,7 @@ fn holds<V: View>(tracked: &TrackedView<'_, V>, compare: &Compare) -> bool {
         return holds_for(compare, tracked.newest(key).as_ref());
     }
     let records = tracked.newest_in(&compare.range);
+    steps(records.len());
     if records.is_empty() {
         return holds_for(compare, None);
     }
@@ -216,6 +218,7 @@ fn check<'a, V: View>(
                     let live = !record.is_tombstone();
                     bytes += if live { record.key().len() + DELETE_OVERHEAD_BYTES } else { 0 };
                 });
+                steps(bytes / DELETE_OVERHEAD_BYTES);
                 checked.room = checked.room.checked_sub(bytes).ok_or(StoreError::TooLarge)?;
             }
             Operation::Transaction(nested) => {
@@ -276,11 +279,20 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
         assert!(request.revision <= 0, "older revisions are read before the transaction");
         if request.count_only {
             let count = self.count_in(&request.range);
+            steps(count);
             return build_response(request, Vec::new(), count, self.revision);
         }
         let records = self.live_in(&request.range);
         let count = records.len();
-        build_response(request, records, count, self.revision)
+        let response = build_response(request, records, count, self.revision);
+        // The response will have a copy of each record.
+        let value_bytes =
+            |record: &Record| if request.keys_only { 0 } else { record.value().len() };
+        let bytes =
+            |record: &Record| RESPONSE_RECORD_BYTES + record.key().len() + value_bytes(record);
+        allocation::charge(response.records.iter().map(bytes).sum());
+        steps(count);
+        response
     }
 
     /// The number of live keys in a range after the operations so far.

@@ -13,6 +13,7 @@ mod membership;
 mod output;
 mod owner;
 mod read;
+mod response_room;
 mod snapshot;
 #[cfg(test)]
 mod tests;

@@ -62,6 +62,15 @@ pub(super) fn visit_ranges(transaction: &Transaction, visit: &mut dyn FnMut(&Key
     }
 }
 
+/// Whether a transaction has so many intervals that even few keys take long.
+pub(super) fn has_many_intervals(transaction: &Transaction) -> bool {
+    let mut count = 0;
+    visit_ranges(transaction, &mut |range| {
+        count += usize::from(!matches!(range, KeyRange::Single(_)))
+    });
+    count > crate::limits::INTERVALS_ON_A_CORE
+}
+
 /// Every set of keys that a transaction may change, both branches.
 pub(super) fn visit_written_ranges(transaction: &Transaction, visit: &mut dyn FnMut(&KeyRange)) {
     for operation in transaction.success.iter().chain(&transaction.failure) {

@@ -5,9 +5,10 @@ use std::collections::VecDeque;
 
 use super::serializable::LocalView;
 use crate::error::StoreError;
+use crate::limits::RESPONSE_RECORD_BYTES;
 use crate::message::{Request, RequestId};
 use crate::mvcc::{fill_in_historical, historical_ranges};
-use crate::replica::{Output, Replica};
+use crate::replica::{Output, Replica, response_room};
 use crate::request::{RangeRequest, RangeResponse, Transaction};
 
 /// A transaction that waits for its ranges at older revisions.
@@ -24,6 +25,8 @@ pub(crate) struct HistoricalReads {
     local: Option<LocalView>,
     /// The size of the records that its ranges have read from the log.
     pub(super) found_bytes: usize,
+    /// The records in `outcomes`.
+    records: usize,
 }
 
 impl HistoricalReads {
@@ -41,6 +44,7 @@ impl HistoricalReads {
             outcomes,
             local,
             found_bytes,
+            records: 0,
         }
     }
 }
@@ -109,7 +113,12 @@ impl Replica {
     ) {
         let Some(historical) = self.historical.get_mut(&request_id) else { return };
         assert!(std::mem::take(&mut historical.reading), "one range is read at a time");
+        historical.records += outcome.as_ref().map_or(0, |response| response.records.len());
         historical.outcomes.push(outcome);
+        if !response_room::fits(historical.records * RESPONSE_RECORD_BYTES) {
+            let count = historical.outcomes.len() + std::mem::take(&mut historical.waiting).len();
+            historical.outcomes = vec![Err(response_room::no_room()); count];
+        }
         if !historical.beginning {
             self.next_historical(request_id, out);
         }

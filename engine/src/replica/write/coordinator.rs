@@ -247,7 +247,8 @@ impl Coordinator {
                 let view = view(Footprint::of(transaction), gathered, leases, shared);
                 let committed = shared.visible_revision();
                 let quota = shared.reached_memory_quota().filter(|_| owner::adds(transaction));
-                let needs_offloading = records > RECORDS_HERE.get();
+                let needs_offloading =
+                    records > RECORDS_HERE.get() || owner::has_many_intervals(transaction);
                 // The entry of a large deletion must not block the WAL.
                 let fits = || {
                     !shared.disk_is_full()

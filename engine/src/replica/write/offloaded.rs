@@ -9,6 +9,7 @@ use crate::error::StoreError;
 use crate::log::encode::encode_deletion;
 use crate::mvcc::{self, Evaluation};
 use crate::record::{Record, Revision};
+use crate::replica::response_room;
 use crate::replica::thresholds::Threshold;
 use crate::request::{KeyRange, Operation, OperationResponse, Transaction, TransactionResponse};
 use crate::sequencer::Payload;
@@ -62,8 +63,10 @@ impl OffloadedEvaluation {
     pub fn run(self) -> OffloadedResult {
         let OffloadedEvaluation { job, transaction, view, committed } = self;
         let view = view.ready();
+        let evaluate = || mvcc::evaluate(&view, committed, || PLACEHOLDER_REVISION, &transaction);
+        let refused = |error| Evaluation { result: Err(error), changes: Vec::new(), visible_at: 0 };
         let Evaluation { result, changes, visible_at } =
-            mvcc::evaluate(&view, committed, || PLACEHOLDER_REVISION, &transaction);
+            response_room::limited(evaluate).unwrap_or_else(refused);
         let mut done = OffloadedResult { job, result, visible_at, changes, deletion: None };
         let is_deletion =
             |change: &Change| change.record.is_tombstone() && change.previous.is_some();

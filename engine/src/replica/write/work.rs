@@ -6,11 +6,12 @@ use std::sync::Arc;
 use super::collect::Collecting;
 use super::offloaded::OffloadedResult;
 use crate::effect::Deleted;
+use crate::limits::INTERVALS_ON_A_CORE;
 use crate::message::{Gather, Message};
 use crate::record::LeaseId;
 use crate::replica::thresholds::Threshold;
 use crate::replica::{GlobalRequestId, Outbox, Output, Replica, owner};
-use crate::request::Transaction;
+use crate::request::{KeyRange, Transaction};
 use crate::shard::{self, Resumed};
 
 /// Keys in the ranges of a transaction that one turn of a core may look at.
@@ -142,9 +143,12 @@ impl Replica {
 
     /// Whether a transaction may look at more keys than this core has time for in one turn.
     pub(crate) fn is_large(&self, transaction: &Transaction) -> bool {
-        let mut large = false;
+        let (mut large, mut intervals) = (false, 0);
         owner::visit_ranges(transaction, &mut |range| {
-            large |= self.shard.mvcc().is_larger_than(range, LARGE_KEYS.get());
+            intervals += usize::from(!matches!(range, KeyRange::Single(_)));
+            large = large
+                || intervals > INTERVALS_ON_A_CORE
+                || self.shard.mvcc().is_larger_than(range, LARGE_KEYS.get());
         });
         large
     }
