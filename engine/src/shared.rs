@@ -43,6 +43,7 @@ pub struct Shared {
     obstacle: std::sync::Mutex<Option<Obstacle>>,
     /// Only the reserve is left.
     disk_is_full: AtomicBool,
+    memory_room_bytes: AtomicUsize,
     /// A WAL write has been pending for two election timeouts.
     disk_is_stalled: AtomicBool,
     /// The quota on bytes of live keys and values; 0 for none.
@@ -177,6 +178,7 @@ impl Shared {
             space: SharedSpace::new(),
             obstacle: None.into(),
             disk_is_full: AtomicBool::new(false),
+            memory_room_bytes: AtomicUsize::new(usize::MAX),
             disk_is_stalled: AtomicBool::new(false),
             quota_bytes: AtomicU64::new(0),
             memory_quota: SharedQuota::none(),
@@ -397,6 +399,15 @@ impl Shared {
     /// Returns the previous value.
     pub fn set_disk_is_full(&self, full: bool) -> bool {
         self.disk_is_full.swap(full, Ordering::Relaxed)
+    }
+
+    /// What was left of the memory budget at core 0's last tick.
+    pub(crate) fn memory_room_bytes(&self) -> usize {
+        self.memory_room_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_memory_room_bytes(&self, bytes: usize) {
+        self.memory_room_bytes.store(bytes, Ordering::Relaxed);
     }
 
     /// Whether a WAL write has been pending for two election timeouts.

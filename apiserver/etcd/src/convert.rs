@@ -140,6 +140,7 @@ fn compare(compare: Compare) -> Result<store::Compare, EtcdError> {
 
 /// Converts one version of a key.
 pub(super) fn key_value(record: &Record, keys_only: bool) -> KeyValue {
+    mainstay_request::step();
     KeyValue {
         key: Bytes::copy_from_slice(record.key()),
         create_revision: record.create_revision(),
@@ -259,6 +260,7 @@ fn operation_response(
     response: OperationResponse,
     keys_only: Option<&KeysOnly>,
 ) -> Response {
+    mainstay_request::step();
     if let OperationResponse::Put { .. } | OperationResponse::DeleteRange { deleted: 1.., .. } =
         response
     {

@@ -4,7 +4,7 @@ use std::any::Any;
 
 use mainstay_engine::StoreError;
 use mainstay_engine::request::{Operation, OperationResponse, Transaction, TransactionResponse};
-use mainstay_engine::runtime::thread::offload_if;
+use mainstay_engine::runtime::thread::offload;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::usage::{self, Cost};
 use mainstay_proto::kv::{
@@ -18,6 +18,7 @@ use super::errors::from_store;
 use super::{Authorized, alarm, convert, previous_values, validate};
 use crate::limits::INLINE_ITEMS;
 use crate::metrics;
+use crate::placement::{after_success, by_size};
 
 pub(super) async fn range(
     server: Authorized,
@@ -34,7 +35,7 @@ pub(super) async fn range(
     })?;
     let (header, is_large) =
         (server.header(response.revision), response.records.len() > INLINE_ITEMS);
-    Ok(offload_if(is_large, move || convert::range_response(header, &response, keys_only)).await)
+    by_size(is_large, move || convert::range_response(header, &response, keys_only)).await
 }
 
 pub(super) async fn put(server: Authorized, request: PutRequest) -> Result<PutResponse, Status> {
@@ -70,8 +71,9 @@ pub(super) async fn delete_range(
         return Err(mismatch());
     };
     let (header, is_large) = (server.header(revision), previous.len() > INLINE_ITEMS);
-    Ok(offload_if(is_large, move || convert::delete_range_response(header, deleted, &previous))
-        .await)
+    // The keys are gone, so their values must reach the client. The room was checked before.
+    let convert = move || convert::delete_range_response(header, deleted, &previous);
+    Ok(if is_large { Box::pin(offload(convert)).await } else { convert() })
 }
 
 /// Commits one operation, and returns the store's revision and the operation's response.
@@ -99,13 +101,14 @@ pub(super) async fn transaction(
     let (allowed, is_large) =
         (server.options.transaction_operations, operations(&request) > INLINE_ITEMS);
     let check = move || validate::transaction(&request, allowed).map(|()| request);
-    let request = offload_if(is_large, check).await?;
+    let request = by_size(is_large, check).await??;
     server.metrics.transaction_total.add(1);
-    if !is_read_only(&request) {
+    let writes = !is_read_only(&request);
+    if writes {
         server.check_write(alarm::transaction_cost(&request)).await?;
     }
     let bytes = [&request.failure, &request.success].map(|branch| put_bytes(branch));
-    let transaction = offload_if(is_large, move || convert::transaction(request)).await?;
+    let transaction = by_size(is_large, move || convert::transaction(request)).await??;
     previous_values::check_room(&server.store, &transaction).await?;
     let keys_only = KeysOnly::of(&transaction);
     let response = server.store.transact(transaction).await.map_err(from_store)?;
@@ -113,7 +116,9 @@ pub(super) async fn transaction(
     let header = server.header(response.revision);
     let is_large = items(&response) > INLINE_ITEMS;
     let convert = move || convert::transaction_response(header, response, keys_only.as_ref());
-    Ok(offload_if(is_large, convert).await)
+    by_size(is_large, convert)
+        .await
+        .map_err(|status| if writes { after_success(status) } else { status })
 }
 
 /// The comparisons and operations of a transaction, including nested ones.

@@ -33,6 +33,7 @@ mod maintenance;
 pub mod membership;
 mod methods;
 pub mod metrics;
+mod placement;
 mod previous_values;
 mod range_stream;
 mod snapshot;
@@ -302,6 +303,11 @@ impl EtcdServer {
         body: RequestBody,
     ) -> ResponseFuture {
         let call = self.metrics.call(method);
+        if let Some(timeout) = timeout {
+            let deadline_ms = mainstay_engine::runtime::timer::monotonic_ms()
+                .saturating_add(timeout.as_millis() as u64);
+            mainstay_net::request::with_current(|request| request.set_deadline_ms(deadline_ms));
+        }
         if method.kind() != Kind::Unary {
             self.auth.charge(&caller, method.service().as_bytes());
         }

@@ -26,14 +26,10 @@ pub(super) const fn gateway_bytes(request_bytes: usize) -> usize {
 }
 
 /// What is converted on the executor, in a few milliseconds: the bytes of a transaction and of a
-/// response, the operations or keys in either, and the bytes of a message from or to the gateway.
+/// response, and the operations or keys in either.
 pub(super) const INLINE_REQUEST_BYTES: usize = 64 << 10;
 pub(super) const INLINE_RESPONSE_BYTES: usize = 4 << 20;
 pub(super) const INLINE_ITEMS: usize = 8192;
-pub(super) const INLINE_GATEWAY_BYTES: usize = 128 << 10;
-
-/// What a record takes in a response besides its key and value, until that is encoded.
-pub(super) const RESPONSE_RECORD_BYTES: usize = 128;
 
 /// Copies of a response on a follower: the leader's message, its records, and their encoding.
 pub(super) const FORWARDED_RESPONSE_COPIES: usize = 3;

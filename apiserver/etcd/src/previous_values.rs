@@ -1,15 +1,16 @@
 //! Refuses a range deletion whose previous values would not fit the memory budget. That has to happen
 //! first: once the keys are deleted, refusing the response would lose the values.
 
+use mainstay_engine::limits::RESPONSE_RECORD_BYTES;
 use mainstay_engine::request::{DeleteRange, KeyRange, Operation, RangeRequest, Transaction};
-use mainstay_engine::runtime::thread::offload_if;
 use mainstay_engine::{Record, Store};
 use mainstay_net::client_memory;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::limits::PENDING_BYTES;
 
 use crate::errors::from_store;
-use crate::limits::{FORWARDED_RESPONSE_COPIES, INLINE_ITEMS, RESPONSE_RECORD_BYTES};
+use crate::limits::{FORWARDED_RESPONSE_COPIES, INLINE_ITEMS};
+use crate::placement::by_size;
 
 /// Checks the deletions of both branches. It reads them only if a copy of the store would not fit.
 pub(super) async fn check_room(store: &Store, transaction: &Transaction) -> Result<(), Status> {
@@ -44,7 +45,7 @@ async fn check_ranges(store: &Store, ranges: Vec<&KeyRange>) -> Result<(), Statu
         let records = store.range(request).await.map_err(from_store)?.records;
         let size = |one: Record| RESPONSE_RECORD_BYTES + one.key().len() + one.value().len();
         let is_large = records.len() > INLINE_ITEMS;
-        bytes += offload_if(is_large, move || records.into_iter().map(size).sum::<usize>()).await;
+        bytes += by_size(is_large, move || records.into_iter().map(size).sum::<usize>()).await?;
         if !fits(bytes) {
             let text = format!(
                 "nothing was deleted: {bytes} bytes of previous values do not fit into the server's \

@@ -8,7 +8,7 @@ use bytes::{Buf, BufMut, Bytes};
 use futures_util::TryFutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use http::Response;
-use mainstay_engine::runtime::thread::{offload, offload_if};
+use mainstay_engine::runtime::thread::offload;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::usage::key_prefix;
 use mainstay_net::{BoxedBody, RequestBody, grpc, in_a_box};
@@ -17,6 +17,7 @@ use prost::{DecodeError, Message};
 
 use crate::auth::{Authorized, Caller, Guarded, RequiredPermissions};
 use crate::metrics::CallGuard;
+use crate::placement::{Stepped, by_size};
 use crate::{EtcdServer, ResponseFuture, kv, limits, validate};
 
 /// A unary call before it is dispatched to its service function.
@@ -66,7 +67,11 @@ impl Unary {
         F: Future<Output = Result<A, Status>> + 'static,
     {
         let limit = self.server.options.request_bytes;
-        in_a_box(|| self.run_checked(grpc::decode, handle, limit))
+        let decode = |bytes| match Q::HAS_OPERATIONS {
+            true => grpc::decode_from(Stepped(bytes)),
+            false => grpc::decode(bytes),
+        };
+        in_a_box(|| self.run_checked(decode, handle, limit))
     }
 
     /// Like [`run`](Unary::run), for the many methods where a few allocations do not matter. They share
@@ -121,14 +126,14 @@ impl Unary {
             let allowed = server.options.transaction_operations;
             let decode = async || {
                 let bytes = bytes.clone();
-                offload_if(is_large, move || {
+                by_size(is_large, move || {
                     let request: Q = decode(bytes)?;
                     if is_large {
                         request.check_operations(allowed)?;
                     }
                     Ok::<_, Status>(request)
                 })
-                .await
+                .await?
             };
             let request = decode().await?;
             let service = || received.method().service().as_bytes();
@@ -142,7 +147,7 @@ impl Unary {
         let result = grpc::unary_undecoded(body, timeout, most, response).await;
         let is_wide = result.as_ref().is_ok_and(|message| kv::is_wide(message));
         let measure = move || (result.as_ref().map_or(0, Message::encoded_len), result);
-        let (bytes, result) = offload_if(is_wide, measure).await;
+        let (bytes, result) = if is_wide { Box::pin(offload(measure)).await } else { measure() };
         call.sent(bytes);
         call.end(result.as_ref().map_or_else(|status| status.code, |_| Code::Ok));
         match result {

@@ -37,6 +37,7 @@ impl Clone for Shared {
 
 impl Shared {
     fn of_sorted(list: Vec<(Text, Value)>) -> Arc<Shared> {
+        mainstay_request::step();
         Arc::new(Shared { members: Members::of_sorted(list), memo: Memo::default() })
     }
 }
@@ -57,6 +58,7 @@ impl Map {
 
     /// The only way to change the members: unshares them and discards the memo.
     fn members_mut(&mut self) -> &mut Members {
+        mainstay_request::step();
         let shared = Arc::make_mut(self.0.get_or_insert_with(|| Shared::of_sorted(Vec::new())));
         shared.memo.clear();
         &mut shared.members
@@ -170,6 +172,7 @@ impl Map {
 
     #[inline]
     pub fn iter(&self) -> Iter<'_> {
+        mainstay_request::steps(self.len());
         Iter(match self.members() {
             None => Either::Few(Default::default()),
             Some(Members::Few(few)) => Either::Few(few.list.iter()),
@@ -178,6 +181,7 @@ impl Map {
     }
 
     pub fn iter_mut(&mut self) -> IterMut<'_> {
+        mainstay_request::steps(self.len());
         if self.is_empty() {
             return IterMut(Either::Few(Default::default()));
         }
@@ -286,7 +290,10 @@ impl PartialEq for Map {
     fn eq(&self, other: &Map) -> bool {
         match (self.members(), other.members()) {
             _ if self.is_identical(other) => true,
-            (Some(Members::Few(one)), Some(Members::Few(other))) => one.list == other.list,
+            (Some(Members::Few(one)), Some(Members::Few(other))) => {
+                mainstay_request::steps(one.list.len());
+                one.list == other.list
+            }
             _ => self.len() == other.len() && self.iter().eq(other.iter()),
         }
     }

@@ -21,6 +21,7 @@ pub enum Node<'a> {
 impl<'a> Node<'a> {
     /// The same document, borrowing its text.
     pub fn from_value(value: &'a Value) -> Node<'a> {
+        mainstay_request::step();
         match value {
             Value::Null => Node::Null,
             Value::Bool(value) => Node::Boolean(*value),
@@ -37,6 +38,7 @@ impl<'a> Node<'a> {
 
     /// Converts to a value. The last of duplicate keys wins.
     pub fn into_value(self) -> Value {
+        mainstay_request::step();
         match self {
             Node::Null => Value::Null,
             Node::Boolean(value) => Value::Bool(value),
@@ -54,6 +56,7 @@ impl<'a> Node<'a> {
 
     /// Like [`into_value`](Node::into_value), without consuming the document.
     pub fn to_value(&self) -> Value {
+        mainstay_request::step();
         match self {
             Node::Null => Value::Null,
             Node::Boolean(value) => Value::Bool(*value),

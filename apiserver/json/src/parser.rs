@@ -125,6 +125,7 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
     }
 
     fn value(&mut self) -> Result<T, DecodeError> {
+        mainstay_request::step();
         self.skip_space();
         match self.peek() {
             Some(b'{') => self.nested(Parser::object),

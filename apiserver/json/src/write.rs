@@ -6,6 +6,7 @@ use crate::{Map, Value};
 impl Value {
     /// Appends the value.
     pub fn write(&self, out: &mut Vec<u8>) {
+        mainstay_request::step();
         match self {
             Value::Null => out.extend_from_slice(b"null"),
             Value::Bool(true) => out.extend_from_slice(b"true"),
@@ -90,6 +91,7 @@ fn needs_escape(byte: u8) -> bool {
 
 #[inline(never)]
 fn write_escaped(bytes: &[u8], out: &mut Vec<u8>) {
+    mainstay_request::steps(bytes.len() / 8);
     for &byte in bytes {
         let short = match byte {
             _ if !needs_escape(byte) => {

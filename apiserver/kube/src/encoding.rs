@@ -1,7 +1,5 @@
 //! Entry points to the codecs: decodes request bodies and encodes responses.
 
-use std::sync::LazyLock;
-
 use bytes::{Bytes, BytesMut};
 use mainstay_json::Value;
 use mainstay_json::node::Node;
@@ -14,6 +12,7 @@ use mainstay_machinery::request::negotiation::{CBOR, Encoding, body_types};
 use mainstay_machinery::schema::{FieldKind, GroupVersionKind, Schema, TypeId};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{codec, value};
+use mainstay_request::Lazy;
 use mainstay_resources::kinds;
 use memchr::memmem::Finder;
 
@@ -218,8 +217,8 @@ pub(crate) fn metadata_type() -> TypeId {
 /// the resourceVersion.
 pub(crate) fn stored_metadata<'a>(entry: &Entry, value: &'a [u8]) -> Option<&'a [u8]> {
     // Building a searcher for such long names costs more than the search.
-    static INNER: LazyLock<Vec<Finder<'static>>> =
-        LazyLock::new(|| inner_annotations().map(|name| Finder::new(*name)).collect());
+    static INNER: Lazy<Vec<Finder<'static>>> =
+        Lazy::new(|| inner_annotations().map(|name| Finder::new(*name)).collect());
     if !entry.serves_as_stored(value) {
         return None;
     }

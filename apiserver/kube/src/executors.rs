@@ -1,12 +1,13 @@
-//! Each core has a second executor, at a low priority, for requests and objects that are large.
+//! Each core has background executors, at a low priority, for work that takes long.
 //!
-//! That background executor has its own copy of the server's parts, so the same straight code runs on
+//! A background executor has its own copy of the server's parts, so the same straight code runs on
 //! both. It asks its core for what only the core has: the store, and the connections to webhooks.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::pin::pin;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use futures_channel::{mpsc, oneshot};
 use futures_util::future::LocalBoxFuture;
@@ -14,24 +15,24 @@ use futures_util::{FutureExt as _, StreamExt as _};
 use http::StatusCode;
 use mainstay_engine::runtime::{spawn_local, yield_now};
 use mainstay_machinery::status::ApiError;
-use mainstay_net::trace::Parent;
+use mainstay_net::request::RequestScope;
 
 /// The server of an executor and its parts, each of another type. A job gets the one of its own layer.
 type Parts = [Rc<dyn Any>];
 
 type Job = Box<dyn FnOnce(&Parts) -> LocalBoxFuture<'static, ()> + Send>;
 
-/// Where an executor stands in its pair.
+/// What an executor is for.
 pub(crate) enum Role {
-    /// It has clients. The function returns the background executor, started and up to date.
+    /// It has clients. The function returns the current user's background executor, started and up to date.
     Core(Box<dyn Fn() -> Executor>),
-    /// With its core.
+    /// A background executor, with the queue of the core that it works for.
     Background(Executor),
 }
 
 /// The queue of an executor. Each job has a waiting request or watch, which bounds it.
 #[derive(Clone)]
-pub(crate) struct Executor(mpsc::UnboundedSender<Job>);
+pub(crate) struct Executor(Arc<mpsc::UnboundedSender<Job>>);
 
 /// The other end of that queue.
 pub(crate) struct Jobs(mpsc::UnboundedReceiver<Job>);
@@ -49,20 +50,28 @@ impl From<Stopped> for ApiError {
 impl Executor {
     pub(crate) fn new() -> (Executor, Jobs) {
         let (sender, receiver) = mpsc::unbounded();
-        (Executor(sender), Jobs(receiver))
+        (Executor(Arc::new(sender)), Jobs(receiver))
     }
 
     pub(crate) fn has_stopped(&self) -> bool {
         self.0.is_closed()
     }
 
-    /// Queues `work`. Jobs begin in order, and run to their end.
+    /// The jobs that have not ended, and the other handles, which are about to queue one.
+    pub(crate) fn load(&self) -> usize {
+        Arc::strong_count(&self.0) - 1
+    }
+
+    /// Queues `work` for the current request. Jobs begin in order, and run to their end.
     pub(crate) fn spawn<P: 'static>(&self, work: impl AsyncFnOnce(Rc<P>) + Send + 'static) {
-        let parent = Parent::current();
+        let (request, load) = (RequestScope::current(), self.clone());
         let _stopped = self.0.unbounded_send(Box::new(move |parts| {
             let part = parts.iter().find_map(|part| part.clone().downcast().ok());
             let part = part.expect("an executor has all parts");
-            Box::pin(async move { parent.into_scope().run(pin!(work(part))).await })
+            Box::pin(async move {
+                let _load = load;
+                request.resume(pin!(work(part))).await;
+            })
         }));
     }
 

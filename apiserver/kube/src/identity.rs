@@ -1,23 +1,22 @@
 //! The name of this API server, which its Lease and some metrics carry.
 
 use std::fmt::Write as _;
-use std::sync::LazyLock;
 
 use aws_lc_rs::digest::{SHA256, digest};
+use mainstay_request::Lazy;
 
 pub(crate) const COMPONENT: &str = "kube-apiserver";
 
-pub(crate) static HOST_NAME: LazyLock<String> = LazyLock::new(|| {
+pub(crate) static HOST_NAME: Lazy<String> = Lazy::new(|| {
     let name = std::fs::read_to_string("/proc/sys/kernel/hostname");
     name.map_or_else(|_| "localhost".to_owned(), |name| name.trim().to_owned())
 });
 
 /// The same as that of a kube-apiserver on this host.
-pub(crate) static SERVER_ID: LazyLock<String> = LazyLock::new(|| server_id(&HOST_NAME));
+pub(crate) static SERVER_ID: Lazy<String> = Lazy::new(|| server_id(&HOST_NAME));
 
 /// The label `apiserver_id_hash`.
-pub(crate) static SERVER_ID_HASH: LazyLock<String> =
-    LazyLock::new(|| hash_label(SERVER_ID.as_bytes()));
+pub(crate) static SERVER_ID_HASH: Lazy<String> = Lazy::new(|| hash_label(SERVER_ID.as_bytes()));
 
 /// Half of the SHA-256 of the host's and the component's names, each after its length, in base32.
 fn server_id(host_name: &str) -> String {

@@ -13,7 +13,7 @@ use crate::catalog::Entry;
 use crate::lister::Lister;
 use crate::storage::informers::Informers;
 use crate::storage::{Change, Stored, informer};
-use crate::time_slicer::{Pace, is_wide};
+use crate::time_slicer::Pace;
 
 #[doc(hidden)]
 pub use crate::compat::controllers::{read_all, run_informers as run};
@@ -70,12 +70,10 @@ impl dyn Lister + '_ {
         entry: &Entry,
         stored: &Stored,
     ) -> Result<Object, ApiError> {
-        if is_wide(&stored.value) {
-            pace.pause();
-            return self.decode_elsewhere(entry, stored).await;
+        match pace.attempt(stored.value.len(), || self.decode(entry, stored)).await {
+            Some(result) => result,
+            None => self.decode_elsewhere(entry, stored).await,
         }
-        pace.step(stored.value.len()).await;
-        self.decode(entry, stored)
     }
 }
 

@@ -8,7 +8,7 @@ use regex::Regex;
 
 /// The top-level modules from the bottom up, a layer per line. Each may import only those before it.
 const ORDER: &str = "
-    limits random backoff time_slicer executors footprint plugin depth detached identity config_file egress projection pod_references options kubelets
+    limits journal interruption random backoff time_slicer executors plugin depth detached identity config_file egress projection pod_references options kubelets
     storage compaction
     write_context webhook remotes crd catalog encoding metadata
     lister informer services client
@@ -106,6 +106,21 @@ fn files(root: &Path, directory: &Path) -> Vec<String> {
         false => vec![path.strip_prefix(root).unwrap().to_str().unwrap().to_owned()],
     };
     paths.flat_map(below).collect()
+}
+
+/// A request that is interrupted while it builds one would poison it for all later requests.
+#[test]
+fn interruptible_code_has_no_lazy_lock() {
+    for name in ["kube", "machinery", "resources", "podsecurity", "json"] {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name(name).join("src");
+        for file in files(&root, &root)
+            .iter()
+            .filter(|file| file.ends_with(".rs") && !file.ends_with("tests.rs"))
+        {
+            let text = fs::read_to_string(root.join(file)).unwrap();
+            assert!(!text.contains("LazyLock"), "{name}/src/{file}: use mainstay_request::Lazy");
+        }
+    }
 }
 
 #[test]

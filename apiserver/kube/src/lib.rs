@@ -29,11 +29,12 @@ mod endpoint_reconciler;
 mod executors;
 pub mod fairness;
 pub mod filters;
-mod footprint;
 pub mod handlers;
 mod handover;
 mod identity;
 pub mod informer;
+mod interruption;
+mod journal;
 mod kubelets;
 #[cfg(test)]
 mod layering_tests;

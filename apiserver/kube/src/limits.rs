@@ -4,16 +4,9 @@ use std::time::Duration;
 
 // Requests and responses
 
-/// The memory that a write reserves for each byte, value and container of its body. It covers the parsed
-/// and the typed tree, defaults, managed fields and the encoded result. A pod takes about 200 bytes for each
-/// argument, 700 for a label, 1,200 for a variable and 1,800 for an empty container with its errors.
-pub(crate) const RESERVED_PER_BODY_BYTE: usize = 4;
-pub(crate) const RESERVED_PER_VALUE: usize = 384;
-pub(crate) const RESERVED_PER_CONTAINER: usize = 768;
-
-/// The memory that a list or watch reserves for each term and value of its selectors, which are parsed,
-/// copied and indexed. Shorter queries than `UNRESERVED_QUERY_BYTES` are part of what any stream holds.
-pub(crate) const RESERVED_PER_SELECTOR_VALUE: usize = 256;
+/// How often a list or watch holds its selectors: in the request, the reader, the subscription and the
+/// index. Shorter queries than `UNRESERVED_QUERY_BYTES` are part of what any stream holds.
+pub(crate) const SELECTOR_COPIES: usize = 4;
 pub(crate) const UNRESERVED_QUERY_BYTES: usize = 512;
 
 /// The JSON that a schema's defaults may add to one object: as much as a client could send. A large
@@ -98,23 +91,24 @@ pub(crate) const GENERATE_NAME_TRIES: usize = 8;
 /// Evictions of one disruption budget that nobody has confirmed yet: kube-apiserver's number.
 pub(crate) const DISRUPTED_PODS: usize = 2000;
 
-/// The size up to which a write is processed on the executor, in JSON values, with 256 bytes of
-/// text counting as one. It takes about two milliseconds; a Node has about a thousand values.
-pub(crate) const INLINE_VALUES: usize = 8192;
-/// The same for a body that is not yet parsed. A value takes at least two bytes, and usually 20.
+/// A watch feed is shared, so its work cannot be interrupted. It leaves an object to the watches if that
+/// has more than these values, which take about two milliseconds, and more than these bytes.
+pub(crate) const WIDE_VALUES: usize = 8192;
+pub(crate) const WIDE_BYTES: usize = 32 * 1024;
+/// A longer body is not tried on a core, since the YAML scanner may read all of it between two steps.
 pub(crate) const INLINE_BODY_BYTES: usize = 128 * 1024;
-/// A stored object of up to this size is decoded and encoded on the executor without counting its values.
-pub(crate) const INLINE_STORED_BYTES: usize = 32 * 1024;
-/// The message of an error that is encoded on the executor. Its causes are as long again.
-pub(crate) const INLINE_ERROR_BYTES: usize = 64 * 1024;
+/// How often work is repeated on a background executor while others have the memory that it needs.
+pub(crate) const BACKGROUND_ATTEMPTS: usize = 4;
+/// The webhook calls that a write remembers besides its last. On a core each has at most about 1 MiB.
+pub(crate) const JOURNAL_BYTES: usize = 8 << 20;
+/// What an update may add to an object although it takes more memory than a creation may: a deletion
+/// mark, a finalizer or a condition.
+pub(crate) const COSTLY_UPDATE_GROWTH_BYTES: usize = 4096;
 /// The compressed size up to which a CRD schema is compiled on the executor.
 pub(crate) const INLINE_SCHEMA_BYTES: usize = 2048;
-/// The CEL cost that the rules of one object may use on the executor: about two milliseconds.
-pub(crate) const INLINE_CEL_COST: u64 = 20_000;
 
-/// The comparisons that the check of a role or binding for escalation may take on the executor, about
-/// two milliseconds, and in all. Rules that are held take about three for each entry of their lists.
-pub(crate) const INLINE_COVERAGE_STEPS: usize = 20_000;
+/// The comparisons that the check of a role or binding for escalation may take. Rules that are held take
+/// about three for each entry of their lists.
 pub(crate) const COVERAGE_STEPS: usize = 10_000_000;
 
 /// Bytes of the missing permissions that its error lists: a few thousand, more than any built-in role has.
@@ -475,8 +469,11 @@ pub(crate) const WEBHOOK_RESPONSE_BYTES: usize = 8 * BODY_BYTES;
 /// Redirects of a webhook that are followed, as by Go's client.
 pub(crate) const WEBHOOK_REDIRECTS: usize = 10;
 
-/// Stored bytes sent to a conversion webhook per request. A single object may exceed it.
-pub(crate) const CONVERSION_BYTES: usize = WEBHOOK_RESPONSE_BYTES / 4;
+/// Stored bytes sent to a conversion webhook per request. A single object may exceed it. A batch that needs
+/// too much memory is halved.
+pub(crate) const CONVERSION_BYTES: usize = 1 << 20;
+/// Stored bytes of a list that are converted before any is sent.
+pub(crate) const CONVERTED_CHUNK_BYTES: usize = 8 << 20;
 
 /// Verified service account tokens per core, and the same for the results of other authenticators:
 /// about 8,000, which is more than are active at once.

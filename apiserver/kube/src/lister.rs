@@ -4,20 +4,20 @@
 //! A lister shows every write that this process has acknowledged, so on a single node it is exact. A
 //! write through another server may still be on its way, as with kube-apiserver's informers.
 
+use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::client_memory::Requester;
-use mainstay_net::limits::CLIENT_MEMORY_BYTES_ALWAYS;
+use mainstay_request::Section;
 
 use crate::catalog::{Catalog, Entry, Target};
-use crate::footprint;
+use crate::interruption::limited;
 use crate::storage::contention::Group;
 use crate::storage::informer::Informer;
 use crate::storage::{Change, LocalFuture, Page, Stored};
-use crate::time_slicer::{TimeSlicer, is_wide};
+use crate::time_slicer::TimeSlicer;
 
 /// Where a read is served.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -179,9 +179,9 @@ impl dyn Lister + '_ {
         entry: &Entry,
         stored: &Stored,
     ) -> Result<Object, ApiError> {
-        match is_wide(&stored.value) {
-            true => self.decode_elsewhere(entry, stored).await,
-            false => self.decode(entry, stored),
+        match Section::attempt(|| self.decode(entry, stored)) {
+            Some(result) => result,
+            None => self.decode_elsewhere(entry, stored).await,
         }
     }
 
@@ -257,9 +257,9 @@ impl dyn Lister + '_ {
         entry: &Entry,
         stored: &Stored,
     ) -> Result<Rc<Object>, ApiError> {
-        match is_wide(&stored.value) {
-            true => self.decode_elsewhere(entry, stored).await.map(Rc::new),
-            false => self.object(entry, stored),
+        match Section::attempt(|| self.object(entry, stored)) {
+            Some(result) => result,
+            None => self.decode_elsewhere(entry, stored).await.map(Rc::new),
         }
     }
 
@@ -272,17 +272,14 @@ impl dyn Lister + '_ {
     ) -> Result<Vec<Rc<Object>>, ApiError> {
         let Some(entry) = self.catalog().entry(group, "v1", plural) else { return Ok(Vec::new()) };
         let page = self.page(entry, namespace, b"", 0).await?;
-        let (mut objects, mut reservations) = (Vec::with_capacity(page.items.len()), Vec::new());
-        for stored in &page.items {
-            // Tenants can make these many and wide.
-            if stored.value.len() > CLIENT_MEMORY_BYTES_ALWAYS {
-                reservations.push(
-                    footprint::reserve(&Requester::current(), footprint::of_tree(&stored.value))
-                        .await?,
-                );
+        // Tenants can make these many and wide.
+        let decoding = pin!(async {
+            let mut objects = Vec::with_capacity(page.items.len());
+            for stored in &page.items {
+                objects.push(self.any_object(entry, stored).await?);
             }
-            objects.push(self.any_object(entry, stored).await?);
-        }
-        Ok(objects)
+            Ok(objects)
+        });
+        limited(decoding).await?
     }
 }

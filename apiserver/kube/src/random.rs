@@ -3,6 +3,8 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
+use crate::journal;
+
 /// A cryptographically secure random source.
 #[derive(Debug, Clone)]
 pub struct Random(Arc<rustls::crypto::CryptoProvider>);
@@ -48,10 +50,19 @@ impl Random {
         str::from_utf8(&self.uuid_letters()).expect("digits are ASCII").to_owned()
     }
 
+    /// The UID of a new object, which stays the same if its write is repeated.
+    pub(crate) fn object_uid(&self) -> String {
+        let letters = Random::letters_of(journal::random(self.sixteen()));
+        str::from_utf8(&letters).expect("digits are ASCII").to_owned()
+    }
+
     /// A random UUID as ASCII bytes.
     pub fn uuid_letters(&self) -> [u8; 36] {
+        Random::letters_of(self.sixteen())
+    }
+
+    fn letters_of(mut bytes: [u8; 16]) -> [u8; 36] {
         const OFFSETS: [usize; 16] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
-        let mut bytes = self.sixteen();
         bytes[6] = (bytes[6] & 0x0f) | 0x40;
         bytes[8] = (bytes[8] & 0x3f) | 0x80;
         let mut text = [b'-'; 36];
@@ -65,7 +76,8 @@ impl Random {
     /// The random suffix of a generated name.
     pub fn name_suffix(&self) -> String {
         const LENGTH: usize = 5;
-        let (base, mut number) = (NAME_ALPHABET.len() as u128, u128::from_le_bytes(self.sixteen()));
+        let (base, mut number) =
+            (NAME_ALPHABET.len() as u128, u128::from_le_bytes(journal::random(self.sixteen())));
         let letter = |_| {
             let digit = number % base;
             number /= base;

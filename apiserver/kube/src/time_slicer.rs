@@ -11,10 +11,11 @@ use std::task::{Poll, Waker};
 
 use mainstay_engine::runtime::pacer::Pacer;
 use mainstay_engine::runtime::{thread, timer};
-use mainstay_json::Value;
-use mainstay_machinery::object::Object;
+use mainstay_net::request::Purpose;
+use mainstay_request::Section;
 
-use crate::limits::{INLINE_BODY_BYTES, INLINE_STORED_BYTES, INLINE_VALUES, PACE_BYTES, PACE_US};
+use crate::interruption::scope_for;
+use crate::limits::{PACE_BYTES, PACE_US, WIDE_BYTES, WIDE_VALUES};
 
 /// The FIFO queue of tasks with long work on this core.
 #[derive(Debug, Default)]
@@ -63,6 +64,17 @@ impl Pace<'_> {
         }
     }
 
+    /// Does the work for one object of this size. `None` if it takes too long for this executor, and is to
+    /// be repeated in the background.
+    pub(crate) async fn attempt<T>(&mut self, bytes: usize, work: impl FnOnce() -> T) -> Option<T> {
+        self.step(bytes).await;
+        let result = Section::attempt(work);
+        if result.is_none() {
+            self.pause();
+        }
+        result
+    }
+
     /// Ends the slice, as the loop must before it waits for anything else.
     pub(crate) fn pause(&mut self) {
         self.slice = None;
@@ -84,13 +96,15 @@ impl TimeSlicer {
         TimeSlicer { is_of_a_core: self.is_of_a_core, ..TimeSlicer::default() }
     }
 
-    /// Runs work that cannot be sliced on another thread, one job of this core at a time.
+    /// Runs work that cannot be sliced on another thread.
     pub(crate) async fn offload<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> T {
-        let features = mainstay_resources::Features::of_caller();
-        thread::offload_if(self.is_of_a_core, move || features.apply_to(work)).await
+        if !self.is_of_a_core {
+            return work();
+        }
+        scope_for(Purpose::Read).run(Box::pin(thread::offload(work)).as_mut()).await
     }
 
     /// Waits for the caller's slice.
@@ -135,32 +149,13 @@ impl Drop for QueueEntry<'_> {
     }
 }
 
-/// Whether an object exceeds [`INLINE_VALUES`]. Looks at no more than that many values.
-pub(crate) fn is_large(object: &Object) -> bool {
-    object.extent(INLINE_VALUES).is_none()
-}
-
-/// The same for an object's stored text, by its punctuation. Long strings cost little.
+/// Whether a stored object takes long to decode, by its punctuation. It is only for decisions that cannot
+/// wait for a measurement.
 #[inline]
 pub(crate) fn is_wide(stored: &[u8]) -> bool {
-    stored.len() > INLINE_STORED_BYTES
-        && (!stored.starts_with(b"{") || marks(stored) > INLINE_VALUES)
-}
-
-/// The same for a request's body, in any format.
-#[inline]
-pub(crate) fn is_large_body(body: &[u8]) -> bool {
-    body.len() > INLINE_BODY_BYTES
-        || (body.len() > INLINE_STORED_BYTES && marks(body) > INLINE_VALUES)
-}
-
-/// About the number of values in JSON or YAML.
-fn marks(text: &[u8]) -> usize {
-    b",[{\n".map(|mark| memchr::memchr_iter(mark, text).count()).iter().sum()
-}
-
-pub(crate) fn is_large_value(value: &Value) -> bool {
-    value.extent(INLINE_VALUES).is_none()
+    let marks =
+        || b",[{".map(|mark| memchr::memchr_iter(mark, stored).count()).iter().sum::<usize>();
+    stored.len() > WIDE_BYTES && (!stored.starts_with(b"{") || marks() > WIDE_VALUES)
 }
 
 #[cfg(test)]

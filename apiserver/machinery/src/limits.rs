@@ -11,5 +11,10 @@ pub const ANNOTATION_BYTES: usize = 256 * 1024;
 #[doc(hidden)]
 pub const LISTED_ERRORS: usize = 1000;
 
+/// Each error of an object may quote much of it. Once a validation has collected this many bytes, its
+/// further errors keep only `SHORT_ERROR_BYTES` of their field and of their message.
+pub(crate) const WHOLE_ERRORS_BYTES: usize = 1 << 20;
+pub(crate) const SHORT_ERROR_BYTES: usize = 512;
+
 /// The longest label or field selector, in bytes.
 pub const SELECTOR_BYTES: usize = 64 * 1024;

@@ -2,11 +2,12 @@
 
 use std::borrow::Cow;
 use std::collections::HashSet;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use http::StatusCode;
 use mainstay_json::{Map, Value, json};
 
-use crate::limits::LISTED_ERRORS;
+use crate::limits::{LISTED_ERRORS, SHORT_ERROR_BYTES, WHOLE_ERRORS_BYTES};
 
 /// A request's failure. Boxed to keep every `Result` small.
 #[derive(Debug, Clone, PartialEq)]
@@ -38,11 +39,8 @@ pub enum Origin {
     ObjectSize,
     /// A stored value cannot be decrypted or decoded.
     CorruptObject,
-    /// The write must run again on another executor, with memory for these trees. No client sees it.
-    LargeWrite {
-        new_bytes: usize,
-        stored_bytes: usize,
-    },
+    /// The request was stopped for its memory, its deadline or its cancellation.
+    RequestLimit,
 }
 
 /// The fields of a failure `Status`.
@@ -349,6 +347,16 @@ impl std::fmt::Display for ApiError {
     }
 }
 
+/// Cuts a long text. Different texts stay different, because the errors of two versions are compared.
+fn shortened(text: String) -> String {
+    if text.len() <= SHORT_ERROR_BYTES {
+        return text;
+    }
+    let digest = BuildHasherDefault::<DefaultHasher>::default().hash_one(&text);
+    let start = &text[..text.floor_char_boundary(SHORT_ERROR_BYTES / 2)];
+    format!("{start}... ({} bytes, hash {digest:x})", text.len())
+}
+
 /// The type of a field error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FieldErrorKind {
@@ -507,7 +515,12 @@ impl FieldError {
     }
 
     fn build(kind: FieldErrorKind, field: impl Into<String>, detail: String) -> FieldError {
-        FieldError { kind, field: field.into(), detail }
+        let (mut field, mut detail) = (field.into(), detail);
+        if mainstay_request::count_error_bytes(field.len() + detail.len()) > WHOLE_ERRORS_BYTES {
+            (field, detail) = (shortened(field), shortened(detail));
+        }
+        mainstay_request::step();
+        FieldError { kind, field, detail }
     }
 
     /// Whether the value is malformed, so that further rules cannot be evaluated on it.

@@ -16,8 +16,9 @@ use super::client_memory::{self, ReservedBytes};
 use super::http2::ReceivedBody;
 use super::limits::{CLIENT_MEMORY_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
 use super::outlet::Outlet;
-use super::pace::Pace;
+use super::pace::MinimumRate;
 use super::usage::{self, Cost, Payer};
+use crate::request::{Awaited, RequestScope};
 
 /// The error of a body that ends early.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -43,8 +44,8 @@ enum Inner {
         trailers: Option<&'static HeaderMap>,
     },
     Streamed(Pin<Box<dyn Body<Data = Bytes, Error = BoxError>>>),
-    /// A streamed response, with whom it is charged to.
-    Metered(Pin<Box<dyn Body<Data = Bytes, Error = BoxError>>>, Payer),
+    /// A streamed response, with whom it is charged to and its request.
+    Metered(Pin<Box<dyn Body<Data = Bytes, Error = BoxError>>>, Box<(Payer, Awaited)>),
 }
 
 impl fmt::Debug for BoxedBody {
@@ -81,8 +82,8 @@ impl BoxedBody {
 
     /// Charges the calling task to whoever pays for a streamed body.
     pub(super) fn resume_payer(&self) {
-        if let Inner::Metered(_, payer) = &self.inner {
-            payer.resume();
+        if let Inner::Metered(_, owner) = &self.inner {
+            owner.0.resume();
         }
     }
 
@@ -110,21 +111,26 @@ impl BoxedBody {
         let inner = match self.inner {
             Inner::Whole { .. } => return self,
             Inner::Streamed(body) => Inner::Streamed(guarded(body)),
-            Inner::Metered(body, payer) => Inner::Metered(guarded(body), payer),
+            Inner::Metered(body, owner) => Inner::Metered(guarded(body), owner),
         };
         BoxedBody { inner, ..self }
     }
 
     /// Charges this response, and the work of producing a streamed one, to whoever is charged now.
     #[doc(hidden)]
-    #[inline]
     pub fn meter(&mut self) {
+        self.meter_for(Some(RequestScope::current()));
+    }
+
+    #[inline]
+    pub(crate) fn meter_for(&mut self, request: Option<RequestScope>) {
         usage::add(Cost::SentBytes, self.buffered_bytes());
         if matches!(self.inner, Inner::Streamed(_))
             && let Inner::Streamed(body) =
                 std::mem::replace(&mut self.inner, BoxedBody::empty().inner)
         {
-            self.inner = Inner::Metered(body, Payer::current());
+            request.iter().for_each(|request| request.begin_stream());
+            self.inner = Inner::Metered(body, Box::new((Payer::current(), Awaited(request))));
         }
     }
 
@@ -194,9 +200,11 @@ impl Body for BoxedBody {
                     .map(Ok),
             ),
             Inner::Streamed(body) => body.as_mut().poll_frame(context),
-            Inner::Metered(body, payer) => {
+            Inner::Metered(body, owner) => {
+                let (payer, Awaited(request)) = &mut **owner;
                 payer.resume();
-                let polled = body.as_mut().poll_frame(context);
+                let request = request.as_ref().expect("a response has a request");
+                let polled = request.enter(|| body.as_mut().poll_frame(context));
                 let bytes = match &polled {
                     Poll::Ready(Some(Ok(frame))) => frame.data_ref().map_or(0, Bytes::len),
                     _ => 0,
@@ -342,7 +350,7 @@ where
     let mut first = Bytes::new();
     let mut joined = BytesMut::new();
     let mut reserved = ReservedBytes::received();
-    let mut pace = Pace::default();
+    let mut pace = MinimumRate::default();
     loop {
         let next = std::future::poll_fn(|context| match body.as_mut().poll_frame(context) {
             Poll::Pending if pace.is_too_slow(context) => Poll::Ready(Err(CollectError::Slow)),

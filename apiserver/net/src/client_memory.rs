@@ -23,7 +23,7 @@ pub use charge::charged;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::memory::{self, Level};
 #[doc(hidden)]
-pub use reservation::{Requester, Reservation, ReservationError};
+pub use reservation::{Requester, Reservation};
 
 use super::limits;
 #[doc(hidden)]
@@ -112,7 +112,7 @@ impl Standing {
     }
 }
 
-fn budget() -> usize {
+pub(crate) fn budget() -> usize {
     usage().1
 }
 
@@ -126,9 +126,8 @@ fn is_over(standing: impl FnOnce() -> Standing) -> bool {
 /// The pressure on the user of the connection that is being served. Outside a connection, the budget
 /// usage across all cores.
 pub fn pressure() -> Pressure {
-    let standing = || account::with_current(|account| account.standing(budget()));
     let (reserved, budget) = usage();
-    if reserved >= budget / 8 && is_over(|| standing().unwrap_or(Standing::Reserved)) {
+    if reserved >= budget / 8 && is_over(|| Requester::current().standing(budget)) {
         Pressure::Over
     } else if reserved > budget / 2 {
         Pressure::High
@@ -140,7 +139,7 @@ pub fn pressure() -> Pressure {
 /// Whether large requests are refused. A privileged user may send them from the reserve, whatever its
 /// other connections hold.
 pub(crate) fn refuses_input() -> bool {
-    let is_privileged = || account::with_current(|account| account.is_privileged()) == Some(true);
+    let is_privileged = || Requester::current().is_privileged();
     pressure() == Pressure::Over && (is_over(|| Standing::Reserved) || !is_privileged())
 }
 
@@ -168,6 +167,7 @@ pub(crate) fn note_shed() {
 }
 
 pub(crate) fn encode_metrics(encoder: &mut Encoder) {
+    crate::request::encode_metrics(encoder);
     let help = "Bytes held for clients: requests, unsent responses, streams and connections.";
     encoder.gauge("mainstay_held_bytes", help, total_bytes() as u64);
     let help = "The limit on bytes held for clients.";

@@ -24,8 +24,8 @@ use hyper::body::Incoming;
 use hyper::service::service_fn;
 use mainstay_runtime::net::Batching;
 use mainstay_runtime::signal::Shutdown;
-use mainstay_runtime::timer;
 use mainstay_runtime::watchdog::{self, Activity};
+use mainstay_runtime::{meter, timer};
 use rustls::pki_types::CertificateDer;
 
 use super::body::{BoxedBody, GoAway, RequestBody};
@@ -33,9 +33,9 @@ use super::head_limit::HeadLimit;
 use super::http2::PREFACE;
 use super::http2::driver::{self, DriveError, World};
 use super::raw::{RawStream, Takeover};
+use super::request::{self, Awaited, RequestScope};
 use super::request_line::RequestLines;
 use super::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
-use super::usage::Payer;
 use super::{Bounds, client_memory, http1, limits};
 
 /// Information about a connection's client, shared by all its requests.
@@ -123,6 +123,7 @@ impl Server {
     /// Creates the server for one core and listener. Connections drain once `shutdown` is
     /// requested.
     pub fn new(shutdown: Shutdown, bounds: Bounds) -> Server {
+        request::keep_thread_responsive();
         let closing = shutdown.clone();
         Server { timer: CoreTimer::default(), buffer: read_buffer(), shutdown, closing, bounds }
     }
@@ -166,8 +167,9 @@ impl Server {
         let handler = move |request: Request<RequestBody>, info| {
             let (method, path) =
                 (request.method().clone(), request.uri().path_and_query().cloned());
-            let payer = Payer::default();
-            Attributed { response: handler(request, info), method, path, payer }
+            let scope = RequestScope::begin();
+            let response = scope.enter(|| handler(request, info));
+            Attributed { response, method, path, request: Awaited(Some(scope)) }
         };
         match protocol {
             Protocol::Http1 => Box::pin(self.serve_http1(stream, prefix, info, handler)).await,
@@ -283,14 +285,14 @@ impl Server {
 }
 
 pin_project_lite::pin_project! {
-    /// A handler's future, which tells the watchdog its route and user, keeps its meter, and turns a
+    /// A handler's future, which tells the watchdog its route and user, runs in its scope, and turns a
     /// panic into a 500.
     struct Attributed<F> {
         #[pin]
         response: F,
         method: http::Method,
         path: Option<http::uri::PathAndQuery>,
-        payer: Payer,
+        request: Awaited,
     }
 }
 
@@ -303,20 +305,18 @@ impl<F: Future<Output = Response<BoxedBody>>> Future for Attributed<F> {
             route: format!("{} {}", this.method, this.path.as_ref().map_or("", |one| one.path())),
             user: client_memory::current_user(),
         };
-        this.payer.resume();
+        let request = this.request.0.as_ref().expect("a future is not polled after its end");
+        request.cpu.get().into_iter().for_each(meter::charge_to);
         // The response is not returned through the two wrappers, each of which would copy it.
         let mut polled = Poll::Pending;
-        let poll = AssertUnwindSafe(|| polled = this.response.poll(context));
+        let poll = AssertUnwindSafe(|| request.enter(|| polled = this.response.poll(context)));
         if watchdog::attribute(|| catch_unwind(poll), describe).is_err() {
             polled = Poll::Ready(panic_response());
         }
-        match &mut polled {
-            Poll::Pending => this.payer.suspend(0),
-            Poll::Ready(response) => {
-                response.body_mut().meter();
-                if client_memory::is_dismissed() {
-                    response.extensions_mut().insert(GoAway);
-                }
+        if let Poll::Ready(response) = &mut polled {
+            response.body_mut().meter_for(this.request.0.take());
+            if client_memory::is_dismissed() {
+                response.extensions_mut().insert(GoAway);
             }
         }
         polled
@@ -366,7 +366,12 @@ mod tests {
     use super::*;
 
     fn attributed<F: Future<Output = Response<BoxedBody>>>(response: F) -> Attributed<F> {
-        Attributed { response, method: http::Method::GET, path: None, payer: Payer::default() }
+        Attributed {
+            response,
+            method: http::Method::GET,
+            path: None,
+            request: Awaited(Some(RequestScope::begin())),
+        }
     }
 
     #[test]

@@ -39,6 +39,8 @@ pub mod raw;
 pub mod readiness;
 pub mod ready;
 mod refuse;
+#[doc(hidden)]
+pub mod request;
 mod request_line;
 mod rt;
 pub mod tls;

@@ -243,9 +243,20 @@ pub(crate) const HEAVY_USER_SHARE: usize = 16;
 /// Milliseconds between searches for the user who holds most. One reads every user's total.
 pub(crate) const LARGEST_USER_MS: u64 = 100;
 
-/// The pauses between a request's attempts to reserve memory: in all, about as long as the largest
-/// request takes.
-pub(crate) const RESERVATION_PAUSES: [Duration; 20] = [Duration::from_millis(50); 20];
+/// How a request waits for memory that others hold: a second in all.
+#[doc(hidden)]
+pub const RESERVATION_PAUSES: [Duration; 20] = [Duration::from_millis(50); 20];
+
+/// The memory that a request may always have. Creating a pod takes less than half of it.
+pub(crate) const UNRESERVED_REQUEST_BYTES: usize = 256 << 10;
+
+/// Work on a stored object may take this many times the memory of a creation, so that whatever was stored
+/// can be read, converted and changed. An update holds the old object, the new one and their differences.
+pub(crate) const STORED_OBJECT_SHARES: usize = 3;
+
+/// The work, as `mainstay_request` counts it, that a request may do without a pause on a thread that serves
+/// clients: about two milliseconds.
+pub(crate) const SLICE_WORK: usize = 4 << 20;
 
 /// How long a new connection of a user who is being refused stays open: enough for a probe or the
 /// renewal of a Lease.

@@ -10,7 +10,7 @@ use mainstay_runtime::timer;
 use super::limits;
 
 /// Measures a body's transfer rate. Starts no timer unless the reader has to wait.
-pub(super) struct Pace {
+pub(super) struct MinimumRate {
     sleep: fn(Duration) -> LocalBoxFuture<'static, ()>,
     /// The current measurement window, started at the first wait.
     window: Option<LocalBoxFuture<'static, ()>>,
@@ -18,13 +18,13 @@ pub(super) struct Pace {
     bytes: usize,
 }
 
-impl Default for Pace {
-    fn default() -> Pace {
-        Pace { sleep: |duration| Box::pin(timer::sleep(duration)), window: None, bytes: 0 }
+impl Default for MinimumRate {
+    fn default() -> MinimumRate {
+        MinimumRate { sleep: |duration| Box::pin(timer::sleep(duration)), window: None, bytes: 0 }
     }
 }
 
-impl Pace {
+impl MinimumRate {
     /// Records received bytes.
     pub(super) fn record(&mut self, bytes: usize) {
         self.bytes += bytes;
@@ -80,7 +80,7 @@ mod tests {
             (&[enough, enough - 1], true),
             (&[0], true),
         ] {
-            let mut pace = Pace { sleep, ..Pace::default() };
+            let mut pace = MinimumRate { sleep, ..MinimumRate::default() };
             let mut too_slow = pace.is_too_slow(&mut context);
             for &bytes in record {
                 assert!(!too_slow);

@@ -43,10 +43,12 @@ impl crate::Features {
         OF_CALLER.set(Some(self));
     }
 
-    /// The features that the running hook was called with.
+    /// The features that the running hook was called with. A job on another thread has those of its request.
     #[doc(hidden)]
     pub fn of_caller() -> crate::Features {
-        OF_CALLER.get().unwrap_or_default()
+        let of_request =
+            || mainstay_request::with_owner(|owner| owner?.features()?.downcast_ref().copied());
+        OF_CALLER.get().or_else(of_request).unwrap_or_default()
     }
 }
 

@@ -1,9 +1,8 @@
 //! The mandatory and suggested flow schemas and priority levels.
 
-use std::sync::LazyLock;
-
 use mainstay_fairness::config::{CATCH_ALL, EXEMPT};
 use mainstay_json::{Value, json};
+use mainstay_request::Lazy;
 
 const ANYBODY: [&str; 2] = ["system:unauthenticated", "system:authenticated"];
 
@@ -26,13 +25,13 @@ pub type Named = (&'static str, Value);
 
 /// All levels.
 pub fn levels() -> &'static [Named] {
-    static ALL: LazyLock<Vec<Named>> = LazyLock::new(make_levels);
+    static ALL: Lazy<Vec<Named>> = Lazy::new(make_levels);
     &ALL
 }
 
 /// All schemas.
 pub fn schemas() -> &'static [Named] {
-    static ALL: LazyLock<Vec<Named>> = LazyLock::new(make_schemas);
+    static ALL: Lazy<Vec<Named>> = Lazy::new(make_schemas);
     &ALL
 }
 

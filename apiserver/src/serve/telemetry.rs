@@ -70,6 +70,7 @@ pub(super) async fn etcd_call(
     connection: Rc<ConnectionInfo>,
 ) -> Response<BoxedBody> {
     let span = Span::grpc_server(&tracer, request.uri().path(), request.headers());
+    span.clone().enter();
     let response = etcd.handle(request, connection).await;
     if !span.is_sampled() {
         return response;

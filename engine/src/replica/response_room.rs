@@ -6,14 +6,13 @@
 use std::sync::Arc;
 
 use mainstay_request::{Owner, Section, Stop};
-use mainstay_runtime::memory;
 
 use crate::error::StoreError;
 use crate::limits::LOOKUP_BYTES;
 
 /// Whether the budget has room for a response. The last quarter is left to other requests.
-pub(super) fn fits(bytes: usize) -> bool {
-    bytes <= LOOKUP_BYTES || bytes <= memory::room_bytes() / 4 * 3
+pub(super) fn fits(bytes: usize, room_bytes: usize) -> bool {
+    bytes <= LOOKUP_BYTES || bytes <= room_bytes / 4 * 3
 }
 
 pub(super) fn no_room() -> StoreError {
@@ -27,18 +26,20 @@ fn refusal(reason: &str) -> StoreError {
     ))
 }
 
-struct Evaluator;
+struct Evaluator {
+    room_bytes: usize,
+}
 
 impl Owner for Evaluator {
     fn check(&self, new_bytes: isize, _is_long: bool) -> Result<(), Stop> {
         let bytes = new_bytes.max(0).cast_unsigned();
-        if fits(bytes) { Ok(()) } else { Err(Stop::Busy { bytes }) }
+        if fits(bytes, self.room_bytes) { Ok(()) } else { Err(Stop::Busy { bytes }) }
     }
 }
 
 /// Runs an evaluation that has no effects yet, and may therefore be interrupted.
-pub(super) fn limited<T>(evaluate: impl FnOnce() -> T) -> Result<T, StoreError> {
-    let owner: Arc<dyn Owner> = Arc::new(Evaluator);
+pub(super) fn limited<T>(room_bytes: usize, evaluate: impl FnOnce() -> T) -> Result<T, StoreError> {
+    let owner: Arc<dyn Owner> = Arc::new(Evaluator { room_bytes });
     mainstay_request::enter(Some(&owner), || Section::LIMITED.call(evaluate)).map_err(|stop| {
         match stop {
             Stop::Deadline => refusal("take more than a minute"),

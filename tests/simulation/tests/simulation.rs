@@ -100,6 +100,13 @@ mod clusters {
         assert!(total.answered > 0 && total.elections > 0 && faults.crashes > 0);
     }
 
+    /// The leader's disk fills while a follower has no room for the snapshot that it is being sent.
+    #[test]
+    fn member_without_room_for_a_snapshot_still_votes() {
+        let (_, faults) = check(Scenario { seed: 1_003_878, ..Scenario::default() });
+        assert!(faults.full_disks >= 2, "the seed has another history: {faults:?}");
+    }
+
     /// Runs a script with a few seeds. Every drill checks that its situation arose.
     /// `MAINSTAY_TEST_DRILL_SEEDS=FIRST-LAST` chooses others, and traces a single one.
     fn scripted(members: usize, script: &[Drill]) -> Report {

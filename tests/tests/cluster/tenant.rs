@@ -107,8 +107,8 @@ impl Load {
         let role = json!({"metadata": {"name": "wide"}, "rules": [rule]}).to_string();
         let labels: BTreeMap<_, _> = many("k", 50_000).into_iter().map(|key| (key, "")).collect();
         let wide = json!({"metadata": {"name": "wide", "labels": labels}}).to_string();
-        // The second needs more memory than one request may reserve, so it is never validated.
-        let [invalid, too_wide] = [20_000, 100_000].map(|count| {
+        // The second needs more memory than one request may have.
+        let [invalid, too_wide] = [20_000, 400_000].map(|count| {
             let owners = vec![json!({}); count];
             json!({"metadata": {"name": "invalid", "ownerReferences": owners}}).to_string()
         });

@@ -37,6 +37,7 @@ pub fn attempt<T>(budget: &mut Budget, evaluations: impl FnOnce() -> T) -> Optio
 
 /// Counts steps against this thread's attempt, if there is one.
 pub(super) fn spend(steps: u64) -> Result<(), EvaluationError> {
+    mainstay_request::steps(steps.min(u32::MAX.into()) as usize);
     let left = STEPS_LEFT.get().map(|left| left.saturating_sub(steps));
     STEPS_LEFT.set(left);
     if left == Some(0) { Err(EvaluationError::CostExceeded) } else { Ok(()) }

@@ -93,6 +93,7 @@ impl<'a> Parser<'a> {
     }
 
     fn advance(&mut self) -> Lexeme<'a> {
+        mainstay_request::step();
         let next = self.next();
         self.at += 1;
         self.is_recovering = false;

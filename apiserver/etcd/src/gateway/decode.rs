@@ -103,6 +103,7 @@ fn list(reader: &mut Reader<'_>, field: &Field, out: &mut Vec<u8>) -> Result<(),
 
 /// Encodes one value with its field key.
 fn element(reader: &mut Reader<'_>, field: &Field, out: &mut Vec<u8>) -> Result<(), DecodeError> {
+    mainstay_request::step();
     if let Kind::Message(shape) = field.kind {
         let mut inner = Vec::new();
         object(reader, shape, &mut inner)?;

@@ -67,6 +67,7 @@ fn value(
     depth: usize,
     out: &mut String,
 ) -> Result<(), Malformed> {
+    mainstay_request::step();
     let varint = |bytes: &mut &[u8]| match wire_type {
         WireType::Varint => decode_varint(bytes).map_err(|_| Malformed),
         _ => Err(Malformed),

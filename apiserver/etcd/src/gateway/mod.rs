@@ -23,7 +23,6 @@ use bytes::Bytes;
 use futures_util::stream;
 use http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
-use mainstay_engine::runtime::thread::offload_if;
 use mainstay_json::json;
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::grpc::{Code, Replies, Status};
@@ -36,6 +35,7 @@ use self::scan::{Extent, Scanner};
 use self::shape::Shape;
 pub(super) use self::websocket::adopt_token;
 use super::{Caller, EtcdServer, Kind, limits};
+use crate::placement::{after_success, by_cost};
 
 /// etcd's error for a client certificate with a common name, which the gateway does not
 /// authenticate.
@@ -139,7 +139,7 @@ async fn whole(body: RequestBody, limit: usize, shape: &'static Shape) -> Result
         slow @ CollectError::Slow => Status::new(Code::DeadlineExceeded, slow.to_string()),
         broken @ CollectError::Broken(_) => Status::new(Code::Canceled, broken.to_string()),
     })?;
-    offload_if(text.len() > limits::INLINE_GATEWAY_BYTES, move || first_value(&text, shape)).await
+    by_cost(move || first_value(&text, shape)).await?
 }
 
 fn first_value(text: &[u8], shape: &Shape) -> Result<Bytes, Status> {
@@ -154,14 +154,15 @@ fn first_value(text: &[u8], shape: &Shape) -> Result<Bytes, Status> {
 async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     match replies.next().await {
         Ok(Some(message)) => {
-            let is_large = message.len() > limits::INLINE_GATEWAY_BYTES;
-            let encoding = offload_if(is_large, move || {
+            let encoding = by_cost(move || {
                 let mut text = String::new();
                 encode::message(&message, route.response, &mut text).map(|()| text)
             });
             match encoding.await {
-                Ok(text) => respond(StatusCode::OK, BoxedBody::full(text)),
-                Err(error) => refuse(&Status::new(Code::Internal, error.to_string())),
+                Ok(Ok(text)) => respond(StatusCode::OK, BoxedBody::full(text)),
+                Ok(Err(error)) => refuse(&Status::new(Code::Internal, error.to_string())),
+                Err(status) if route.method == crate::Method::Range => refuse(&status),
+                Err(status) => refuse(&after_success(status)),
             }
         }
         Ok(None) => refuse(&Status::new(Code::Internal, "the method returned no response")),
@@ -171,8 +172,8 @@ async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {
 
 /// Streams one message per line. An error before the first message sets the HTTP status.
 async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
-    let first = match replies.next().await {
-        Ok(Some(message)) => line(message, route.response).await,
+    let first = match next_line(&mut replies, route.response).await {
+        Ok(Some(line)) => line,
         Ok(None) => return respond(StatusCode::OK, BoxedBody::empty()),
         Err(status) => {
             return respond(http_status(status.code), BoxedBody::full(error_line(&status)));
@@ -183,10 +184,8 @@ async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
         if let Some(line) = first {
             return Some((Ok(line), Some((None, replies))));
         }
-        match replies.next().await {
-            Ok(Some(message)) => {
-                Some((Ok(line(message, route.response).await), Some((None, replies))))
-            }
+        match next_line(&mut replies, route.response).await {
+            Ok(Some(line)) => Some((Ok(line), Some((None, replies)))),
             Ok(None) => None,
             Err(status) => Some((Ok(error_line(&status).into()), None)),
         }
@@ -194,8 +193,10 @@ async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     respond(StatusCode::OK, BoxedBody::stream(lines))
 }
 
-async fn line(message: Bytes, shape: &'static Shape) -> Bytes {
-    offload_if(message.len() > limits::INLINE_GATEWAY_BYTES, move || line_of(&message, shape)).await
+/// The line of the next message. A message that cannot be converted ends the stream.
+async fn next_line(replies: &mut Replies, shape: &'static Shape) -> Result<Option<Bytes>, Status> {
+    let Some(message) = replies.next().await? else { return Ok(None) };
+    by_cost(move || line_of(&message, shape)).await.map(Some)
 }
 
 fn line_of(message: &[u8], shape: &Shape) -> Bytes {

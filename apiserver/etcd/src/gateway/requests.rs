@@ -6,7 +6,6 @@ use std::task::{Context, Poll, ready};
 use bytes::{Bytes, BytesMut};
 use futures_util::future::LocalBoxFuture;
 use http_body::{Body, Frame};
-use mainstay_engine::runtime::thread::offload;
 use mainstay_net::grpc::{Code, Status, frame};
 use mainstay_net::{BoxError, RequestBody};
 
@@ -14,6 +13,7 @@ use super::scan::{Extent, Scanner};
 use super::shape::Shape;
 use super::{decode, decode_error, too_large};
 use crate::limits;
+use crate::placement::by_cost;
 
 /// Converts each value as soon as it is complete, and buffers at most one.
 pub(super) struct Requests {
@@ -32,13 +32,13 @@ impl Requests {
         Requests { body, shape, received, scanner, ended: false, converting: None }
     }
 
-    /// The next buffered message, if complete. The conversion of a large one only begins.
-    fn take(&mut self) -> Result<Option<Bytes>, Status> {
+    /// Begins to convert the next buffered message, if it is complete.
+    fn take(&mut self) -> Result<(), Status> {
         let whole = match self.scanner.extent(&self.received) {
-            Extent::Nothing => return Ok(None),
+            Extent::Nothing => return Ok(()),
             Extent::Unfinished if !self.ended => {
                 let too_much = self.received.len() > limits::GATEWAY_BYTES;
-                return if too_much { Err(too_large(limits::GATEWAY_BYTES)) } else { Ok(None) };
+                return if too_much { Err(too_large(limits::GATEWAY_BYTES)) } else { Ok(()) };
             }
             // The decoder reports the truncation.
             Extent::Unfinished => 0..self.received.len(),
@@ -46,14 +46,10 @@ impl Requests {
         };
         self.scanner = Scanner::default();
         let (text, shape) = (self.received.split_to(whole.end), self.shape);
-        let is_large = whole.len() > limits::INLINE_GATEWAY_BYTES;
         let convert =
-            move || Ok(frame(&decode::message(&text[whole], shape).map_err(decode_error)?));
-        if !is_large {
-            return convert().map(Some);
-        }
-        self.converting = Some(Box::pin(offload(convert)));
-        Ok(None)
+            move || Ok(frame(&decode::message(&text[whole.clone()], shape).map_err(decode_error)?));
+        self.converting = Some(Box::pin(async { by_cost(convert).await? }));
+        Ok(())
     }
 }
 
@@ -73,10 +69,9 @@ impl Body for Requests {
                 return Poll::Ready(Some(message.map(Frame::data).map_err(Into::into)));
             }
             match this.take() {
-                Ok(Some(message)) => return Poll::Ready(Some(Ok(Frame::data(message)))),
-                Ok(None) if this.converting.is_some() => continue,
-                Ok(None) if this.ended => return Poll::Ready(None),
-                Ok(None) => {}
+                Ok(()) if this.converting.is_some() => continue,
+                Ok(()) if this.ended => return Poll::Ready(None),
+                Ok(()) => {}
                 Err(status) => return Poll::Ready(Some(Err(status.into()))),
             }
             match ready!(Pin::new(&mut this.body).poll_frame(context)) {

@@ -120,6 +120,7 @@ impl Reader<'_> {
                 None => self.value()?,
             };
             self.parser.members.push((name, value));
+            mainstay_request::step();
             if !self.goes_on(b'}')? {
                 let members = take_from(&mut self.parser.members, first);
                 let count = members.len();
@@ -150,6 +151,7 @@ impl Reader<'_> {
         loop {
             let value = self.value()?;
             self.parser.elements.push(value);
+            mainstay_request::step();
             if !self.goes_on(b']')? {
                 return Some(take_from(&mut self.parser.elements, first));
             }

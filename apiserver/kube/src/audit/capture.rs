@@ -13,8 +13,8 @@ use mainstay_machinery::value::PROTOBUF_PREFIX;
 use mainstay_net::client_memory::{Requester, Reservation};
 use mainstay_net::limits::CLIENT_MEMORY_BYTES_ALWAYS;
 
-use crate::limits::{AUDITED_RESPONSE_BYTES, INLINE_STORED_BYTES};
-use crate::{encoding, footprint};
+use crate::encoding;
+use crate::limits::AUDITED_RESPONSE_BYTES;
 
 /// The body of a response.
 pub(super) struct Capture {
@@ -69,21 +69,18 @@ impl Capture {
         Ok(())
     }
 
-    /// Whether decoding it takes too long for a core.
-    pub(super) fn is_large(&self) -> bool {
-        self.bytes > INLINE_STORED_BYTES || self.is_compressed
-    }
-
-    /// The response, if it is a document. Its memory stays reserved until this is dropped.
+    /// The response, if it is a document. The memory for its line stays reserved until this is dropped.
     pub(super) fn decode(&mut self) -> Result<Option<Value>, TooLarge> {
-        if let Some(tree) = self.tree.take() {
+        mainstay_request::steps(self.bytes / 2);
+        if let Some(tree) = self.tree.clone() {
             self.reserve(3 * self.bytes)?;
             return Ok(Some(tree));
         }
-        let mut body = self.parts.take().ok_or(TooLarge)?.concat();
+        let mut body = self.parts.as_ref().ok_or(TooLarge)?.concat();
         if self.is_compressed {
             // gzip ends with the length of its content.
             self.bytes = body.last_chunk().map_or(0, |length| u32::from_le_bytes(*length) as usize);
+            mainstay_request::steps(self.bytes / 2);
             self.reserve(self.bytes)?;
             let compressed = std::mem::replace(&mut body, Vec::with_capacity(self.bytes));
             let mut content = flate2::read::GzDecoder::new(&compressed[..]).take(self.bytes as u64);
@@ -92,7 +89,7 @@ impl Capture {
             }
         }
         // The event is a copy of the text, and so is its line.
-        self.reserve(footprint::of_tree(&body) + 3 * body.len())?;
+        self.reserve(3 * body.len())?;
         let content_type = self.content_type.as_ref().and_then(|one| one.to_str().ok());
         Ok(match content_type.unwrap_or("") {
             _ if body.starts_with(PROTOBUF_PREFIX) => {

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use http::header::USER_AGENT;
 use http::{HeaderMap, HeaderValue, StatusCode};
 use http_body::{Body, Frame, SizeHint};
-use mainstay_engine::runtime::{spawn_local, thread, timer};
+use mainstay_engine::runtime::{thread, timer};
 use mainstay_json::Value;
 use mainstay_machinery::codec::yaml;
 use mainstay_machinery::object;
@@ -17,7 +17,9 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::negotiation::Shape;
 use mainstay_machinery::status::quoted;
 use mainstay_net::limits::CLIENT_MEMORY_BYTES_ALWAYS;
+use mainstay_net::request::RequestScope;
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo};
+use mainstay_request::{Section, Stop};
 
 use super::capture::{Capture, TooLarge, may_be_status};
 use super::event::{
@@ -29,10 +31,10 @@ use crate::authn::User;
 use crate::authz::authorizers::Decision;
 use crate::detached;
 use crate::fairness::is_long_running;
+use crate::limits::BODY_BYTES;
 use crate::request_context::RequestContext;
 use crate::response;
 use crate::response::HttpResponse;
-use crate::time_slicer::{is_large, is_large_value};
 use crate::write_context::Warnings;
 
 const AGENT_BYTES: usize = 1024;
@@ -124,25 +126,41 @@ impl Record {
         mut body: Capture,
         stages: &'static [Stage],
     ) -> impl Future<Output = ()> {
-        let is_large =
-            body.is_large() || self.event.request_object.as_ref().is_some_and(is_large_value);
         let auditor = self.auditor.clone();
-        let encode = move || {
-            let object = body.decode().unwrap_or_else(|TooLarge| {
-                self.event.annotations.insert(TRUNCATED, "true".to_owned());
-                None
-            });
-            self.record_response(code, object);
-            self.ended.set(true);
-            (stages.iter().map(|stage| self.lines(*stage)).collect::<Vec<_>>(), body)
+        // `None` if it takes too long for this thread.
+        let encode = move |record: &mut Record, body: &mut Capture| {
+            let object = match Section::LIMITED.with_slice().call(|| body.decode()) {
+                Ok(Ok(object)) => object,
+                Err(Stop::Slice) => return None,
+                Ok(Err(TooLarge)) | Err(_) => {
+                    record.event.annotations.insert(TRUNCATED, "true".to_owned());
+                    None
+                }
+            };
+            // Writing the lines changes the event, and cannot be repeated. So its steps are taken first.
+            let values = record
+                .event
+                .request_object
+                .as_ref()
+                .map_or(0, |sent| sent.extent(BODY_BYTES).map_or(BODY_BYTES, |all| all.values));
+            Section::attempt(|| mainstay_request::steps(8 * values))?;
+            record.record_response(code, object);
+            record.ended.set(true);
+            Some(stages.iter().map(|stage| record.lines(*stage)).collect::<Vec<_>>())
         };
         let (writing, written) = detached::detach(async move {
-            let (events, _reserved) = thread::offload_if(is_large, encode).await;
-            for lines in events {
+            let (events, _reserved) = match encode(&mut self, &mut body) {
+                Some(events) => (Some(events), body),
+                None => {
+                    Box::pin(thread::offload(move || (encode(&mut self, &mut body), body))).await
+                }
+            };
+            for lines in events.expect("an offloaded job has no slice") {
                 auditor.write(lines).await;
             }
         });
-        spawn_local(writing);
+        // The event is complete also if its request was canceled or has timed out.
+        RequestScope::begin().spawn(Box::pin(writing));
         written
     }
 
@@ -352,13 +370,9 @@ impl AuditContext {
     }
 
     /// Keeps the object that a successful response is encoded from, so that its body need not be decoded.
-    /// A large tree is not kept, because the memory that was reserved for it ends with the handler.
     pub(crate) fn responding(&self, object: &Object, shape: Shape) {
         self.change(|record| {
-            if record.config.level >= Level::RequestResponse
-                && shape == Shape::Object
-                && !is_large(object)
-            {
+            if record.config.level >= Level::RequestResponse && shape == Shape::Object {
                 record.response = Some(object.clone());
             }
         });

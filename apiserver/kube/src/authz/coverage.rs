@@ -193,6 +193,7 @@ impl<'a> Search<'a> {
     }
 
     fn spend(&mut self, steps: usize) -> Result<(), Stop> {
+        mainstay_request::steps(4 * steps);
         self.steps_left = self.steps_left.checked_sub(steps).ok_or(Stop::OutOfSteps)?;
         Ok(())
     }

@@ -14,7 +14,7 @@ use super::rule::Rule;
 use super::sync::GROUP;
 use super::{Attributes, Authorization};
 use crate::catalog::Target;
-use crate::limits::{COVERAGE_STEPS, INLINE_COVERAGE_STEPS};
+use crate::limits::COVERAGE_STEPS;
 
 #[doc(hidden)]
 pub use crate::compat::access::check_escalation as check;
@@ -96,8 +96,7 @@ async fn check_role(
     };
     // An aggregation rule can select roles that do not exist yet.
     if (selects(new) || old.is_some_and(selects))
-        && missing(authorization, target, user, Rule::everything()).await
-            != Some(Missing::default())
+        && missing(authorization, target, user, Rule::everything()) != Some(Missing::default())
     {
         let reason = "must have cluster-admin privileges to use the aggregationRule";
         return Err(ApiError::forbidden(target.resource(), object::name(new), reason));
@@ -133,7 +132,7 @@ async fn confirm(
     name: &str,
     granted: Vec<Rule>,
 ) -> Result<(), ApiError> {
-    let reason = match missing(authorization, target, user, granted).await {
+    let reason = match missing(authorization, target, user, granted) {
         Some(missing) if missing.parts.is_empty() => return Ok(()),
         Some(missing) => refusal(user, missing),
         None => format!(
@@ -145,23 +144,14 @@ async fn confirm(
     Err(ApiError::forbidden(target.resource(), name, &reason))
 }
 
-/// The search starts on the executor with a small budget, and again on another thread if that runs out.
-async fn missing(
+fn missing(
     authorization: &Authorization,
     target: &Target,
     user: &User,
     granted: Vec<Rule>,
 ) -> Option<Missing> {
     let held = authorization.policy.rules_of(user, &target.namespace);
-    match coverage::missing(&held, &granted, INLINE_COVERAGE_STEPS) {
-        None => {
-            authorization
-                .slicer
-                .offload(move || coverage::missing(&held, &granted, COVERAGE_STEPS))
-                .await
-        }
-        found => found,
-    }
+    coverage::missing(&held, &granted, COVERAGE_STEPS)
 }
 
 fn refusal(user: &User, missing: Missing) -> String {

@@ -31,7 +31,6 @@ use mainstay_machinery::status::{ApiError, Named, quoted};
 
 use self::authorizers::{Authorizer, Authorizers};
 use crate::lister::Lister;
-use crate::time_slicer::TimeSlicer;
 
 pub use authorizers::Decision;
 pub use bootstrap::objects as bootstrap_objects;
@@ -48,7 +47,6 @@ pub(crate) struct Authorization {
     pub(crate) lister: Rc<dyn Lister>,
     /// For authorization webhooks.
     pub(crate) http: mainstay_net::client::Client,
-    pub(crate) slicer: Rc<TimeSlicer>,
 }
 
 /// The authorizers and their configuration file, if any.

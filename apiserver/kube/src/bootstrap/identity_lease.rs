@@ -1,13 +1,12 @@
 //! The Lease in `kube-system` by which clients count and name the API servers.
 
-use std::sync::LazyLock;
-
 use mainstay_json::json;
 use mainstay_machinery::clock::parse_time;
 use mainstay_machinery::feature;
 use mainstay_machinery::object::{self, Object, into_object};
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::Lazy;
 
 use crate::catalog::Target;
 use crate::client::Client;
@@ -20,8 +19,7 @@ const GROUP: &str = "coordination.k8s.io";
 const NAMESPACE: &str = "kube-system";
 const LABEL: &str = "apiserver.kubernetes.io/identity";
 
-static HOLDER: LazyLock<String> =
-    LazyLock::new(|| format!("{}_{}", *SERVER_ID, Random::default().uuid()));
+static HOLDER: Lazy<String> = Lazy::new(|| format!("{}_{}", *SERVER_ID, Random::default().uuid()));
 
 /// Creates or renews this host's Lease if that is due, and then deletes the expired ones of others.
 pub(super) async fn renew(client: &dyn Client) -> Result<(), ApiError> {

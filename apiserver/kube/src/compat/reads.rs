@@ -78,7 +78,7 @@ impl WebhookClient {
         timeout: Duration,
         sends_timeout: bool,
     ) -> Result<Value, String> {
-        self.post(&**registry.reader(), review, timeout, sends_timeout).await
+        self.post(&**registry.reader(), (review, &mut String::new()), timeout, sends_timeout).await
     }
 }
 

@@ -190,18 +190,10 @@ impl Resource {
             status if !status.is_success() => Err(failed(status.to_string())),
             _ if method != Method::GET => Ok(Some(Value::Null)),
             _ => {
-                let _reserved = crate::footprint::reserve(
-                    &mainstay_net::client_memory::Requester::current(),
-                    crate::footprint::of_tree(response.body()),
-                )
-                .await?;
                 let decode = move || serde_json::from_slice(response.body()).map(Some);
-                client
-                    .inner
-                    .lister()
-                    .slicer()
-                    .offload(decode)
-                    .await
+                let decoding = std::pin::pin!(client.inner.lister().slicer().offload(decode));
+                crate::interruption::limited(decoding)
+                    .await?
                     .map_err(|error| failed(error.to_string()))
             }
         }

@@ -1,12 +1,11 @@
 //! Watch events for controllers. The stored bytes are decoded on demand.
 
-use std::sync::LazyLock;
-
 use bytes::Bytes;
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::value;
+use mainstay_request::Lazy;
 use memchr::memmem::{Finder, FinderRev};
 use serde::Deserialize;
 
@@ -49,8 +48,8 @@ impl<'a> WatchEvent<'a> {
     /// Whether this is an update that certainly leaves the owners alone, of an object that is not
     /// terminating. It is a text search, cheap enough for every Lease heartbeat.
     pub(super) fn keeps_ownership(&self) -> bool {
-        static FINDERS: LazyLock<(Finder<'static>, Finder<'static>, FinderRev<'static>)> =
-            LazyLock::new(|| {
+        static FINDERS: Lazy<(Finder<'static>, Finder<'static>, FinderRev<'static>)> =
+            Lazy::new(|| {
                 (
                     Finder::new("deletionTimestamp"),
                     Finder::new("\"ownerReferences\":"),

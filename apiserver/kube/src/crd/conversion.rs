@@ -33,12 +33,13 @@ impl Conversion {
         let Some(version) = self.review else {
             return Err(ApiError::internal("no supported conversion review versions"));
         };
-        let uid = network.random().uuid();
-        let review = json!({
+        let mut uid = network.random().uuid();
+        let mut review = json!({
             "kind": "ConversionReview", "apiVersion": version,
-            "request": {"uid": uid, "desiredAPIVersion": api_version, "objects": objects},
+            "request": {"uid": uid, "desiredAPIVersion": api_version},
         });
-        let reply = self.client.post(network, &review, TIMEOUT, false).await;
+        review["request"]["objects"] = objects.iter().cloned().map(Value::Object).collect();
+        let reply = self.client.post(network, (&review, &mut uid), TIMEOUT, false).await;
         let reply = reply.map_err(|detail| failed(&format!("failed: {detail}")))?;
         let converted = converted_objects(version, &uid, reply)
             .map_err(|detail| failed(&format!("failed: {detail}")))?;

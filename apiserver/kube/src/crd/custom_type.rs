@@ -116,39 +116,19 @@ impl CustomType {
         errors: &mut Vec<FieldError>,
         warnings: &Warnings,
     ) {
-        self.check_rules_within(COST_PER_OBJECT, object, old, errors, warnings);
-    }
-
-    /// Like [`check_rules`](Self::check_rules). If the rules cost more than `cost`, and that is
-    /// below the limit per object, it reports nothing and returns false.
-    pub(crate) fn check_rules_within(
-        &self,
-        cost: u64,
-        object: &Object,
-        old: Option<&Object>,
-        errors: &mut Vec<FieldError>,
-        warnings: &Warnings,
-    ) -> bool {
-        let Some(rules) = self.schema.rules() else { return true };
+        let Some(rules) = self.schema.rules() else { return };
         if errors.iter().any(FieldError::is_structural) {
             let detail = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
             errors.push(FieldError::invalid("<nil>", Value::Null, detail));
-            return true;
+            return;
         }
         let new = Value::Object(object.clone());
         let old = old.cloned().map(Value::Object);
-        let evaluate = || {
-            let (schema, mut budget) = (self.schema.value(), Budget::new(COST_PER_OBJECT));
-            cel::evaluate::evaluate_at("", rules, schema, &new, old.as_ref(), &mut budget)
-        };
-        let outcome = match cost < COST_PER_OBJECT {
-            true => mainstay_cel::attempt(&mut Budget::new(cost), evaluate),
-            false => Some(evaluate()),
-        };
-        let Some(outcome) = outcome else { return false };
+        let (schema, mut budget) = (self.schema.value(), Budget::new(COST_PER_OBJECT));
+        let outcome =
+            cel::evaluate::evaluate_at("", rules, schema, &new, old.as_ref(), &mut budget);
         errors.extend(outcome.errors);
         outcome.warnings.into_iter().for_each(|warning| warnings.add(warning));
-        true
     }
 }
 

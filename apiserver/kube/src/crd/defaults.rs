@@ -15,53 +15,6 @@ pub(super) fn apply_to_fields(members: &mut Map, schema: &Value) {
     Defaulter::default().fields(members, schema);
 }
 
-/// How many values [`apply_to_fields`] would add. The count ends soon after `most`.
-pub(crate) fn count_values(members: &Map, schema: &Value, most: usize) -> usize {
-    let mut counter = Counter { values: 0, most: most.min(DEFAULTS_BYTES / 2) };
-    counter.fields(members, schema);
-    counter.values
-}
-
-/// Walks as [`Defaulter`] does.
-struct Counter {
-    values: usize,
-    most: usize,
-}
-
-impl Counter {
-    fn fields(&mut self, members: &Map, schema: &Value) -> Option<()> {
-        for (key, schema) in schema["properties"].as_object().into_iter().flatten() {
-            if let Some(default) = schema.get("default").filter(|_| !members.contains_key(key)) {
-                self.add(default, schema)?;
-            }
-        }
-        let mut inner = members
-            .iter()
-            .filter(|(_, value)| matches!(value, Value::Object(_) | Value::Array(_) | Value::Null));
-        inner.try_for_each(|(key, value)| {
-            walk::field_schema(schema, key).map_or(Some(()), |schema| self.element(value, schema))
-        })
-    }
-
-    fn element(&mut self, value: &Value, schema: &Value) -> Option<()> {
-        match value {
-            Value::Object(members) => self.fields(members, schema),
-            Value::Array(list) if let Some(items) = schema.get("items") => {
-                list.iter().try_for_each(|value| self.element(value, items))
-            }
-            _ if is_wrong_null(value, schema) && !schema["default"].is_null() => {
-                self.add(&schema["default"], schema)
-            }
-            _ => Some(()),
-        }
-    }
-
-    fn add(&mut self, default: &Value, schema: &Value) -> Option<()> {
-        self.values += default.extent(self.most).map_or(self.most + 1, |extent| extent.values);
-        (self.values <= self.most).then(|| self.element(default, schema))?
-    }
-}
-
 /// Its methods return `None` at the limit.
 #[derive(Default)]
 struct Defaulter {
@@ -161,21 +114,6 @@ mod tests {
     use mainstay_json::json;
 
     use super::*;
-
-    #[test]
-    fn added_values_are_counted_beforehand() {
-        let inner =
-            json!({"default": [{}, {}], "items": {"properties": {"c": {"default": [1, 2, 3]}}}});
-        let schema = json!({"properties": {"a": {"items": {"properties": {"b": inner}}}}});
-        let mut value = json!({"a": [{}, {"b": [{}]}, {"b": []}]});
-        let size = |value: &Value| value.extent(1000).unwrap().values;
-        let [all, cut] =
-            [1000, 2].map(|most| count_values(value.as_object().unwrap(), &schema, most));
-        let before = size(&value);
-        apply(&mut value, &schema);
-        assert_eq!(all, size(&value) - before);
-        assert!(2 < cut && cut < all);
-    }
 
     #[test]
     fn absent_values_and_wrong_nulls_are_set() {

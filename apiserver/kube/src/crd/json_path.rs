@@ -87,6 +87,7 @@ impl JsonPath {
 /// `None` if a step fails, such as an index out of bounds. A missing field is not a failure.
 fn select<'a>(steps: &[Step], mut values: Vec<&'a Value>) -> Option<Vec<&'a Value>> {
     for step in steps {
+        mainstay_request::step();
         let mut selected = Vec::new();
         if let Step::Union(branches) = step {
             for branch in branches {
@@ -112,6 +113,7 @@ fn children(value: &Value) -> impl Iterator<Item = &Value> {
 
 impl Step {
     fn select<'a>(&self, value: &'a Value, selected: &mut Vec<&'a Value>) -> Option<()> {
+        mainstay_request::step();
         match self {
             _ if value.is_null() => {}
             Step::Field(name) => selected.extend(value.get(name.as_str())),
@@ -142,6 +144,7 @@ impl Step {
 
     /// Whether an item passes a filter; `None` if the operands cannot be compared.
     fn accepts(&self, item: &Value) -> Option<bool> {
+        mainstay_request::step();
         let (left, accepted, right) = match self {
             Step::Compare(left, accepted, right) => {
                 (left.values(item)?, accepted, right.values(item)?)

@@ -1,9 +1,10 @@
 //! Converts a CRD schema to the types that server-side apply uses.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use mainstay_json::Value;
 use mainstay_machinery::schema::{Field, FieldKind, ListKind, Names, Schema, TypeDef, TypeId};
+use mainstay_request::Lazy;
 
 use super::{flag, str_field};
 
@@ -16,8 +17,8 @@ pub(super) const ROOT: TypeId = TypeId(METADATA.len() as u32);
 
 /// Builds the type table of a schema.
 pub(super) fn types_of(schema: &Value, name: &str, preserves_unknown: bool) -> Schema {
-    static METADATA_TYPES: LazyLock<Vec<Arc<TypeDef>>> =
-        LazyLock::new(|| METADATA.iter().map(|short| Arc::new(metadata_type(short))).collect());
+    static METADATA_TYPES: Lazy<Vec<Arc<TypeDef>>> =
+        Lazy::new(|| METADATA.iter().map(|short| Arc::new(metadata_type(short))).collect());
     let mut types = METADATA_TYPES.clone();
     // Reserve the slot of the root type, which is built last and which nothing refers to.
     types.push(types[0].clone());

@@ -111,6 +111,7 @@ impl Validator<'_> {
     }
 
     fn value(&mut self, value: &Value, schema: &Value, change: Option<Pair<'_>>) {
+        mainstay_request::step();
         self.json_type(value, schema);
         if value.is_null() {
             return self.enumeration(value, schema);

@@ -18,7 +18,7 @@ use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::path::{RequestInfo, has_valid_escapes};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
-use mainstay_net::trace::Scope;
+use mainstay_net::request::{self, RequestState};
 use mainstay_net::usage::{self, Cost, UNAUTHENTICATED};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 
@@ -29,7 +29,6 @@ use crate::metrics::{Labels, Running};
 use crate::options::cors::CorsRequest;
 use crate::response::{AUDIT_ID, HttpResponse, websocket};
 use crate::server::{Kube, startup};
-use crate::storage::RequestScope;
 use crate::watch::StartQueue;
 use crate::{aggregation, authn, authz, handlers, metrics, proxy, response};
 
@@ -85,13 +84,10 @@ where
     let serving = kube.options.serving();
     let (attributes, cors_headers) =
         serving.cors().response_headers(&call.head.method, &call.head.headers);
-    let mut scope = Scope::new(kube.deployment.tracer.is_some());
     let result = match attributes {
         CorsRequest::PREFLIGHT => Ok(response::nothing()),
         CorsRequest::ACTUAL => {
-            scope
-                .run(pin!(respond_within_deadline(&kube, &call, &audit_id, &connection, body)))
-                .await
+            respond_within_deadline(&kube, &call, &audit_id, &connection, body).await
         }
     };
     let mut response = match result {
@@ -120,7 +116,12 @@ where
             Box::pin(call.audit().finish(auditor, &call, &audit_id, &connection, response)).await
         }
     };
-    let response = match scope.into_span() {
+    let span = kube
+        .deployment
+        .tracer
+        .as_ref()
+        .and_then(|_| request::with_current(|own| own.span().cloned())?);
+    let response = match span {
         None => response,
         Some(span) => trace::finish(span, response),
     };
@@ -158,7 +159,6 @@ where
         };
         written.await
     });
-    let responding = RequestScope::NEW.run(responding);
     let response = match limit {
         None => responding.await,
         // A write that continues after the deadline keeps its seats.
@@ -188,7 +188,11 @@ where
     B::Error: Into<BoxError>,
 {
     let begun_us = timer::monotonic_us();
-    let deadline_ms = (begun_us / 1000).saturating_add(limit.as_millis() as u64);
+    request::with_current(|request| {
+        request.set_deadline_ms((begun_us / 1000).saturating_add(limit.as_millis() as u64));
+        request.share_read_index();
+        crate::interruption::set_features(request);
+    });
     // Authentication depends on the rules too. The error comes later, so that it is audited.
     let caught_up = match !kube.has_recent_rules(begun_us / 1000) && may_change_cluster(&call.info)
     {
@@ -257,7 +261,7 @@ where
         return Ok(Reply::Now(Box::pin(proxying).await));
     }
     if !is_write(&call.info) {
-        let reservation = super::memory::reserve(call, b"").await?;
+        let reservation = super::memory::reserve(call).await?;
         let mut response = handlers::dispatch(kube, call, user, Bytes::new()).await?;
         if reservation.is_some() {
             response = response.map(|body| body.with_guard(reservation));
@@ -274,9 +278,8 @@ where
     }
     let body = mainstay_net::client_memory::charged(read_body(body).await?);
     usage::add(Cost::ReceivedBytes, body.len());
-    let write = (super::memory::reserve(call, &body).await?, WriteInFlight::begin(kube.clone())?);
-    let scope = RequestScope::current().until(deadline_ms);
-    handlers::begin_write(kube, call, user, body, scope, write).await.map(Reply::Later)
+    let write = (super::memory::reserve(call).await?, WriteInFlight::begin(kube.clone())?);
+    handlers::begin_write(kube, call, user, body, write).await.map(Reply::Later)
 }
 
 /// Counts a write against [`WRITES_IN_FLIGHT`] until it is dropped.
@@ -349,6 +352,7 @@ where
 }
 
 fn deadline_passed() -> ApiError {
+    request::with_current(RequestState::abandon);
     ApiError::timeout("request did not complete within the allotted timeout", 0)
 }
 

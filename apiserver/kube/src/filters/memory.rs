@@ -1,15 +1,16 @@
-//! Charges a connection's memory to its user, and reserves what a large request will allocate.
+//! Charges a connection's memory to its user, and reserves what long selectors hold.
 
 use mainstay_gate::names::MASTERS_GROUP;
 use mainstay_gate::{User, account_of, node_named};
-use mainstay_machinery::codec::Format;
+use mainstay_machinery::request::field_selector::FieldSelector;
+use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::client_memory::{self, Pressure, Reservation};
-use mainstay_net::limits::CLIENT_MEMORY_BYTES_ALWAYS;
+use mainstay_request::allocation::measure;
 
-use crate::footprint::{self, used_up};
-use crate::limits::{RESERVED_PER_BODY_BYTE, RESERVED_PER_SELECTOR_VALUE, UNRESERVED_QUERY_BYTES};
+use crate::interruption::fail;
+use crate::limits::{SELECTOR_COPIES, UNRESERVED_QUERY_BYTES};
 use crate::request_context::RequestContext;
 
 /// Other requests go on. They hold little, or the network layer refuses them by their size.
@@ -18,31 +19,25 @@ pub(super) fn admit(info: &RequestInfo, user: &User) -> Result<(), ApiError> {
     if client_memory::identify(name, has_reserve) == Pressure::Over
         && matches!(info.verb, "list" | "watch")
     {
-        return Err(used_up());
+        let text = "the memory for clients' connections and unread responses is used up \
+                    (--max-held-bytes), please try again later";
+        return Err(ApiError::too_many_requests(text, 1));
     }
     Ok(())
 }
 
-/// Reserves the memory for a request's selectors and for decoding its body, unless both are small.
-pub(super) async fn reserve(
-    call: &RequestContext,
-    body: &[u8],
-) -> Result<Option<Reservation>, ApiError> {
+/// Reserves the memory of long selectors, which shared indexes and the response hold for a long time.
+pub(super) async fn reserve(call: &RequestContext) -> Result<Option<Reservation>, ApiError> {
     let query_bytes = call.head.uri.query().map_or(0, str::len);
-    if body.len() <= CLIENT_MEMORY_BYTES_ALWAYS && query_bytes < UNRESERVED_QUERY_BYTES {
+    if query_bytes < UNRESERVED_QUERY_BYTES {
         return Ok(None);
     }
-    let format = match call.header(http::header::CONTENT_TYPE).split(';').next().map(str::trim) {
-        Some(name) if name.ends_with("protobuf") => Format::Protobuf,
-        Some(name) if name.ends_with("cbor") => Format::Cbor,
-        _ => Format::Json,
-    };
-    let selectors =
-        ["labelSelector", "fieldSelector"].map(|name| call.query.text(name).split(',').count());
-    let bytes = footprint::of_text(format, body)
-        + query_bytes * RESERVED_PER_BODY_BYTE
-        + selectors.iter().sum::<usize>() * RESERVED_PER_SELECTOR_VALUE;
-    footprint::reserve(&client_memory::Requester::current(), bytes).await.map(Some)
+    let [labels, fields] = ["labelSelector", "fieldSelector"].map(|name| call.query.text(name));
+    let parsed_bytes =
+        measure(|| (LabelSelector::parse(labels), FieldSelector::parse_sorted(fields))).1;
+    let (requester, bytes) =
+        (client_memory::Requester::current(), SELECTOR_COPIES * (query_bytes + parsed_bytes));
+    Box::pin(requester.reserve(bytes)).await.map(Some).map_err(fail)
 }
 
 /// The name that a user's memory is charged to, and whether the user may use the reserve. A tenant can

@@ -82,8 +82,6 @@ impl ResourceRequest<'_> {
             _ => {}
         }
         let object = into_object(decoded.value);
-        self.kube.generic_registry.check_tree(&self.target, &object)?;
-        self.kube.generic_registry.check_defaults(&self.target, &object)?;
         let entry = &self.target.entry;
         self.call.audit().requested(&object, |object| match kind == entry.gvk() {
             true => entry.completed(object),

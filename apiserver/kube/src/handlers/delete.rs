@@ -13,7 +13,6 @@ use crate::reader::list::ListReader;
 use crate::registry::delete::{Deleted, success_status};
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, lists};
-use crate::time_slicer::is_large_body;
 use crate::write_context::Deletion;
 
 /// The options of a request, with those that the registry does not need.
@@ -45,10 +44,10 @@ impl ResourceRequest<'_> {
             }
             // Only the deprecated way to ask for a cascade tells that the deletion is pending.
             Deleted::Marked(object) if orphan_dependents == Some(false) => {
-                self.response(StatusCode::ACCEPTED, object)
+                self.response(StatusCode::ACCEPTED, object).await
             }
             Deleted::Gone(object) | Deleted::Marked(object) => {
-                self.response(StatusCode::OK, object)
+                self.response(StatusCode::OK, object).await
             }
         }
     }
@@ -111,20 +110,19 @@ impl ResourceRequest<'_> {
         }
         let (format, body) = (self.body_format()?, body.clone());
         let is_audited = self.call.audit().is_enabled();
-        let reading = mainstay_engine::runtime::thread::offload_if(
-            self.call.info.verb == "deletecollection" && is_large_body(&body),
-            move || {
-                let value = encoding::decode_delete_options(&body, format)?;
-                let read = Options {
-                    options: DeleteOptions::from_body(&value)?,
-                    orphan_dependents: value["orphanDependents"].as_bool(),
-                    has_preconditions: !value["preconditions"].is_null(),
-                    ignores_read_errors: value[unsafe_delete::OPTION].as_bool() == Some(true),
-                };
-                Ok::<_, ApiError>((read, is_audited.then(|| with_type(value))))
-            },
-        );
-        let (read, sent) = reading.await?;
+        let reading = mainstay_engine::runtime::thread::compute(move || {
+            // The YAML scanner takes no steps of its own.
+            mainstay_request::steps(body.len());
+            let value = encoding::decode_delete_options(&body, format)?;
+            let read = Options {
+                options: DeleteOptions::from_body(&value)?,
+                orphan_dependents: value["orphanDependents"].as_bool(),
+                has_preconditions: !value["preconditions"].is_null(),
+                ignores_read_errors: value[unsafe_delete::OPTION].as_bool() == Some(true),
+            };
+            Ok::<_, ApiError>((read, is_audited.then(|| with_type(value))))
+        });
+        let (read, sent) = crate::interruption::limited(std::pin::pin!(reading)).await??;
         self.call.audit().sent_value(|| sent);
         Ok(read)
     }

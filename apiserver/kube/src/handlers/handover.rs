@@ -8,23 +8,22 @@ use bytes::Bytes;
 use futures_channel::oneshot;
 use futures_util::future::select;
 use futures_util::{FutureExt as _, StreamExt as _};
-use http::{Response, StatusCode};
-use http_body_util::BodyExt as _;
+use http::StatusCode;
 use mainstay_engine::runtime::spawn_local;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
 use mainstay_net::metrics::{Counter, REGISTRY};
-use mainstay_net::trace::Scope;
+use mainstay_net::request::RequestScope;
 
 use super::ResourceRequest;
 use super::target::find_target;
 use crate::authn::User;
 use crate::catalog::Target;
 use crate::handover::{Job, Outcome};
+use crate::interruption::Attempt;
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
-use crate::storage::RequestScope;
 use crate::write_context::Warnings;
 
 static HANDED_OVER: Counter<2> = Counter::new(
@@ -35,7 +34,7 @@ static HANDED_OVER: Counter<2> = Counter::new(
 );
 
 /// A write that another core has been given.
-pub(super) struct Handed(oneshot::Receiver<Option<Outcome>>);
+pub(super) struct PendingHandover(oneshot::Receiver<Option<Outcome>>);
 
 fn definition(target: &Target) -> Option<&(String, i64)> {
     target.entry.custom.as_ref().map(|custom| custom.schema.spec_revision())
@@ -43,25 +42,20 @@ fn definition(target: &Target) -> Option<&(String, i64)> {
 
 impl ResourceRequest<'_> {
     /// Gives the write to another core, if this one is saturated.
-    pub(super) fn hand_over(&self, body: &Bytes, scope: RequestScope) -> Option<Handed> {
+    pub(super) fn hand_over(&self, body: &Bytes) -> Option<PendingHandover> {
         let ResourceRequest { kube, call, target, .. } = self;
-        // A heartbeat costs less than its handover, and a deleted collection is streamed.
+        // A heartbeat costs less than its handover.
         if target.entry.heartbeat_fields().is_some() && matches!(call.info.verb, "update" | "patch")
-            || call.info.verb == "deletecollection"
         {
             return None;
         }
         let core = kube.handover.helper(kube.writes_in_flight.get())?;
-        // A span cannot leave its core.
-        if Scope::inherited().into_span().is_some_and(|span| span.is_sampled()) {
-            return None;
-        }
-        let (job, handed) = self.job(body, scope);
+        let (job, handed) = self.job(body);
         kube.handover.send(core, job).then_some(handed)
     }
 
     /// The write, for another executor.
-    pub(super) fn job(&self, body: &Bytes, scope: RequestScope) -> (Box<Job>, Handed) {
+    pub(super) fn job(&self, body: &Bytes) -> (Box<Job>, PendingHandover) {
         let ResourceRequest { call, target, user, .. } = self;
         let (reply, outcome) = oneshot::channel();
         let job = Job {
@@ -71,30 +65,27 @@ impl ResourceRequest<'_> {
             audit: call.audit().fork(),
             user: User::clone(user),
             body: body.clone(),
-            scope,
+            scope: RequestScope::current(),
             definition: definition(target).cloned(),
             reply,
         };
-        (Box::new(job), Handed(outcome))
+        (Box::new(job), PendingHandover(outcome))
     }
 }
 
-impl Handed {
+impl PendingHandover {
     /// The response, or `None` if the write is left to this core after all.
-    pub(super) async fn response(
-        self,
-        call: &RequestContext,
-    ) -> Option<Result<HttpResponse, ApiError>> {
+    pub(super) async fn response(self, call: &RequestContext) -> Option<Attempt<HttpResponse>> {
         let Ok(outcome) = self.0.await else {
             let code = StatusCode::SERVICE_UNAVAILABLE;
             let message = "apiserver is shutting down, and may have made the change";
-            return Some(Err(ApiError::new(code, "ServiceUnavailable", message)));
+            return Some(Ok(Err(ApiError::new(code, "ServiceUnavailable", message))));
         };
         let Outcome { response, warnings, audit } = outcome?;
         call.warnings.absorb(&warnings);
         call.audit().absorb(&audit);
         let response = response.unwrap_or_else(|panic| resume_unwind(panic));
-        Some(response.map(|response| response.map(BoxedBody::full)))
+        Some(response.map(|result| result.map(|response| response.map(BoxedBody::full))))
     }
 }
 
@@ -133,18 +124,11 @@ pub(super) async fn run(kube: Rc<Kube>, job: Box<Job>, counter: &'static Counter
     let Some(target) = target.filter(|target| definition(target) == served.as_ref()) else {
         return drop(reply.send(None));
     };
-    call.charge_to(&user.name);
     counter.add([&target.entry.resource.group, &target.entry.resource.plural], 1);
     let request = ResourceRequest { kube: &kube, call: &call, target, user: Rc::new(user) };
-    let responding = async {
-        if kube.reader.core().is_some() {
-            request.target.compile();
-        }
-        let (head, body) = request.write(None, &body, scope).await?.into_parts();
-        let body = body.collect().await.map_err(|error| ApiError::internal(error.to_string()))?;
-        Ok(Response::from_parts(head, body.to_bytes()))
-    };
-    let response = AssertUnwindSafe(responding).catch_unwind().await;
+    let responding =
+        pin!(async { Ok(request.write(None, &body).await?.map(crate::response::large::detach)) });
+    let response = AssertUnwindSafe(scope.resume(responding)).catch_unwind().await;
     let (warnings, audit) = (Warnings::default(), call.audit().fork());
     warnings.absorb(&call.warnings);
     drop(reply.send(Some(Outcome { response, warnings, audit })));

@@ -8,11 +8,11 @@ mod get;
 mod handover;
 pub mod health;
 mod kinds;
-mod large;
 mod list;
 mod metrics;
 pub mod non_resource;
 mod patch;
+mod placement;
 mod reply;
 mod target;
 mod unsafe_delete;
@@ -28,28 +28,27 @@ use std::rc::Rc;
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
+use mainstay_engine::runtime::timer;
 use mainstay_engine::runtime::watchdog::{self, Activity};
-use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::WriteOptions;
-use mainstay_machinery::status::ApiError;
-use mainstay_net::client_memory::{Requester, Reservation};
-use mainstay_net::trace::Scope;
-use mainstay_net::usage::Payer;
+use mainstay_machinery::status::{ApiError, Origin};
+use mainstay_net::request::RequestScope;
+use mainstay_request::{Section, Stop};
 
-use self::large::Memory;
+use self::placement::Placement;
 use self::target::find_target;
-use self::update::Begun;
+use self::update::UpdatePath;
 use crate::authn::User;
 use crate::catalog::Target;
+use crate::interruption::Attempt;
 use crate::limits::FOLLOWER_TIMEOUT;
 use crate::registry::update_request::GeneralUpdate;
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
-use crate::storage::RequestScope;
 use crate::write_context::{Warnings, WriteContext};
-use crate::{detached, response};
+use crate::{detached, journal, response};
 
 /// Handles an authorized request.
 pub async fn dispatch(
@@ -64,48 +63,36 @@ pub async fn dispatch(
     let Some(target) = find_target(kube, call)? else {
         return Ok(response::page_not_found());
     };
-    match route(ResourceRequest { kube, call, target, user: user.clone() }, &body).await {
-        Err(error) => {
-            Box::pin(large::retry(
-                error,
-                (kube, call),
-                user,
-                &body,
-                RequestScope::current(),
-                &Memory::default(),
-            ))
-            .await
-        }
-        response => response,
-    }
+    route(&ResourceRequest { kube, call, target, user }, &body).await
 }
 
 /// Starts an authorized write and returns the future of its response. `guard` is dropped when the write
 /// ends.
 ///
 /// A heartbeat is one atomic write and runs in the returned future. Any other write runs in a task of its
-/// own, which completes it even if the client disconnects, and on another executor if this one is saturated or
-/// the write is large.
+/// own, so that a client that disconnects leaves nothing half done.
 pub(crate) async fn begin_write<G: 'static>(
     kube: &Rc<Kube>,
     call: &Rc<RequestContext>,
     user: Rc<User>,
     body: Bytes,
-    scope: RequestScope,
-    (for_body, guard): (Option<Reservation>, G),
+    guard: G,
 ) -> Result<LocalBoxFuture<'static, Result<HttpResponse, ApiError>>, ApiError> {
     let Some(target) = find_target(kube, call)? else {
         return Ok(Box::pin(std::future::ready(Ok(response::page_not_found()))));
     };
     let request = ResourceRequest { kube, call, target, user };
     request.check_accept()?;
-    let (too_large, mut update) = (request.check_body(&body).err(), None);
-    let handed = too_large.is_none().then(|| request.hand_over(&body, scope)).flatten();
-    if too_large.is_none() && handed.is_none() && matches!(call.info.verb, "update" | "patch") {
+    let (scope, mut update) = (RequestScope::current(), None);
+    scope.set_purpose(request.purpose());
+    let mut placement = request.place(&body);
+    if matches!((&placement, call.info.verb), (Placement::Here, "update" | "patch")) {
         request.warn_of_deprecation();
-        match request.begin_update(&body).await? {
-            Begun::General(general, context) => update = Some((general, context)),
-            Begun::Heartbeat(heartbeat) => {
+        let path = kube.reader.repeatable().run(pin!(request.begin_update(&body))).await;
+        match path.ok().transpose()? {
+            None => placement = Placement::Background,
+            Some(UpdatePath::General(general, context)) => update = Some((general, context)),
+            Some(UpdatePath::Heartbeat(heartbeat)) => {
                 // It only waits for the next commit now. With seats, a level could pass no more heartbeats
                 // per commit than it has seats. An external etcd needs that protection.
                 if kube.reader.storage.is_embedded() {
@@ -117,35 +104,27 @@ pub(crate) async fn begin_write<G: 'static>(
         }
     }
     let (kube, call, ResourceRequest { target, user, .. }) = (kube.clone(), call.clone(), request);
-    let mut trace = Scope::inherited();
-    let (payer, memory) = (Payer::current(), Memory { requester: Requester::current(), for_body });
     let write = mainstay_net::in_a_box(|| async move {
-        payer.resume();
         let _guard = guard;
-        let elsewhere = match handed {
-            Some(handed) => handed.response(&call).await,
-            None => too_large.map(Err),
+        let request = ResourceRequest { kube: &kube, call: &call, target, user };
+        let attempt = match placement {
+            Placement::Here => request.write(update, &body).await,
+            Placement::OtherCore(pending) => match pending.response(&call).await {
+                Some(attempt) => attempt,
+                None => Box::pin(request.write(None, &body)).await,
+            },
+            Placement::Background => Err(Stop::Slice),
         };
-        let response = match elsewhere {
-            Some(response) => response,
-            None => {
-                let request =
-                    ResourceRequest { kube: &kube, call: &call, target, user: user.clone() };
-                trace.run(pin!(request.write(update, &body, scope))).await
-            }
-        };
-        let response = match response {
-            Err(error) => {
-                Box::pin(large::retry(error, (&kube, &call), user, &body, scope, &memory)).await
-            }
-            response => response,
+        let response = match attempt {
+            Ok(response) => response,
+            Err(stop) => Box::pin(request.repeat(stop, &body)).await,
         };
         // A client that has disconnected gets no response, but its audit event is still complete.
         call.audit().annotate(&call.warnings);
         response
     });
     let (working, waiting) = detached::detach(write);
-    spawn_local(working);
+    scope.spawn(working);
     Ok(Box::pin(waiting))
 }
 
@@ -163,24 +142,26 @@ pub async fn heartbeat(
     if call.info.verb != "update" || request.target.entry.heartbeat_fields().is_none() {
         return Ok(None);
     }
-    let Begun::Heartbeat(heartbeat) = request.begin_update(body).await? else { return Ok(None) };
+    let UpdatePath::Heartbeat(heartbeat) = request.begin_update(body).await? else {
+        return Ok(None);
+    };
     Ok(Some(heartbeat.store(kube.generic_registry.clone(), request.target)))
 }
 
-async fn route(handler: ResourceRequest<'_>, body: &Bytes) -> Result<HttpResponse, ApiError> {
+async fn route(handler: &ResourceRequest<'_>, body: &Bytes) -> Result<HttpResponse, ApiError> {
     let call = handler.call;
     handler.warn_of_deprecation();
     // Large futures are boxed to keep the future of a read small.
     match (call.info.verb, call.info.subresource.as_str()) {
         ("get", "scale") => Box::pin(handler.get_scale()).await,
         ("get" | "list" | "create", "") if !handler.target.entry.resource.stored => {
-            kinds::serve(&handler, body).await
+            kinds::serve(handler, body).await
         }
         ("get", _) => handler.get().await,
         ("list", "") => Box::pin(handler.list()).await,
         ("watch", "") => Box::pin(handler.watch()).await,
         ("create", "") => Box::pin(handler.create(body)).await,
-        ("create", _) => kinds::serve(&handler, body).await,
+        ("create", _) => kinds::serve(handler, body).await,
 
         ("update" | "patch", _) => Box::pin(handler.update(body)).await,
         ("delete", "") => Box::pin(handler.delete(body)).await,
@@ -200,19 +181,29 @@ struct ResourceRequest<'a> {
 impl ResourceRequest<'_> {
     /// Runs a write, or the rest of an `update`, until it is in effect on all cores.
     async fn write(
-        self,
+        &self,
         update: Option<(GeneralUpdate, WriteContext)>,
         body: &Bytes,
-        scope: RequestScope,
-    ) -> Result<HttpResponse, ApiError> {
-        let (kube, call, user) = (self.kube, self.call, self.user.clone());
+    ) -> Attempt<HttpResponse> {
+        let (kube, call, user) = (self.kube, self.call, &self.user);
+        let is_collection = call.info.verb == "deletecollection";
         let informers =
             kube.generic_registry.informers_of(self.target.entry.directory("").as_bytes());
         let mut writing = pin!(async {
-            match update {
+            if kube.reader.core().is_some() {
+                self.target.compile();
+            }
+            let response = match update {
                 Some((update, context)) => self.finish_update(update, body, context).await,
                 None => route(self, body).await,
-            }
+            };
+            // Before its commit, a write is interrupted and returns no such error.
+            response.map_err(|error| match error.is_from(Origin::RequestLimit) && !is_collection {
+                true => {
+                    ApiError::internal(format!("the change was made, but has no response: {error}"))
+                }
+                false => error,
+            })
         });
         let describe = || Activity {
             route: format!("{} {}", call.head.method, call.head.uri.path()),
@@ -220,7 +211,8 @@ impl ResourceRequest<'_> {
         };
         let watched =
             poll_fn(|context| watchdog::attribute(|| writing.as_mut().poll(context), describe));
-        let response = scope.run(pin!(watched)).await;
+        let section = if is_collection { Section::COMMITTED } else { kube.reader.repeatable() };
+        let response = section.run(pin!(watched)).await?;
         if let Some(informers) = informers
             && Box::pin(timer::timeout(FOLLOWER_TIMEOUT, informers.applied())).await.is_none()
         {
@@ -228,7 +220,7 @@ impl ResourceRequest<'_> {
                 "the server is busy, and the latest changes of this resource are not in effect yet",
             );
         }
-        response
+        Ok(response)
     }
 
     fn warn_of_deprecation(&self) {
@@ -258,7 +250,8 @@ impl ResourceRequest<'_> {
         }
     }
 
-    fn attach(&self, context: WriteContext) -> Write<'_> {
+    fn attach(&self, mut context: WriteContext) -> Write<'_> {
+        context.now = journal::time(context.now);
         Write { context, of_request: &self.call.warnings }
     }
 }

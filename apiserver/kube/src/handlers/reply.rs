@@ -24,7 +24,7 @@ impl ResourceRequest<'_> {
         }
     }
 
-    pub(super) fn response(
+    pub(super) async fn response(
         &self,
         code: StatusCode,
         object: object::Object,
@@ -32,7 +32,20 @@ impl ResourceRequest<'_> {
         let representation = self.call.representation(self.offer())?;
         let include = IncludeObject::read(&self.call.query);
         self.call.audit().responding(&object, representation.shape);
-        Ok(lists::one(&self.target.entry, code, object, representation, include, self.now()))
+        let (entry, now) = (&self.target.entry, self.now());
+        if !self.has_custom_columns(representation) {
+            return Ok(lists::one(entry, code, object, representation, include, now));
+        }
+        let responding = self.kube.reader.in_background(entry, move |_, entry| {
+            Ok(large::detach(lists::one(entry, code, object, representation, include, now)))
+        });
+        Ok(Box::pin(responding).await?.map(mainstay_net::BoxedBody::full))
+    }
+
+    /// Whether the response can cost far more than the write, which cannot be repeated any more.
+    fn has_custom_columns(&self, representation: Representation) -> bool {
+        self.target.entry.custom.is_some()
+            && matches!(representation.shape, negotiation::Shape::Table(_))
     }
 
     /// Responds with an object that has no table: a review, a token or a `Status`.
@@ -103,6 +116,10 @@ impl ResourceRequest<'_> {
                 context.options.dry_run,
             ))
             .await?;
+        }
+        if self.has_custom_columns(representation) {
+            let code = if saved.created { StatusCode::CREATED } else { StatusCode::OK };
+            return Box::pin(self.response(code, saved.object)).await;
         }
         self.call.audit().responding(&saved.object, representation.shape);
         Ok(lists::saved(&self.kube.reader, entry, saved, representation, include, self.now()))

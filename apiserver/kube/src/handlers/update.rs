@@ -22,7 +22,7 @@ use crate::write_context::WriteContext;
 use crate::{metrics, response};
 
 /// An update that has begun.
-pub(super) enum Begun {
+pub(super) enum UpdatePath {
     Heartbeat(PendingHeartbeat),
     General(GeneralUpdate, WriteContext),
 }
@@ -70,14 +70,14 @@ impl PendingHeartbeat {
 impl ResourceRequest<'_> {
     pub(super) async fn update(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         match self.begin_update(body).await? {
-            Begun::Heartbeat(heartbeat) => {
+            UpdatePath::Heartbeat(heartbeat) => {
                 heartbeat.store(self.kube.generic_registry.clone(), self.target.clone()).await
             }
-            Begun::General(update, context) => self.finish_update(update, body, context).await,
+            UpdatePath::General(update, context) => self.finish_update(update, body, context).await,
         }
     }
 
-    pub(super) async fn begin_update(&self, body: &Bytes) -> Result<Begun, ApiError> {
+    pub(super) async fn begin_update(&self, body: &Bytes) -> Result<UpdatePath, ApiError> {
         let call = self.call;
         let (options, kind, sent) = match call.info.verb {
             "patch" => self.read_patch(body)?,
@@ -89,7 +89,7 @@ impl ResourceRequest<'_> {
         let (registry, context) = (&self.kube.generic_registry, self.detached_context(options));
         let (heartbeat, echo) =
             match registry.begin_update(&self.target, kind, sent, &context).await? {
-                Update::General(update) => return Ok(Begun::General(update, context)),
+                Update::General(update) => return Ok(UpdatePath::General(update, context)),
                 Update::Heartbeat(heartbeat, echo) => (heartbeat, echo),
             };
         metrics::heartbeat();
@@ -98,7 +98,7 @@ impl ResourceRequest<'_> {
         let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
         let (echo, include) =
             (echo.filter(|_| representation == plain), IncludeObject::read(&call.query));
-        Ok(Begun::Heartbeat(PendingHeartbeat {
+        Ok(UpdatePath::Heartbeat(PendingHeartbeat {
             heartbeat,
             echo,
             representation,

@@ -18,12 +18,12 @@ use mainstay_engine::runtime::{busy_time, timer};
 use mainstay_gate::User;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::request::query::Query;
-use mainstay_machinery::status::ApiError;
+use mainstay_net::request::RequestScope;
 
 use self::share::Share;
 use crate::audit::AuditContext;
+use crate::interruption::Attempt;
 use crate::limits::{HANDOVER_QUEUE, HANDOVER_WRITES_MIN};
-use crate::storage::RequestScope;
 use crate::write_context::Warnings;
 
 /// An authorized write.
@@ -44,7 +44,7 @@ pub(crate) struct Job {
 /// What became of a [`Job`].
 pub(crate) struct Outcome {
     /// A panic belongs to the request.
-    pub(crate) response: std::thread::Result<Result<Response<Bytes>, ApiError>>,
+    pub(crate) response: std::thread::Result<Attempt<Response<Bytes>>>,
     pub(crate) warnings: Warnings,
     pub(crate) audit: AuditContext,
 }

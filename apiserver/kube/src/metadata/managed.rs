@@ -1,7 +1,5 @@
 //! Maintains `metadata.managedFields` through the patch module.
 
-use std::sync::LazyLock;
-
 use http::StatusCode;
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
@@ -12,14 +10,14 @@ use mainstay_machinery::patch::apply::{
 };
 use mainstay_machinery::schema::{Schema, TypeId};
 use mainstay_machinery::status::{ApiError, Origin};
+use mainstay_request::Lazy;
 
 use crate::catalog::Target;
 use crate::write_context::WriteContext;
 
 // Built once, since every write needs one.
 static EVERYTHING: FieldFilter = FieldFilter::All;
-static NO_STATUS: LazyLock<FieldFilter> =
-    LazyLock::new(|| FieldFilter::except_fields(&[&["status"]]));
+static NO_STATUS: Lazy<FieldFilter> = Lazy::new(|| FieldFilter::except_fields(&[&["status"]]));
 
 fn filter_of_kind(target: &Target) -> Option<&'static FieldFilter> {
     target.entry.features.apply_to(|| (target.entry.kind.field_filter)(&target.subresource))

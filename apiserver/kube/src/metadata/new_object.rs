@@ -24,7 +24,7 @@ pub fn wipe_new(object: &mut Object) {
 pub fn fill_new(object: &mut Object, now: Now, random: &Random) {
     wipe_new(object);
     let metadata = object::metadata_mut(object);
-    metadata.insert("uid", random.uuid().into());
+    metadata.insert("uid", random.object_uid().into());
     metadata.insert("creationTimestamp", now.seconds().into());
 }
 

@@ -1,10 +1,9 @@
 //! Which metadata a write to the `status` subresource can change. For most built-in kinds it is all of it.
 
-use std::sync::LazyLock;
-
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::FieldFilter;
+use mainstay_request::Lazy;
 use mainstay_resources::kind::Protected;
 
 use crate::catalog::Entry;
@@ -38,7 +37,7 @@ pub(crate) fn restore_metadata(entry: &Entry, new: &mut Object, old: &Object) {
 
 /// The fields that a status write can own in `managedFields`.
 pub(crate) fn field_filter(entry: &Entry) -> &'static FieldFilter {
-    static FILTERS: LazyLock<[FieldFilter; 4]> = LazyLock::new(|| {
+    static FILTERS: Lazy<[FieldFilter; 4]> = Lazy::new(|| {
         [
             FieldFilter::except_fields(&[&["spec"]]),
             FieldFilter::except_fields(&[&["spec"], &["metadata", "labels"]]),

@@ -1,24 +1,32 @@
-//! Decodes and encodes large stored objects on the background executor.
+//! Repeats work on a background executor that has turned out to take too long for a core.
 
+use std::pin::pin;
 use std::rc::Rc;
 
-use mainstay_engine::runtime::meter;
+use mainstay_engine::runtime::timer;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::limits::RESERVATION_PAUSES;
+use mainstay_net::request::{Purpose, RequestScope};
+use mainstay_request::{Section, Stop};
 
 use super::ObjectReader;
 use crate::catalog::Entry;
 use crate::executors::{Executor, Role};
-use crate::storage::Stored;
-use crate::time_slicer::is_wide;
+use crate::interruption::{Attempt, fail, scope_for};
+use crate::journal;
+use crate::limits::BACKGROUND_ATTEMPTS;
+use crate::storage::{LocalFuture, Stored};
 
 impl ObjectReader {
-    /// The executor for large work, unless that is to be done here.
-    pub(crate) fn background(&self) -> Option<Executor> {
-        match self.role.get()? {
-            Role::Core(background) => Some(background()),
-            Role::Background(_) => None,
-        }
+    /// Whether this executor has background executors.
+    pub(crate) fn is_core(&self) -> bool {
+        matches!(self.role.get(), Some(Role::Core(_)))
+    }
+
+    /// The rule for work that can be repeated.
+    pub(crate) fn repeatable(&self) -> Section {
+        if self.is_core() { Section::LIMITED.with_slice() } else { Section::LIMITED }
     }
 
     /// The core of this executor, if it is a background executor.
@@ -29,21 +37,81 @@ impl ObjectReader {
         }
     }
 
-    /// Calls `work` with the reader of the executor for large work.
+    /// Repeats work that ended with `stop`, if another executor or a short wait for memory may help.
+    pub(crate) async fn repeat<'a, T>(
+        &self,
+        mut stop: Stop,
+        attempt: &dyn Fn(Executor) -> LocalFuture<'a, Attempt<T>>,
+    ) -> Result<T, ApiError> {
+        let Some(Role::Core(background)) = self.role.get() else { return Err(fail(stop)) };
+        let mut pauses = RESERVATION_PAUSES.into_iter();
+        for _ in 0..BACKGROUND_ATTEMPTS {
+            match stop {
+                Stop::Slice => {}
+                Stop::Busy { bytes } => loop {
+                    timer::sleep(pauses.next().ok_or_else(|| fail(stop))?).await;
+                    if RequestScope::current().has_room(bytes) {
+                        break;
+                    }
+                },
+                _ => break,
+            }
+            match attempt(background()).await {
+                Ok(result) => return result,
+                Err(again) => stop = again,
+            }
+        }
+        Err(fail(stop))
+    }
+
+    /// Runs work that is not a request of its own, such as a controller's write. If it is interrupted
+    /// `here`, a `job` does the same with a part of a background executor.
+    pub(crate) async fn run_placed<P: 'static, T: Send + 'static, J>(
+        &self,
+        purpose: Purpose,
+        mut here: LocalFuture<'_, Result<T, ApiError>>,
+        job: impl Fn() -> J,
+    ) -> Result<T, ApiError>
+    where
+        J: AsyncFnOnce(Rc<P>) -> Result<T, ApiError> + Send + 'static,
+    {
+        // The enclosing work is repeated as a whole.
+        if Section::current().is_limited() {
+            return here.await;
+        }
+        let running = pin!(async {
+            let stop = match self.repeatable().run(here.as_mut()).await {
+                Ok(result) => return result,
+                Err(stop) => stop,
+            };
+            drop(here);
+            self.repeat(stop, &|executor| {
+                journal::rewind();
+                run_limited(executor, job())
+            })
+            .await
+        });
+        scope_for(purpose).run(running).await
+    }
+
+    /// Calls `work` with the reader of a background executor.
     pub(crate) async fn in_background<T: Send + 'static>(
         &self,
         entry: &Entry,
-        work: impl FnOnce(&Rc<ObjectReader>, &Rc<Entry>) -> Result<T, ApiError> + Send + 'static,
+        work: impl FnOnce(&Rc<ObjectReader>, &Rc<Entry>) -> Result<T, ApiError> + Clone + Send + 'static,
     ) -> Result<T, ApiError> {
-        let (entry, work) =
-            (entry.detached(), meter::offloaded_with(|(reader, entry)| work(&reader, &entry)));
-        match self.background() {
-            // Boxed to keep the future of a small request small.
-            Some(executor) => {
-                Box::pin(executor.run(async move |reader| work((reader, Rc::new(entry))))).await?
-            }
-            None => work((self.own.upgrade().expect("it is borrowed"), Rc::new(entry))),
+        let scope = scope_for(Purpose::Read);
+        if !self.is_core() {
+            let work =
+                || work(&self.own.upgrade().expect("it is borrowed"), &Rc::new(entry.detached()));
+            return scope.enter(|| Section::LIMITED.call(work)).map_err(fail)?;
         }
+        let attempt = |executor| {
+            let (entry, work) = (entry.detached(), work.clone());
+            run_limited(executor, async move |reader| work(&reader, &Rc::new(entry)))
+        };
+        // Boxed to keep the future of a small request small.
+        scope.run(Box::pin(self.repeat(Stop::Slice, &attempt)).as_mut()).await
     }
 
     /// Like [`recall`](Self::recall), for an object of any size.
@@ -52,11 +120,29 @@ impl ObjectReader {
         entry: &Entry,
         stored: &Stored,
     ) -> Result<Object, ApiError> {
-        if !is_wide(&stored.value) {
-            return self.recall(entry, stored);
+        match Section::attempt(|| self.recall(entry, stored)) {
+            Some(result) => result,
+            None => self.decode_in_background(entry, stored).await,
         }
+    }
+
+    pub(crate) async fn decode_in_background(
+        &self,
+        entry: &Entry,
+        stored: &Stored,
+    ) -> Result<Object, ApiError> {
         let stored = stored.clone();
         Box::pin(self.in_background(entry, move |reader, entry| reader.decode(entry, &stored)))
             .await
     }
+}
+
+fn run_limited<P: 'static, T: Send + 'static>(
+    executor: Executor,
+    job: impl AsyncFnOnce(Rc<P>) -> Result<T, ApiError> + Send + 'static,
+) -> LocalFuture<'static, Attempt<T>> {
+    Box::pin(async move {
+        let running = executor.run(async move |part| Section::LIMITED.run(pin!(job(part))).await);
+        running.await.unwrap_or_else(|stopped| Ok(Err(stopped.into())))
+    })
 }

@@ -17,11 +17,14 @@ use super::index::{Freshness, Scope, Term, indexed_list};
 use super::read_time::ReadTime;
 use super::selectable::SelectableFields;
 use super::selection::Selection;
+use super::versions::count_within;
 use crate::catalog::Target;
-use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS, LIST_COPIED_BYTES, SELECTED_AT_ONCE};
+use crate::limits::{
+    BY_NODE_FEW, CONVERTED_CHUNK_BYTES, LIST_CHUNK_RECORDS, LIST_COPIED_BYTES, SELECTED_AT_ONCE,
+};
 use crate::storage::continue_token::ContinueToken;
 use crate::storage::{StorageError, Stored, records_after, storage_error};
-use crate::time_slicer::{Pace, is_wide};
+use crate::time_slicer::Pace;
 
 static EXAMINED: Counter<2> = Counter::new(
     &REGISTRY,
@@ -315,18 +318,15 @@ impl ListReader {
 
     /// Whether the list includes an object. A large one is examined on another thread.
     async fn selects(&self, pace: &mut Pace<'_>, stored: &Stored) -> Result<bool, ApiError> {
-        if !is_wide(&stored.value) {
-            pace.step(stored.value.len()).await;
-            return self.selection.matches_stored(&self.reader, stored);
+        let here = || self.selection.matches_stored(&self.reader, stored);
+        if let Some(result) = pace.attempt(stored.value.len(), here).await {
+            return result;
         }
-        pace.pause();
-        let (selector, object) = (self.selection.selector.clone(), SelectableFields::of(stored));
+        let (selector, stored) = (self.selection.selector.clone(), stored.clone());
         let entry = &self.selection.entry;
-        Box::pin(
-            self.reader.in_background(entry, move |reader, entry| {
-                selector.matches(reader, entry, &object)
-            }),
-        )
+        Box::pin(self.reader.in_background(entry, move |reader, entry| {
+            selector.matches(reader, entry, &SelectableFields::of(&stored))
+        }))
         .await
     }
 
@@ -355,6 +355,9 @@ impl ListReader {
     async fn in_version(&self, mut chunk: Chunk) -> Result<Chunk, ApiError> {
         let entry = &self.selection.entry;
         if entry.conversion().is_some() {
+            let count =
+                count_within(chunk.items.iter().map(|one| &one.value), CONVERTED_CHUNK_BYTES);
+            chunk.remaining += chunk.items.drain(count..).len();
             let values = chunk.items.iter_mut().map(|stored| &mut stored.value).collect();
             self.reader.bring_to_version(entry, values).await?;
         }

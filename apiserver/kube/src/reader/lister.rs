@@ -129,7 +129,7 @@ impl Lister for ObjectReader {
     }
 
     fn decode_elsewhere<'a>(&'a self, entry: &'a Entry, stored: &'a Stored) -> Listed<'a, Object> {
-        Box::pin(self.decode_for_write(entry, stored))
+        Box::pin(self.decode_in_background(entry, stored))
     }
 
     fn decode_value(

@@ -19,11 +19,11 @@ mod versions;
 
 use std::cell::OnceCell;
 use std::rc::{Rc, Weak};
-use std::sync::LazyLock;
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::value;
+use mainstay_request::Lazy;
 use mainstay_resources::address_range::ServiceRanges;
 use memchr::memmem::Finder;
 
@@ -91,8 +91,8 @@ impl ObjectReader {
         let mut object = entry.from_stored(self.decode_stored(key, bytes, revision)?);
         if !bytes.starts_with(value::PROTOBUF_PREFIX) {
             // Stored templates can have this member, which no update would match.
-            static NULL_TIME: LazyLock<Finder<'static>> =
-                LazyLock::new(|| Finder::new(r#""creationTimestamp":null"#));
+            static NULL_TIME: Lazy<Finder<'static>> =
+                Lazy::new(|| Finder::new(r#""creationTimestamp":null"#));
             if entry.custom.is_none() && NULL_TIME.find(bytes).is_some() {
                 entry.canonicalize(&mut object);
             }

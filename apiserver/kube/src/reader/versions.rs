@@ -1,11 +1,14 @@
 //! Converts stored objects to the requested version, through a webhook where a custom resource has
 //! one. Later steps treat the result as the stored bytes.
 
+use std::rc::Rc;
+
 use bytes::Bytes;
 use mainstay_json::parser::glance_at_text;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, Origin};
 use mainstay_machinery::{object, value};
+use mainstay_net::request::Purpose;
 
 use super::ObjectReader;
 use crate::catalog::Entry;
@@ -33,22 +36,31 @@ impl ObjectReader {
         entry: &Entry,
         mut values: Vec<&mut Bytes>,
     ) -> Result<(), ApiError> {
-        let Some(conversion) = entry.conversion() else { return Ok(()) };
-        values.iter_mut().try_for_each(|stored| complete_unconverted(entry, stored))?;
+        if entry.conversion().is_none() {
+            return Ok(());
+        }
+        let mut pace = self.slicer.pace();
+        for stored in values.iter_mut().filter(|stored| lacks_own_defaults(entry, stored)) {
+            let value = stored.clone();
+            **stored = match pace.attempt(value.len(), || completed(entry, &value)).await {
+                Some(result) => result?,
+                None => self.in_background(entry, move |_, entry| completed(entry, &value)).await?,
+            };
+        }
+        drop(pace);
         let as_it_is = format!(
             "{{\"kind\":\"{}\",\"apiVersion\":\"{}\",",
             entry.resource.kind, entry.api_version
         );
         let values = values.into_iter().filter(|stored| !stored.starts_with(as_it_is.as_bytes()));
         let Some(versions) = self.storage.versions() else {
-            return self.convert_values(conversion, entry, values).await;
+            return self.convert_values(entry, values).await;
         };
         let uid = |value: &[u8]| {
             Bytes::copy_from_slice(glance_at_text(value, ["metadata", "uid"]).unwrap_or(value))
         };
         let mut values: Vec<_> = values.map(|value| (uid(value), value)).collect();
-        let convert =
-            async |values: &mut [Bytes]| self.convert_values(conversion, entry, values).await;
+        let convert = async |values: &mut [Bytes]| self.convert_values(entry, values).await;
         let recipe = versions.recipe(entry.identity());
         match read {
             Read::Local => Box::pin(versions.convert(recipe, values, convert)).await,
@@ -58,32 +70,37 @@ impl ObjectReader {
         }
     }
 
+    /// Converts in batches, which get smaller until their memory is available.
     async fn convert_values(
         &self,
-        conversion: &Conversion,
         entry: &Entry,
         values: impl IntoIterator<Item = &mut Bytes>,
     ) -> Result<(), ApiError> {
-        let mut waiting: Vec<(&mut Bytes, Object)> = Vec::new();
-        let mut bytes = 0;
-        for stored in values {
-            let decoded = crate::depth::decode(b"", stored, 0);
-            let mut object = decoded.map_err(|error| ApiError::internal(error.to_string()))?;
-            object::metadata_mut(&mut object).remove("resourceVersion");
-            if object::text(&object, "apiVersion") == entry.api_version {
-                continue;
+        let mut values = Vec::from_iter(values);
+        let (mut rest, mut batch_bytes) = (&mut values[..], CONVERSION_BYTES);
+        while !rest.is_empty() {
+            let count = count_within(rest.iter().map(|value| &**value), batch_bytes);
+            let batch = Vec::from_iter(rest[..count].iter().map(|value| Bytes::clone(value)));
+            let job = || {
+                let (entry, batch) = (entry.detached(), batch.clone());
+                async move |reader: Rc<ObjectReader>| convert_batch(&reader, &entry, batch).await
+            };
+            let here = Box::pin(convert_batch(self, entry, batch.clone()));
+            match Box::pin(self.run_placed(Purpose::Read, here, job)).await {
+                Err(error)
+                    if count > 1
+                        && error.is_from(Origin::RequestLimit)
+                        && error.code().is_client_error() =>
+                {
+                    batch_bytes = batch.iter().map(Bytes::len).sum::<usize>() / 2;
+                }
+                converted => {
+                    rest.iter_mut().zip(converted?).for_each(|(slot, value)| **slot = value);
+                    rest = &mut rest[count..];
+                }
             }
-            // Batches are bounded so that the webhook's response stays within its limit.
-            if bytes + stored.len() > CONVERSION_BYTES {
-                let full = std::mem::take(&mut waiting);
-                convert_stored(self, conversion, entry, full).await?;
-                bytes = 0;
-            }
-            entry.custom.iter().for_each(|custom| custom.complete_stored(&mut object));
-            bytes += stored.len();
-            waiting.push((stored, object));
         }
-        convert_stored(self, conversion, entry, waiting).await
+        Ok(())
     }
 
     /// Converts one stored record.
@@ -145,36 +162,59 @@ async fn convert_one(
     converted.into_iter().next().ok_or_else(|| ApiError::internal("no objects returned"))
 }
 
-async fn convert_stored(
+/// How many of the first values have at most `bytes` together. The first always counts.
+pub(super) fn count_within<'a>(values: impl Iterator<Item = &'a Bytes>, bytes: usize) -> usize {
+    let mut sum = 0;
+    let fits = |(position, value): &(usize, &Bytes)| {
+        sum += value.len();
+        sum <= bytes || *position == 0
+    };
+    values.enumerate().take_while(fits).count()
+}
+
+fn decode(stored: &[u8]) -> Result<Object, ApiError> {
+    crate::depth::decode(b"", stored, 0).map_err(|error| ApiError::internal(error.to_string()))
+}
+
+/// Converts stored values with one call of the webhook.
+async fn convert_batch(
     reader: &ObjectReader,
-    conversion: &Conversion,
     entry: &Entry,
-    waiting: Vec<(&mut Bytes, Object)>,
-) -> Result<(), ApiError> {
-    let (slots, objects): (Vec<&mut Bytes>, Vec<Object>) = waiting.into_iter().unzip();
-    let converting = conversion.call(reader, objects, &entry.api_version);
-    let converted = Box::pin(converting).await?;
+    mut values: Vec<Bytes>,
+) -> Result<Vec<Bytes>, ApiError> {
+    let Some(conversion) = entry.conversion() else { return Ok(values) };
+    let (mut slots, mut objects) = (Vec::new(), Vec::new());
+    for stored in &mut values {
+        let mut object = decode(stored)?;
+        object::metadata_mut(&mut object).remove("resourceVersion");
+        if object::text(&object, "apiVersion") != entry.api_version {
+            entry.custom.iter().for_each(|custom| custom.complete_stored(&mut object));
+            slots.push(stored);
+            objects.push(object);
+        }
+    }
+    let converted = Box::pin(conversion.call(reader, objects, &entry.api_version)).await?;
     for (slot, object) in slots.into_iter().zip(converted) {
         *slot = value::encode(&object);
     }
-    Ok(())
+    Ok(values)
 }
 
-/// Defaults an object that is still stored in the requested version, although that is no longer the
-/// storage version. Decoding cannot tell it from one that a webhook has converted.
-fn complete_unconverted(entry: &Entry, stored: &mut Bytes) -> Result<(), ApiError> {
-    let Some(custom) = entry.custom.as_ref().filter(|custom| custom.has_defaults) else {
-        return Ok(());
-    };
-    if entry.is_converted_to_store() && is_in_other_version(entry, stored) {
-        let decoded = crate::depth::decode(b"", stored, 0);
-        let mut object = decoded.map_err(|error| ApiError::internal(error.to_string()))?;
-        if object::text(&object, "apiVersion") == entry.api_version {
-            custom.complete_stored(&mut object);
-            *stored = value::encode(&object);
-        }
+/// Whether an object may still be stored in the requested version, although that is no longer the storage
+/// version. It needs defaults then, and decoding cannot tell it from one that a webhook has converted.
+fn lacks_own_defaults(entry: &Entry, stored: &[u8]) -> bool {
+    entry.custom.as_ref().is_some_and(|custom| custom.has_defaults)
+        && entry.is_converted_to_store()
+        && is_in_other_version(entry, stored)
+}
+
+fn completed(entry: &Entry, stored: &Bytes) -> Result<Bytes, ApiError> {
+    let mut object = decode(stored)?;
+    if object::text(&object, "apiVersion") != entry.api_version {
+        return Ok(stored.clone());
     }
-    Ok(())
+    entry.custom.iter().for_each(|custom| custom.complete_stored(&mut object));
+    Ok(value::encode(&object))
 }
 
 fn is_in_other_version(entry: &Entry, value: &[u8]) -> bool {

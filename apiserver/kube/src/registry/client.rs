@@ -3,6 +3,7 @@
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
+use mainstay_net::request::Purpose;
 
 use super::GenericRegistry;
 use crate::catalog::Target;
@@ -22,9 +23,14 @@ impl Client for GenericRegistry {
         object: Object,
         context: &'a WriteContext,
     ) -> Reply<'a> {
-        Box::pin(self.run_anywhere(target, context, async move |own, target, context| {
-            own.create(target, object.clone(), context).await.map(drop)
-        }))
+        Box::pin(self.run_placed(
+            Purpose::Update,
+            target,
+            context,
+            async move |own, target, context| {
+                own.create(target, object.clone(), context).await.map(drop)
+            },
+        ))
     }
 
     fn update<'a>(
@@ -33,10 +39,14 @@ impl Client for GenericRegistry {
         object: Object,
         context: &'a WriteContext,
     ) -> Reply<'a> {
-        Box::pin(self.run_anywhere(target, context, async move |own, target, context| {
-            own.check_tree(target, &object)?;
-            own.update(target, object.clone(), context).await.map(drop)
-        }))
+        Box::pin(self.run_placed(
+            Purpose::Update,
+            target,
+            context,
+            async move |own, target, context| {
+                own.update(target, object.clone(), context).await.map(drop)
+            },
+        ))
     }
 
     fn apply<'a>(
@@ -46,9 +56,12 @@ impl Client for GenericRegistry {
         context: &'a WriteContext,
     ) -> Reply<'a> {
         let body = body.to_vec();
-        Box::pin(self.run_anywhere(target, context, async move |own, target, context| {
-            own.apply(target, &body, context).await.map(drop)
-        }))
+        Box::pin(self.run_placed(
+            Purpose::Update,
+            target,
+            context,
+            async move |own, target, context| own.apply(target, &body, context).await.map(drop),
+        ))
     }
 
     fn delete_as<'a>(
@@ -61,7 +74,7 @@ impl Client for GenericRegistry {
         if let Some(deletion) = deletion.filter(|deletion| deletion.of_collection) {
             return Box::pin(self.delete_all(target, options, deletion, now));
         }
-        Box::pin(self.delete_anywhere(target, options, now, deletion))
+        Box::pin(self.delete_placed(target, options, now, deletion))
     }
 
     fn write(&self, write: Write) -> Reply<'_, Written> {

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::usage::{self, Cost};
+use mainstay_request::Section;
 
 use super::{GenericRegistry, size};
 use crate::admission::ActiveNamespace;
@@ -86,12 +87,16 @@ impl GenericRegistry {
         }
         let write = self.write_of(commit, new.as_deref()).await?;
         let value = write.value.clone();
+        let before = Section::current();
         let written = match attempts.has_permit() {
             true => Box::pin(attempts.submit(&self.storage, vec![Transaction::of(write)]))
                 .await
                 .remove(0),
             false => self.storage.write(write).await,
         };
+        if matches!(written, Ok(Written::Lost(_))) {
+            before.replace_current();
+        }
         Ok(commit.result(value, written.map_err(storage_error)?))
     }
 
@@ -223,7 +228,9 @@ impl GenericRegistry {
         let value = match new {
             Some(new) => {
                 let value = self.reader.encode(commit.entry, new).await?;
-                self.check_size(commit.entry, commit.old.map(|(old, _)| old), new, &value).await?;
+                let old = commit.old.map(|(old, _)| old);
+                self.check_size(commit.entry, old, new, &value).await?;
+                size::check_growth(old, new)?;
                 Some(value)
             }
             None => None,

@@ -6,6 +6,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::{metadata, names, object, value};
+use mainstay_request::Section;
 
 use super::GenericRegistry;
 use super::commit::{Commit, Committed};
@@ -37,7 +38,6 @@ impl GenericRegistry {
         crate::metadata::new_object::wipe_new(&mut object);
         warn_of_repeated_owners(&mut object, context);
         let mut object = target.entry.completed(object);
-        self.check_tree(target, &object)?;
         managed::track_update(target.entry.schema(), target, None, &mut object, context);
         self.create_tracked(target, object, context).await
     }
@@ -73,7 +73,6 @@ impl GenericRegistry {
         // Events expire by themselves, and may be in another etcd than their namespace.
         let namespace = namespace.as_ref().filter(|_| !target.entry.kind.storage.expires);
         check_namespace(target, &mut object)?;
-        self.check_tree(target, &object)?;
         // Only a generated name is retried, which needs a copy of the object.
         if object::meta_text(&object, "generateName").is_empty() {
             return self.create_named(target, namespace, absent, object, context).await;
@@ -108,7 +107,11 @@ impl GenericRegistry {
             return Ok(());
         };
         let context = WriteContext { now: context.now, ..server_context() };
-        match Box::pin(self.create(&target, namespace, &context)).await {
+        let before = Section::current();
+        let created = Box::pin(self.create(&target, namespace, &context)).await;
+        // A repetition of the write finds the namespace.
+        before.replace_current();
+        match created {
             Err(error) if error.status().reason != "AlreadyExists" => Err(error),
             _ => Ok(()),
         }
@@ -145,7 +148,9 @@ impl GenericRegistry {
         {
             errors = validate(target, &trial);
         }
-        errors = self.check_rules(target, &object, None, errors, context).await;
+        if let Some(custom) = &entry.custom {
+            custom.check_rules(&object, None, &mut errors, &context.warnings);
+        }
         let name = object::name(&object).to_owned();
         if errors.is_empty() {
             // The generic rules, for kinds whose own rules do not cover metadata.

@@ -84,7 +84,6 @@ impl<'a> Current<'a> {
             }
         };
         let Some(stored) = found else { return Ok(None) };
-        self.registry.check_stored(&stored)?;
         Ok(Some((self.registry.reader.recall(&self.target.entry, &stored)?, stored)))
     }
 

@@ -96,7 +96,7 @@ impl GenericRegistry {
                 if Admission::is_permanent(&one) {
                     return Ok(());
                 }
-                match self.delete_anywhere(&one, options, now, Some(deletion)).await {
+                match self.delete_placed(&one, options, now, Some(deletion)).await {
                     Err(error) if error.code() != StatusCode::NOT_FOUND => Err(error),
                     _ => Ok(()),
                 }

@@ -20,7 +20,6 @@ mod patched;
 mod read_back;
 #[cfg(test)]
 pub(crate) mod round_trip_tests;
-mod rules;
 mod shared_records;
 mod size;
 pub mod subresources;
@@ -63,8 +62,6 @@ pub(crate) struct GenericRegistry {
     object_bytes: Option<usize>,
     informers: Option<Arc<Informers>>,
     absences: Rc<absences::Absences>,
-    /// Its callers run a write again that a core has ended for its size.
-    moves_large_writes: bool,
 }
 
 /// The settings and the per-core state of the registry and of the parts that it calls.
@@ -84,7 +81,6 @@ impl GenericRegistry {
         let Setup { options, authorizers, policy, admission: settings, extensions, validated } =
             setup;
         let authorization = Authorization {
-            slicer: reader.slicer.clone(),
             authorizers,
             policy,
             lister: reader.clone(),
@@ -115,7 +111,6 @@ impl GenericRegistry {
             object_bytes: None,
             informers: None,
             absences: Rc::default(),
-            moves_large_writes: true,
         }
     }
 
@@ -129,7 +124,6 @@ impl GenericRegistry {
             validated: self.validated.share(),
             informers: self.informers.clone(),
             absences: self.absences.clone(),
-            moves_large_writes: false,
             ..*self
         }
     }

@@ -52,29 +52,13 @@ impl GenericRegistry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        let edit = self.parse_patch(target, kind, body, context)?;
+        let edit = Edit::patch(kind, body, context)?;
         match self.modify(target, &edit, context).await {
             Err(error) if edit.is_apply() && is_misfit(&error) && yaml::has_tag(body) => {
                 Err(ApiError::bad_request(error.status().message.clone()))
             }
             result => result,
         }
-    }
-
-    pub(super) fn parse_patch(
-        &self,
-        target: &Target,
-        kind: PatchKind,
-        body: &[u8],
-        context: &WriteContext,
-    ) -> Result<Edit, ApiError> {
-        let edit = Edit::patch(kind, body, context)?;
-        if let Edit::Apply(Value::Object(tree))
-        | Edit::Patch(Patch { value: Value::Object(tree), .. }) = &edit
-        {
-            self.check_tree(target, tree)?;
-        }
-        Ok(edit)
     }
 
     /// Server-side apply: creates the object or merges the manager's configuration into it.
@@ -107,7 +91,6 @@ impl GenericRegistry {
             _ => {}
         }
         let new = into_object(decoded.value);
-        self.check_defaults(target, &new)?;
         Ok(target.entry.completed_for(&target.subresource, new))
     }
 }

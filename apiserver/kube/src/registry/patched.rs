@@ -93,10 +93,6 @@ impl GenericRegistry {
                 }
             }
         }
-        // The results of `copy` share their memory until they are decoded.
-        if let (PatchKind::Json, Value::Object(tree)) = (patch.kind, &tree) {
-            self.check_tree(target, tree)?;
-        }
         let formatted = || match patch.kind {
             PatchKind::Strategic => go_value(&patch.value),
             _ => touched_text(schema, type_id, &tree, old),
@@ -126,7 +122,6 @@ impl GenericRegistry {
             }
             _ => {}
         }
-        self.check_defaults(target, &new)?;
         Ok(target.entry.completed_for(&target.subresource, new))
     }
 }

@@ -6,10 +6,15 @@
 use bytes::Bytes;
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::{ApiError, Origin};
+use mainstay_machinery::value;
+use mainstay_net::request::{self, Purpose, RequestState};
+use mainstay_request::Stop;
 
 use super::GenericRegistry;
 use crate::catalog::Entry;
 use crate::encoding::smaller_as_protobuf;
+use crate::interruption::fail;
+use crate::limits::COSTLY_UPDATE_GROWTH_BYTES;
 use crate::storage::TOO_LARGE;
 
 impl GenericRegistry {
@@ -42,6 +47,20 @@ impl GenericRegistry {
         ))
         .with_origin(Origin::ObjectSize))
     }
+}
+
+/// Refuses a write that makes an object larger, and has taken more memory than a creation may. The rest of
+/// an update's share is there so that whatever is stored can be changed again.
+pub(super) fn check_growth(old: Option<&Object>, new: &Object) -> Result<(), ApiError> {
+    let peak_bytes = request::with_current(RequestState::peak_bytes).unwrap_or(0);
+    if peak_bytes == 0 {
+        return Ok(());
+    }
+    let (limit_bytes, bytes) = (Purpose::Creation.limit_bytes(), |one| value::encode(one).len());
+    if peak_bytes > limit_bytes && bytes(new) > old.map_or(0, bytes) + COSTLY_UPDATE_GROWTH_BYTES {
+        return Err(fail(Stop::TooLarge { limit_bytes }));
+    }
+    Ok(())
 }
 
 pub(super) fn is_too_large(error: &ApiError) -> bool {

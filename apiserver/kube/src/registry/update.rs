@@ -147,7 +147,6 @@ impl GenericRegistry {
             old
         });
         let old = renumbered.as_ref().unwrap_or(old);
-        self.check_tree(target, new)?;
         let mut new = match change {
             Change::Tracked(new) => new,
             Change::Untracked(new) => tracked(target, &Versions::default(), new, old, context),
@@ -155,7 +154,6 @@ impl GenericRegistry {
         if self.admission.mutate_update(target, &mut new, old, context).await? {
             // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
-            self.check_tree(target, &new)?;
         }
         dedup_owners_after_admission(&mut new, context);
         let mut new = GenericRegistry::prepare(target, new, old, context);
@@ -168,7 +166,9 @@ impl GenericRegistry {
         {
             errors = GenericRegistry::validate_update(target, &trial, old);
         }
-        errors = self.check_rules(target, &new, Some(old), errors, context).await;
+        if let Some(custom) = &entry.custom {
+            custom.check_rules(&new, Some(old), &mut errors, &context.warnings);
+        }
         if Admission::authorizes_parts(target) {
             let verb = if verb == "apply" { "patch" } else { verb };
             let denied = self.admission.authorize_parts(target, verb, [&new, old], &context.user);

@@ -7,25 +7,19 @@ use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::negotiation::Representation;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
+use mainstay_request::Section;
 
 use super::shape::IncludeObject;
 use super::{HttpResponse, lists};
 use crate::catalog::Entry;
-use crate::limits::INLINE_ERROR_BYTES;
 use crate::reader::ObjectReader;
 use crate::storage::Stored;
-use crate::time_slicer::{TimeSlicer, is_wide};
+use crate::time_slicer::TimeSlicer;
 
 /// A response that is not streamed, in a form that can cross threads.
-fn detach(response: HttpResponse) -> Response<bytes::Bytes> {
+pub(crate) fn detach(response: HttpResponse) -> Response<bytes::Bytes> {
     let whole = |body: BoxedBody| body.collect().now_or_never().and_then(Result::ok);
     response.map(|body| whole(body).expect("the body is in memory").to_bytes())
-}
-
-/// Whether sending a stored object takes too long for an executor. A copy never does.
-pub(crate) fn is_slow(entry: &Entry, value: &[u8], representation: Representation) -> bool {
-    is_wide(value)
-        && !(representation == Representation::default() && entry.serves_as_stored(value))
 }
 
 /// Like [`lists::stored`], for an object of any size.
@@ -37,8 +31,9 @@ pub(crate) async fn stored(
     include: IncludeObject,
     now: Now,
 ) -> Result<HttpResponse, ApiError> {
-    if !is_slow(entry, &stored.value, representation) {
-        return lists::stored(reader, entry, stored, representation, include, now);
+    let here = || lists::stored(reader, entry, stored, representation, include, now);
+    if let Some(result) = Section::attempt(here) {
+        return result;
     }
     let stored = stored.clone();
     let responding = reader.in_background(entry, move |reader, entry| {
@@ -53,8 +48,8 @@ pub(crate) async fn error(
     error: ApiError,
     representation: Representation,
 ) -> HttpResponse {
-    if error.status().message.len() <= INLINE_ERROR_BYTES {
-        return super::error(&error, representation);
+    if let Some(response) = Section::attempt(|| super::error(&error, representation)) {
+        return response;
     }
     let responding = slicer.offload(move || detach(super::error(&error, representation)));
     responding.await.map(BoxedBody::full)

@@ -1,5 +1,5 @@
-//! Starts a core's background executor when it is first needed, and keeps its configuration equal to
-//! the core's.
+//! Starts a core's background executors when they are needed, and keeps their configuration equal to
+//! the core's. Each works for one user at a time, so that the kernel divides the CPU among the users.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -9,6 +9,8 @@ use std::rc::Rc;
 use futures_channel::oneshot;
 use futures_util::future::select;
 use mainstay_engine::runtime::{spawn_local, thread};
+use mainstay_net::client_memory::Requester;
+use mainstay_net::request::OFFLOADING_USERS;
 
 use super::Kube;
 use crate::authz::authorizers::Authorizer;
@@ -19,6 +21,8 @@ use crate::storage::bridge::{Bridge, Undecoded};
 /// A background executor, and what it has been told.
 struct Background {
     executor: Executor,
+    /// The user of its latest job.
+    user: usize,
     catalog: Mirror,
     authorizers: Rc<[Authorizer]>,
 }
@@ -26,12 +30,14 @@ struct Background {
 impl Kube {
     /// Lets large work leave this core.
     pub(crate) fn allow_background(self: &Rc<Self>) {
-        let (kube, started) = (Rc::downgrade(self), RefCell::new(None::<Background>));
+        mainstay_net::request::keep_thread_responsive();
+        let (kube, started) = (Rc::downgrade(self), RefCell::new(Vec::new()));
         let _first = self.reader.role.set(Role::Core(Box::new(move || {
             let Some(kube) = kube.upgrade() else { return Executor::new().0 };
-            let mut started = started.borrow_mut();
-            started.take_if(|background| background.executor.has_stopped());
-            started.get_or_insert_with(|| Background::start(&kube)).synced_with(&kube)
+            let (user, started) = (Requester::current().user_id(), &mut started.borrow_mut());
+            mainstay_request::without_request(|| {
+                Background::of(user, started, &kube).synced_with(&kube)
+            })
         })));
     }
 
@@ -46,6 +52,25 @@ impl Kube {
 }
 
 impl Background {
+    /// The executor that works for `user`, or else an idle or a new one. Beyond their limit, users share.
+    fn of<'a>(
+        user: usize,
+        started: &'a mut Vec<Background>,
+        kube: &Rc<Kube>,
+    ) -> &'a mut Background {
+        started.retain(|one| !one.executor.has_stopped());
+        let is_taken = |one: &Background| one.user != user && one.executor.load() > 0;
+        if started.len() < OFFLOADING_USERS && started.iter().all(is_taken) {
+            started.push(Background::start(kube));
+        }
+        let best = started.iter_mut().min_by_key(|one| (one.user != user, one.executor.load()));
+        let best = best.expect("one was started");
+        if !is_taken(best) {
+            best.user = user;
+        }
+        best
+    }
+
     fn start(kube: &Rc<Kube>) -> Background {
         let ((core, jobs_of_core), (executor, jobs)) = (Executor::new(), Executor::new());
         // A core that stops drops its tasks, and with them the sender.
@@ -66,7 +91,7 @@ impl Background {
             kube.admission.extensions.expect_sync(true);
             select(pin!(jobs.serve(&kube.parts())), core_has_stopped).await;
         });
-        Background { executor, catalog: Mirror::default(), authorizers: Rc::from([]) }
+        Background { executor, user: 0, catalog: Mirror::default(), authorizers: Rc::from([]) }
     }
 
     fn synced_with(&mut self, kube: &Kube) -> Executor {

@@ -1,12 +1,11 @@
 //! The [`Storage`] of a background executor, which has its core make each call.
 
-use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use super::{
-    ChangeStream, LocalFuture, Outcomes, Page, RequestScope, SideWrite, Storage, StorageError,
-    Stored, Transaction, Write, WriteQueues, Written, request_scope,
+    ChangeStream, LocalFuture, Outcomes, Page, SideWrite, Storage, StorageError, Stored,
+    Transaction, Write, WriteQueues, Written,
 };
 use crate::executors::Executor;
 
@@ -31,16 +30,10 @@ impl Bridge {
         call: impl AsyncFnOnce(Rc<Undecoded>) -> Result<T, StorageError> + Send + 'static,
     ) -> Pending<'_, T> {
         Box::pin(async {
-            let scope = RequestScope::current();
-            let calling = self.core.run(async move |own: Rc<Undecoded>| {
-                scope.run(pin!(async { (call(own).await, request_scope::has_read_index()) })).await
-            });
-            let (result, has_read_index) =
-                calling.await.map_err(|error| StorageError::Unavailable(error.to_string()))?;
-            if has_read_index {
-                request_scope::note_read_index();
-            }
-            result
+            self.core
+                .run(call)
+                .await
+                .map_err(|error| StorageError::Unavailable(error.to_string()))?
         })
     }
 }

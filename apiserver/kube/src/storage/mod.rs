@@ -39,7 +39,7 @@ pub use self::contention::WriteQueues;
 pub(crate) use self::contention::{Attempts, SharedKey};
 pub use self::error::storage_error;
 pub(crate) use self::error::{TOO_LARGE, Unreadable, corruption};
-pub(crate) use self::request_scope::{RequestScope, forget_read_index, time_left};
+pub(crate) use self::request_scope::{forget_read_index, time_left};
 pub use self::transaction::{Outcomes, SideWrite, Transaction};
 pub(crate) use self::transaction::{PENDING, is_pending};
 

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use bytes::Bytes;
 use futures_util::TryFutureExt as _;
 use mainstay_engine::runtime::yield_now;
+use mainstay_request::Section;
 
 use super::cache::Versions;
 use super::{
@@ -274,6 +275,7 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
     }
 
     fn transact(&self, write: Write, side_writes: Vec<SideWrite>) -> Outcome<'_, Written> {
+        Section::COMMITTED.replace_current();
         match self.transform.changes_writes() {
             true => Box::pin(self.commit(Transaction { write, side_writes })),
             false => self.inner.transact(write, side_writes),
@@ -281,6 +283,7 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
     }
 
     fn transact_in_order(&self, mut transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
+        Section::COMMITTED.replace_current();
         if !self.transform.changes_writes() {
             return self.inner.transact_in_order(transactions);
         }

@@ -11,6 +11,7 @@ use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::value;
+use mainstay_request::Section;
 
 use super::event::{Event, Format};
 use crate::catalog::Entry;
@@ -22,7 +23,6 @@ use crate::reader::encoding_cache::Version;
 use crate::reader::selectable::SelectableFields;
 use crate::reader::selection::Selector;
 use crate::response::encodings::{CachedEncoding, CachingEncoder, shape_code};
-use crate::response::large::is_slow;
 use crate::response::shape::{IncludeObject, ShapeContext, Subject, shape_object};
 use crate::storage::Stored;
 
@@ -74,8 +74,10 @@ impl<'a> EventWriter<'a> {
                 && self.selector.selects_all()
                 && event.is_served_as_stored(self.entry)
         };
-        if !event.is_wide || is_copied() {
-            return self.event_at_once(event);
+        if (!event.is_wide || is_copied())
+            && let Some(result) = Section::attempt(|| self.event_at_once(event))
+        {
+            return result;
         }
         let event = event.clone();
         Box::pin(self.elsewhere(move |writer| writer.event_at_once(&event))).await
@@ -84,7 +86,7 @@ impl<'a> EventWriter<'a> {
     /// Calls `work` with a copy of this writer, on another thread.
     async fn elsewhere<T: Send + 'static>(
         &mut self,
-        work: impl FnOnce(&mut EventWriter<'_>) -> Result<T, ApiError> + Send + 'static,
+        work: impl FnOnce(&mut EventWriter<'_>) -> Result<T, ApiError> + Clone + Send + 'static,
     ) -> Result<T, ApiError> {
         let EventWriter { representation, columns_sent, now_unix_seconds, include, .. } = *self;
         let selector = self.selector.clone();
@@ -147,14 +149,20 @@ impl<'a> EventWriter<'a> {
             && let Some(Stored { key, value, revision, .. }) = objects.next()
         {
             let object = SelectableFields::new(key, value, revision);
-            if is_slow(self.entry, &object.value, self.representation) {
+            let start = out.len();
+            if Section::attempt(|| self.write("ADDED", &object, encoder, out))
+                .transpose()?
+                .is_none()
+            {
+                out.truncate(start);
+                let (key, value) =
+                    (Bytes::copy_from_slice(object.version().key), object.value.clone());
                 let writing = self.elsewhere(move |writer| {
-                    let mut out = Vec::new();
+                    let (object, mut out) =
+                        (SelectableFields::new(key, value, revision), Vec::new());
                     writer.write("ADDED", &object, encoder, &mut out).map(|()| out)
                 });
                 out.extend(Box::pin(writing).await?);
-            } else {
-                self.write("ADDED", &object, encoder, out)?;
             }
         }
         Ok(())
@@ -261,8 +269,8 @@ impl<'a> EventWriter<'a> {
             include: self.include,
         };
         let shaped = shape_object(&context, object, self.representation.shape);
-        self.columns_sent = true;
         write_event(kind, shaped, self.representation.encoding, out);
+        self.columns_sent = true;
     }
 }
 

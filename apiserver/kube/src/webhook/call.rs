@@ -1,5 +1,6 @@
 //! Sends a review to a webhook.
 
+use std::pin::pin;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -11,10 +12,10 @@ use mainstay_net::client::{Bounds, Client, Route};
 
 use super::{Network, ServiceAddress, WebhookClient, WebhookLocation, response};
 use crate::egress::Clients;
-use crate::footprint;
+use crate::interruption::limited;
+use crate::journal::{self, Call};
 use crate::limits::{REVIEW_BUFFER_BYTES, WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
 use crate::storage::time_left;
-use crate::time_slicer::is_large_body;
 
 const AGENT: &str = concat!("mainstay/", mainstay_version::version!());
 
@@ -40,12 +41,14 @@ impl WebhookClient {
     /// Sends a review and returns the response. With `sends_timeout`, the query tells the webhook
     /// how long it has: the timeout, or less if the request's deadline comes first.
     ///
+    /// A repeated write gets the response of its first attempt, and `uid` becomes that of the first review.
+    ///
     /// # Errors
     /// There is no response, or it is not JSON.
     pub(crate) async fn post(
         &self,
         network: &dyn Network,
-        review: &Value,
+        (review, uid): (&Value, &mut String),
         timeout: Duration,
         sends_timeout: bool,
     ) -> Result<Value, String> {
@@ -73,8 +76,9 @@ impl WebhookClient {
         };
         let mut body = Vec::with_capacity(REVIEW_BUFFER_BYTES);
         review.write(&mut body);
+        let review = Bytes::from(body);
         let request =
-            request(&url, &self.authorization, body.into()).map_err(|reason| failed(&reason))?;
+            request(&url, &self.authorization, review.clone()).map_err(|reason| failed(&reason))?;
         let route = Route { address, tls: self.tls.clone() };
         let bounds =
             Bounds { timeout, answer_bytes: WEBHOOK_RESPONSE_BYTES, redirects: WEBHOOK_REDIRECTS };
@@ -82,15 +86,18 @@ impl WebhookClient {
             WebhookLocation::Url { .. } => |all| &all.control_plane,
             WebhookLocation::Service { .. } => |all| &all.cluster,
         };
-        let response = network
-            .fetch(choose, request, route, bounds)
-            .await
-            .map_err(|reason| failed(&reason))?;
-        let is_large = is_large_body(response.body());
-        if is_large {
-            footprint::check(footprint::of_tree(response.body()))
-                .map_err(|error| failed(&error.to_string()))?;
-        }
-        thread::offload_if(is_large, move || response::read(&response)).await
+        let url = self.url("");
+        let call = match journal::take_call(&url, uid, &review) {
+            Some(earlier) => earlier,
+            None => {
+                let response = network.fetch(choose, request, route, bounds).await;
+                Call { url, uid: uid.clone(), review, response }
+            }
+        };
+        journal::record(&call);
+        *uid = call.uid;
+        let response = call.response.map_err(|reason| failed(&reason))?;
+        let reading = pin!(thread::compute(move || response::read(&response)));
+        limited(reading).await.map_err(|error| failed(&error.to_string()))?
     }
 }

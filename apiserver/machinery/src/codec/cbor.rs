@@ -64,6 +64,7 @@ fn write(
     value: &Value,
     out: &mut Encoder<Vec<u8>>,
 ) -> Written {
+    mainstay_request::step();
     match value {
         Value::Null => out.null()?.ok(),
         Value::Bool(value) => out.bool(*value)?.ok(),
@@ -159,6 +160,7 @@ fn cbor_error(error: impl std::fmt::Display) -> DecodeError {
 }
 
 fn read<'b>(decoder: &mut Decoder<'b>, depth: usize) -> Result<Node<'b>, DecodeError> {
+    mainstay_request::step();
     if depth > DEPTH {
         return Err(cbor_error(format!("exceeded max nested level {DEPTH}")));
     }

@@ -47,6 +47,7 @@ pub fn write(schema: &Schema, kind: &FieldKind, value: &Value, out: &mut String)
 
 /// Appends an untyped value, with sorted keys.
 pub fn write_any(value: &Value, out: &mut String) {
+    mainstay_request::step();
     match value {
         Value::Object(members) => {
             write_members(members.iter(), out, |_, value, out| write_any(value, out));
@@ -91,6 +92,7 @@ fn write_members<'a>(
     out: &mut String,
     mut write_value: impl FnMut(&str, &Value, &mut String),
 ) {
+    mainstay_request::step();
     out.push('{');
     for (index, (key, value)) in members.enumerate() {
         if index > 0 {
@@ -104,6 +106,7 @@ fn write_members<'a>(
 }
 
 fn write_list(list: &[Value], out: &mut String, mut write_value: impl FnMut(&Value, &mut String)) {
+    mainstay_request::step();
     out.push('[');
     for (index, value) in list.iter().enumerate() {
         if index > 0 {

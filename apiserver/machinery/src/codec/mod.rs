@@ -5,7 +5,6 @@
 
 mod canonical;
 pub mod cbor;
-mod census;
 mod go_names;
 pub mod json_text;
 pub mod limits;
@@ -19,8 +18,6 @@ mod yaml_scalar;
 pub mod yaml_text;
 
 pub(crate) use canonical::is_canonical_struct;
-#[doc(hidden)]
-pub use census::Census;
 pub use mainstay_json::DecodeError;
 pub use normal::{canonicalize, canonicalize_to_store, forget_empty, normalize};
 pub(crate) use object::FIELD_SETS;

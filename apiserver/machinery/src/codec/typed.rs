@@ -114,6 +114,7 @@ struct Decoder<'s> {
 
 impl Decoder<'_> {
     fn scalar(&mut self, kind: &FieldKind, node: &Node<'_>, at: &Location<'_>) -> Outcome {
+        mainstay_request::step();
         match (kind, node) {
             (FieldKind::Any, node) => Ok(node.to_value()),
             (FieldKind::Quantity, node) => quantity(node),
@@ -143,6 +144,7 @@ impl Decoder<'_> {
         members: impl ExactSizeIterator<Item = (&'d str, &'d S)>,
         parent: &Location<'_>,
     ) -> Outcome {
+        mainstay_request::step();
         let schema = self.schema;
         let type_def = schema.type_def(id);
         // By field index, which is the order of the names. Nulls stay until the end, to find duplicates.
@@ -270,6 +272,7 @@ impl Decoder<'_> {
     }
 
     fn strict(&mut self, what: &str, at: &Location<'_>) {
+        mainstay_request::step();
         if self.quiet > 0 || self.strict_errors.len() >= STRICT_ERRORS {
             return;
         }

@@ -156,6 +156,7 @@ impl<'t> Reader<'t> {
     }
 
     fn next(&mut self) -> Result<(Event<'t>, Span), DecodeError> {
+        mainstay_request::step();
         loop {
             match self.parser.next() {
                 Some(Ok((Event::Comment(..) | Event::Anchor(..), _))) => {}
@@ -216,6 +217,7 @@ impl<'t> Reader<'t> {
 
     /// Accounts for a copy of this many bytes.
     fn copy(&mut self, bytes: usize) -> Result<(), DecodeError> {
+        mainstay_request::step();
         self.copied_bytes += bytes;
         match self.copied_bytes > YAML_COPIED_BYTES {
             true => Err(excessive_aliasing()),

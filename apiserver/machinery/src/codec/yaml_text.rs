@@ -128,6 +128,7 @@ fn push_spaces(out: &mut String, count: usize) {
 }
 
 fn write_scalar(out: &mut String, value: &Value, indent: usize) {
+    mainstay_request::step();
     match value {
         Value::Null => out.push_str("null"),
         Value::Bool(value) => out.push_str(if *value { "true" } else { "false" }),

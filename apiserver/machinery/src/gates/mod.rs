@@ -5,10 +5,11 @@ mod table;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::LazyLock;
 
 #[doc(hidden)]
 pub use self::table::Feature;
+use mainstay_request::Lazy;
+
 use self::table::{Row, Stage, WORDS, rows};
 #[doc(hidden)]
 pub use crate::compat::{Gate, is_on};
@@ -77,7 +78,7 @@ impl fmt::Display for Notice {
 
 impl Default for Gates {
     fn default() -> Gates {
-        static DEFAULT: LazyLock<Gates> = LazyLock::new(|| Gates::of(Release::DEFAULT));
+        static DEFAULT: Lazy<Gates> = Lazy::new(|| Gates::of(Release::DEFAULT));
         *DEFAULT
     }
 }

@@ -1,6 +1,6 @@
 //! Reads `gates.txt`, which has one line for each of Kubernetes' feature gates and documents its own syntax.
 
-use std::sync::LazyLock;
+use mainstay_request::Lazy;
 
 use crate::release::Release;
 
@@ -121,7 +121,7 @@ fn parse_state(text: &str) -> Result<State, String> {
 
 /// All gates, in the order of the table.
 pub(super) fn rows() -> &'static [Row] {
-    static ROWS: LazyLock<Vec<Row>> = LazyLock::new(|| {
+    static ROWS: Lazy<Vec<Row>> = Lazy::new(|| {
         assert!(TABLE.lines().count() <= WORDS * u64::BITS as usize, "one bit for each line");
         let lines = TABLE.lines().enumerate().filter(|(_, line)| !line.starts_with('#'));
         let rows = lines.map(|(number, line)| Row::parse(number, line));

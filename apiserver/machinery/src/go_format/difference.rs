@@ -153,6 +153,7 @@ fn longest_block(
     in_old: (usize, usize),
     in_new: (usize, usize),
 ) -> (usize, usize, usize) {
+    mainstay_request::step();
     let mut best = (in_old.0, in_new.0, 0);
     // For each line of the new text, the length of the block that ends there and at the previous
     // old line.

@@ -220,6 +220,7 @@ pub fn read(kind: &'static str, formatted: &Value) -> Value {
 }
 
 fn read_as(kind: &Kind, formatted: &Value) -> Value {
+    mainstay_request::step();
     match (kind, formatted) {
         (Kind::Optional(kind), formatted) => read_as(kind, formatted),
         (Kind::List(kind), Value::Array(list)) => {

@@ -107,6 +107,7 @@ struct Run {
 
 impl Run {
     fn step(&mut self, operation: &Operation<'_>) -> Result<(), String> {
+        mainstay_request::step();
         match operation.kind() {
             "add" => {
                 let path = operation.pointer("path")?;

@@ -4,7 +4,9 @@
 //! moves to another one. `lifetimes.txt` has a line `TYPE FIELD exists|required RELEASES` for each field
 //! that differs between them.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
+
+use mainstay_request::Lazy;
 
 use super::text::numbered_lines;
 use super::{Field, GroupVersionKind, Names, Resource, Schema, TypeDef, TypeId};
@@ -60,7 +62,7 @@ struct FieldLifetime {
 }
 
 fn field_lifetimes() -> &'static [FieldLifetime] {
-    static ALL: LazyLock<Vec<FieldLifetime>> = LazyLock::new(|| {
+    static ALL: Lazy<Vec<FieldLifetime>> = Lazy::new(|| {
         let parse = |(_, line): (usize, &'static str)| {
             let words: Vec<&str> = line.split(' ').collect();
             let [owner, field, fact @ ("exists" | "required"), releases] = words[..] else {

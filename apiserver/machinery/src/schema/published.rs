@@ -3,14 +3,14 @@
 //! `published.txt` has one line per fact: `TYPE FIELD enum|default JSON`.
 
 use std::collections::HashMap;
-use std::sync::LazyLock;
 
 use mainstay_json::{Value, parser};
+use mainstay_request::Lazy;
 
 use super::{Field, FieldKind, TypeDef};
 
 fn lookup(owner: &TypeDef, field: &Field, keyword: &str) -> Option<Value> {
-    static KEYWORDS: LazyLock<HashMap<[&str; 3], Value>> = LazyLock::new(|| {
+    static KEYWORDS: Lazy<HashMap<[&str; 3], Value>> = Lazy::new(|| {
         let fact = |line: &'static str| {
             let mut words = line.splitn(4, ' ');
             let mut next = || words.next().expect("a line has four words");

@@ -1,10 +1,9 @@
 //! Whom held memory is charged to.
 //!
-//! Each connection has an [`Account`], which is current while its task runs. Accounts add up by
+//! Each connection has an [`Account`], which its requests carry. Accounts add up by
 //! [`User`] across all cores: at first the client's address, and then whom the server has
 //! authenticated.
 
-use std::cell::RefCell;
 use std::collections::HashMap;
 use std::future::poll_fn;
 use std::net::IpAddr;
@@ -19,8 +18,9 @@ use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 use mainstay_runtime::watchdog::{self, Activity};
 
-use super::{Pressure, Standing};
+use super::{Pressure, Requester, Standing};
 use crate::limits;
+use crate::request::{self, RequestScope};
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) enum Name {
@@ -70,6 +70,21 @@ impl User {
         self.bytes.load(Ordering::Relaxed)
     }
 
+    pub(super) fn standing(&self, has_reserve: bool, budget: usize) -> Standing {
+        let is_heavy = self.bytes() >= budget / limits::HEAVY_USER_SHARE;
+        if is_heavy && 2 * self.bytes() >= largest_bytes() {
+            Standing::Largest
+        } else if !is_heavy && has_reserve {
+            Standing::Reserved
+        } else {
+            Standing::Ordinary
+        }
+    }
+
+    pub(super) fn is_authenticated(&self) -> bool {
+        matches!(self.name, Name::Authenticated(_))
+    }
+
     fn describe(&self) -> String {
         match &self.name {
             Name::Address { ip: Some(ip), .. } => ip.to_string(),
@@ -90,7 +105,7 @@ fn largest_bytes() -> usize {
     users.largest.0
 }
 
-/// What one connection holds. Only its core changes it.
+/// What one connection holds.
 #[derive(Debug)]
 pub(crate) struct Account {
     user: Mutex<Arc<User>>,
@@ -105,13 +120,9 @@ pub(crate) struct Account {
     is_dismissed: AtomicBool,
 }
 
-thread_local! {
-    static CURRENT: RefCell<Option<Arc<Account>>> = const { RefCell::new(None) };
-}
-
 /// Calls `read` with the account of the connection that is being served, if any.
 pub(super) fn with_current<T>(read: impl FnOnce(&Arc<Account>) -> T) -> Option<T> {
-    CURRENT.with_borrow(|current| current.as_ref().map(read))
+    request::with_current(|request| request.whole().account.as_ref().map(read)).flatten()
 }
 
 impl Account {
@@ -128,18 +139,16 @@ impl Account {
 
     /// Runs `work` with this account as the current one.
     pub(crate) fn enter<T>(self: &Arc<Account>, work: impl FnOnce() -> T) -> T {
-        let outer = CURRENT.replace(Some(self.clone()));
-        let result = work();
-        CURRENT.set(outer);
-        result
+        RequestScope::of_account(Some(self.clone())).enter(work)
     }
 
     /// Runs the connection's task, which must not panic, until it ends or is dismissed.
     pub(crate) async fn serve(self: Arc<Account>, mut connection: Pin<&mut impl Future>) {
+        let scope = RequestScope::of_account(Some(self.clone()));
         let mut grace: Option<LocalBoxFuture<'static, ()>> = None;
         let describe = || Activity { user: self.user().describe(), ..Activity::default() };
         poll_fn(|context| {
-            let poll = || self.enter(|| connection.as_mut().poll(context));
+            let poll = || scope.enter(|| connection.as_mut().poll(context));
             if watchdog::attribute(poll, describe).is_ready() {
                 return Poll::Ready(());
             }
@@ -150,7 +159,7 @@ impl Account {
             std::task::ready!(grace.get_or_insert_with(begin).poll_unpin(context));
             grace = None;
             self.is_dismissed.store(false, Ordering::Relaxed);
-            if self.enter(super::pressure) == Pressure::Over {
+            if scope.enter(super::pressure) == Pressure::Over {
                 Poll::Ready(())
             } else {
                 Poll::Pending
@@ -166,35 +175,23 @@ impl Account {
     /// Replaces a share of `before` bytes by one of `after`.
     pub(super) fn change(&self, before: usize, after: usize) {
         let piece = limits::ACCOUNT_PIECE_BYTES;
-        let bytes = self.bytes.load(Ordering::Relaxed) - before + after;
-        self.bytes.store(bytes, Ordering::Relaxed);
+        let bytes =
+            self.bytes.fetch_add(after.wrapping_sub(before), Ordering::Relaxed) - before + after;
         let charged = self.charged.load(Ordering::Relaxed);
         if bytes > charged || charged - bytes >= 2 * piece {
             let rounded = bytes.next_multiple_of(piece);
-            self.charged.store(rounded, Ordering::Relaxed);
-            lock(&self.user).bytes.fetch_add(rounded.wrapping_sub(charged), Ordering::Relaxed);
+            let user = lock(&self.user);
+            let charged = self.charged.swap(rounded, Ordering::Relaxed);
+            user.bytes.fetch_add(rounded.wrapping_sub(charged), Ordering::Relaxed);
         }
     }
 
-    pub(super) fn standing(&self, budget: usize) -> Standing {
-        let bytes = lock(&self.user).bytes();
-        let is_heavy = bytes >= budget / limits::HEAVY_USER_SHARE;
-        if is_heavy && 2 * bytes >= largest_bytes() {
-            Standing::Largest
-        } else if !is_heavy && self.has_reserve.load(Ordering::Relaxed) {
-            Standing::Reserved
-        } else {
-            Standing::Ordinary
-        }
+    /// The user of the connection's latest request.
+    pub(crate) fn requester(&self) -> Requester {
+        Requester { user: Some(self.user()), has_reserve: self.has_reserve.load(Ordering::Relaxed) }
     }
 
-    /// Whether the server has authenticated a user who may use the reserve.
-    pub(super) fn is_privileged(&self) -> bool {
-        self.has_reserve.load(Ordering::Relaxed)
-            && matches!(lock(&self.user).name, Name::Authenticated(_))
-    }
-
-    fn identify(&self, name: &str, has_reserve: bool) {
+    fn identify(&self, name: &str, has_reserve: bool) -> Requester {
         self.has_reserve.store(has_reserve, Ordering::Relaxed);
         let mut user = lock(&self.user);
         if !matches!(&user.name, Name::Authenticated(known) if **known == *name) {
@@ -203,6 +200,7 @@ impl Account {
             *user = User::named(Name::Authenticated(name.into()));
             user.bytes.fetch_add(charged, Ordering::Relaxed);
         }
+        Requester { user: Some(user.clone()), has_reserve }
     }
 }
 
@@ -212,11 +210,14 @@ impl Drop for Account {
     }
 }
 
-/// Charges the connection that is being served to `name` from now on, and returns the pressure on
+/// Charges the current request and its connection to `name` from now on, and returns the pressure on
 /// that user.
 #[doc(hidden)]
 pub fn identify(name: &str, has_reserve: bool) -> Pressure {
-    with_current(|account| account.identify(name, has_reserve));
+    request::with_current(|request| {
+        let requester = request.account.as_ref()?.identify(name, has_reserve);
+        request.requester.set(requester).ok()
+    });
     let pressure = super::pressure();
     if pressure == Pressure::Over {
         with_current(|account| account.is_dismissed.store(account.is_late, Ordering::Relaxed));

@@ -190,6 +190,11 @@ where
 
 /// Decodes a request message.
 pub fn decode<Q: Message + Default>(bytes: Bytes) -> Result<Q, Status> {
+    decode_from(bytes)
+}
+
+#[doc(hidden)]
+pub fn decode_from<Q: Message + Default>(bytes: impl bytes::Buf) -> Result<Q, Status> {
     Q::decode(bytes).map_err(|error| {
         Status::new(Code::Internal, format!("grpc: error unmarshalling request: {error}"))
     })

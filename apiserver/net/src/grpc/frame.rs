@@ -13,7 +13,7 @@ use super::gzip::gunzip;
 use super::status::{Code, Status};
 use crate::client_memory::{Pressure, ReservedBytes};
 use crate::limits::{CLIENT_MEMORY_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
-use crate::pace::Pace;
+use crate::pace::MinimumRate;
 use crate::{BoxError, client_memory};
 
 /// The length of the prefix before each message.
@@ -56,7 +56,7 @@ pub struct Messages<B> {
     /// Accounts for an incomplete message.
     reserved: ReservedBytes,
     /// The minimum transfer rate, if any.
-    pace: Option<Pace>,
+    pace: Option<MinimumRate>,
     ended: bool,
     /// The trailers that followed the last message.
     trailers: Option<HeaderMap>,
@@ -86,7 +86,7 @@ where
     /// Like [`new`](Messages::new), and enforces a minimum transfer rate. For callers that read all
     /// messages before they act.
     pub fn paced(body: B, limit: usize) -> Messages<B> {
-        Messages { pace: Some(Pace::default()), ..Messages::new(body, limit) }
+        Messages { pace: Some(MinimumRate::default()), ..Messages::new(body, limit) }
     }
 
     /// Like [`new`](Messages::new), and decompresses the messages that are marked as compressed.

@@ -1,18 +1,14 @@
 //! OpenTelemetry tracing.
 //!
-//! A server begins a [`Span`] for a request and makes it the current one of a [`Scope`]. Work that is
-//! polled in the scope begins children without being passed anything. A span ends when its last clone
+//! A server begins a [`Span`] for a request and gives it to that request's scope. The request's
+//! work then begins children without being passed anything. A span ends when its last clone
 //! is dropped, and a sampled one then joins the queue of its [`Tracer`].
 
 mod context;
 mod export;
 mod otlp;
 
-use std::cell::{Cell, RefCell};
-use std::future::poll_fn;
-use std::pin::Pin;
-use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::UNIX_EPOCH;
 
 use context::SpanContext;
@@ -23,11 +19,7 @@ use otlp::KeyValue;
 use prost::Message as _;
 
 use crate::grpc::{Code, Status};
-
-thread_local! {
-    /// The span of the work that is being polled.
-    static CURRENT: Cell<Option<Span>> = const { Cell::new(None) };
-}
+use crate::request;
 
 pub(crate) fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
@@ -37,19 +29,20 @@ pub(crate) fn random<const N: usize>() -> [u8; N] {
 
 /// One operation of a trace.
 #[derive(Clone)]
-pub struct Span(Rc<Inner>);
+pub struct Span(Arc<Inner>);
 
 struct Inner {
     tracer: Arc<Tracer>,
     context: SpanContext,
     begun_us: u64,
     /// `None` unless the trace is sampled.
-    record: Option<RefCell<otlp::Span>>,
+    record: Option<Mutex<otlp::Span>>,
 }
 
 impl Drop for Inner {
     fn drop(&mut self) {
-        let Some(mut span) = self.record.take().map(RefCell::into_inner) else { return };
+        let Some(span) = self.record.take() else { return };
+        let mut span = span.into_inner().unwrap_or_else(PoisonError::into_inner);
         let now = timer::wall_clock().duration_since(UNIX_EPOCH).unwrap_or_default();
         let took_us = timer::monotonic_us().saturating_sub(self.begun_us);
         span.end_unix_ns = u64::try_from(now.as_nanos()).unwrap_or(u64::MAX);
@@ -114,7 +107,7 @@ impl Span {
     }
 
     fn below_current(kind: i32, name: impl FnOnce() -> String) -> Option<Span> {
-        let Span(parent) = current()?;
+        let Span(parent) = request::with_current(|request| request.span().cloned())??;
         Some(Span::begin(&parent.tracer, Some(&parent.context), kind, timer::monotonic_us(), name))
     }
 
@@ -136,7 +129,7 @@ impl Span {
         };
         let record = context.is_sampled.then(|| {
             let state = context.state.as_ref().and_then(|state| state.to_str().ok());
-            RefCell::new(otlp::Span {
+            Mutex::new(otlp::Span {
                 trace_id: context.trace_id.to_be_bytes().into(),
                 span_id: span_id.to_be_bytes().into(),
                 trace_state: state.unwrap_or_default().to_owned(),
@@ -146,12 +139,12 @@ impl Span {
                 ..otlp::Span::default()
             })
         });
-        Span(Rc::new(Inner { tracer: tracer.clone(), context, begun_us, record }))
+        Span(Arc::new(Inner { tracer: tracer.clone(), context, begun_us, record }))
     }
 
     fn record(&self, edit: impl FnOnce(&mut otlp::Span)) {
         if let Some(record) = &self.0.record {
-            edit(&mut record.borrow_mut());
+            edit(&mut record.lock().unwrap_or_else(PoisonError::into_inner));
         }
     }
 
@@ -171,9 +164,9 @@ impl Span {
         self.0.context.write(headers);
     }
 
-    /// Makes this the current span of the [`Scope`] that is being polled. Call it only in one.
+    /// Makes this the span of the current request.
     pub fn enter(self) {
-        CURRENT.set(Some(self));
+        request::with_current(|request| request.span.set(self));
     }
 
     /// Adds an attribute.
@@ -218,78 +211,6 @@ impl Span {
     }
 }
 
-fn current() -> Option<Span> {
-    let span = CURRENT.take();
-    CURRENT.set(span.clone());
-    span
-}
-
-/// A span as another thread knows it.
-#[doc(hidden)]
-pub struct Parent(Option<(Arc<Tracer>, SpanContext)>);
-
-impl Parent {
-    /// The current span, if there is one.
-    pub fn current() -> Parent {
-        Parent(current().map(|Span(span)| (span.tracer.clone(), span.context.clone())))
-    }
-
-    /// A scope in which new spans are children of this one.
-    pub fn into_scope(self) -> Scope {
-        let span = self.0.map(|(tracer, context)| {
-            Span(Rc::new(Inner { tracer, context, begun_us: 0, record: None }))
-        });
-        Scope { is_traced: span.is_some(), span }
-    }
-}
-
-/// Holds the current span of a task between its polls.
-pub struct Scope {
-    is_traced: bool,
-    span: Option<Span>,
-}
-
-impl Scope {
-    /// A scope without a span yet. Unless `is_traced`, it does nothing.
-    pub fn new(is_traced: bool) -> Scope {
-        Scope { is_traced, span: None }
-    }
-
-    /// A scope for work that the current span's task leaves to another one.
-    pub fn inherited() -> Scope {
-        let span = current();
-        Scope { is_traced: span.is_some(), span }
-    }
-
-    /// Polls `work` with this scope's span as the current one.
-    pub fn run<'a, F: Future>(
-        &'a mut self,
-        mut work: Pin<&'a mut F>,
-    ) -> impl Future<Output = F::Output> {
-        /// Also after a panic, the span must not stay current for other tasks.
-        struct Leave<'a>(&'a mut Option<Span>, Option<Span>);
-
-        impl Drop for Leave<'_> {
-            fn drop(&mut self) {
-                *self.0 = CURRENT.replace(self.1.take());
-            }
-        }
-
-        poll_fn(move |context| {
-            let _leave = self.is_traced.then(|| {
-                let outer = CURRENT.replace(self.span.take());
-                Leave(&mut self.span, outer)
-            });
-            work.as_mut().poll(context)
-        })
-    }
-
-    /// The span that was entered.
-    pub fn into_span(self) -> Option<Span> {
-        self.span
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::pin::pin;
@@ -305,14 +226,13 @@ mod tests {
         let tracer = Tracer::new(Collector::Unix("unused".into()), None, rate, "test", "");
         let (mut incoming, mut outgoing) = (HeaderMap::new(), HeaderMap::new());
         incoming.insert("traceparent", format!("{PARENT}-{flags}").parse().unwrap());
-        let mut scope = Scope::new(true);
+        let scope = request::RequestScope::begin();
         let work = async {
             Span::server(&tracer, &incoming, is_trusted, 0, || "\u{e9}".repeat(9999)).enter();
             Span::http_client(&Method::POST, &Uri::default(), &mut outgoing).unwrap();
         };
         scope.run(pin!(work)).now_or_never().unwrap();
         assert!(Span::child(String::new).is_none(), "the span is current outside its scope");
-        drop(scope);
         let spans =
             tracer.queue().drain(..).map(|span| otlp::Span::decode(span).unwrap()).collect();
         (outgoing["traceparent"].to_str().unwrap().to_owned(), spans)

@@ -16,6 +16,7 @@ pub use mainstay_runtime::meter::{Cost, add};
 pub use stored::{key_prefix, set_resource_names};
 
 use crate::limits::{USAGE_AGENT_BYTES, USAGE_NAME_BYTES};
+use crate::request;
 
 /// The user of a connection or request that is not authenticated, or not yet.
 pub const UNAUTHENTICATED: &str = "(unauthenticated)";
@@ -57,6 +58,12 @@ pub fn charge(labels: Labels<'_>) {
     if !meter::with_current(|current| current.is_some_and(is_it)) {
         meter::charge_to(&table::meter_of(labels));
     }
+    request::with_current(|request| request.cpu.set(meter::current()?).ok());
+}
+
+/// Charges the calling task under the labels of a meter, which may be another executor's.
+pub(crate) fn charge_like(other: &Meter) {
+    meter::charge_to(&table::meter_of(other.labels.each_ref().map(|label| &**label)));
 }
 
 /// The resource of a path that names none: its first segment.

@@ -24,10 +24,9 @@ pub(crate) mod scheduling;
 pub(crate) mod storage;
 mod storagemigration;
 
-use std::sync::LazyLock;
-
 use mainstay_machinery::metadata::{MetadataRules, finalizer_warnings};
 use mainstay_machinery::patch::apply::FieldFilter;
+use mainstay_request::Lazy;
 
 use crate::changes;
 use crate::kind::{Generation, Kind, Protected, Status, Update};
@@ -129,8 +128,7 @@ fn status_owning_metadata(
     subresource: &str,
     change: changes::Change,
 ) -> Option<&'static FieldFilter> {
-    static NO_SPEC: LazyLock<FieldFilter> =
-        LazyLock::new(|| FieldFilter::except_fields(&[&["spec"]]));
+    static NO_SPEC: Lazy<FieldFilter> = Lazy::new(|| FieldFilter::except_fields(&[&["spec"]]));
     (subresource == "status" && !change.applies()).then(|| &*NO_SPEC)
 }
 

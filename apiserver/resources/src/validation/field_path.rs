@@ -31,6 +31,7 @@ impl FieldPath {
 
     /// With `[key]`.
     pub(super) fn key(&self, key: &str) -> FieldPath {
+        mainstay_request::step();
         let mut path = self.clone();
         path.push("[");
         path.push(key);
@@ -40,6 +41,7 @@ impl FieldPath {
 
     /// With `[index]`.
     pub(super) fn index(&self, index: usize) -> FieldPath {
+        mainstay_request::step();
         match "0123456789".get(index..=index) {
             Some(digit) => self.key(digit),
             None => self.key(&index.to_string()),

@@ -115,7 +115,10 @@ impl Replica {
         assert!(std::mem::take(&mut historical.reading), "one range is read at a time");
         historical.records += outcome.as_ref().map_or(0, |response| response.records.len());
         historical.outcomes.push(outcome);
-        if !response_room::fits(historical.records * RESPONSE_RECORD_BYTES) {
+        if !response_room::fits(
+            historical.records * RESPONSE_RECORD_BYTES,
+            self.shared.memory_room_bytes(),
+        ) {
             let count = historical.outcomes.len() + std::mem::take(&mut historical.waiting).len();
             historical.outcomes = vec![Err(response_room::no_room()); count];
         }

@@ -262,6 +262,7 @@ impl Coordinator {
                         transaction,
                         view,
                         committed,
+                        room_bytes: shared.memory_room_bytes(),
                     });
                     return self.start_offloaded(outbox);
                 }

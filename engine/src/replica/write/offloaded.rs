@@ -28,6 +28,8 @@ pub struct OffloadedEvaluation {
     pub(crate) transaction: Transaction,
     pub(crate) view: mvcc::Gathered,
     pub(crate) committed: Revision,
+    /// What is left of the memory budget.
+    pub(crate) room_bytes: usize,
 }
 
 /// The result of an [`OffloadedEvaluation`].
@@ -61,12 +63,12 @@ pub(crate) struct Settled {
 impl OffloadedEvaluation {
     /// Evaluates. May take seconds for millions of keys.
     pub fn run(self) -> OffloadedResult {
-        let OffloadedEvaluation { job, transaction, view, committed } = self;
+        let OffloadedEvaluation { job, transaction, view, committed, room_bytes } = self;
         let view = view.ready();
         let evaluate = || mvcc::evaluate(&view, committed, || PLACEHOLDER_REVISION, &transaction);
         let refused = |error| Evaluation { result: Err(error), changes: Vec::new(), visible_at: 0 };
         let Evaluation { result, changes, visible_at } =
-            response_room::limited(evaluate).unwrap_or_else(refused);
+            response_room::limited(room_bytes, evaluate).unwrap_or_else(refused);
         let mut done = OffloadedResult { job, result, visible_at, changes, deletion: None };
         let is_deletion =
             |change: &Change| change.record.is_tombstone() && change.previous.is_some();

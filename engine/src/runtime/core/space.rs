@@ -1,10 +1,11 @@
-//! Publishes how full the disk is.
+//! Publishes how full the disk and the memory budget are.
 
 use super::CoreState;
 
 impl CoreState {
     /// Runs at every tick of core 0, and after every WAL write while space is low.
     pub(super) fn check_space(&self) {
+        self.shared.set_memory_room_bytes(crate::runtime::memory::room_bytes());
         let Some((mut space, has_failed)) = self.wal.as_ref().and_then(|wal| wal.space()) else {
             return;
         };

@@ -8,7 +8,7 @@ use super::MAPS;
 use crate::support::{MERGE, Server, metric, patch};
 
 fn wide() -> Map<String, Value> {
-    (0..9000).map(|key| (format!("k{key}"), json!(""))).collect()
+    (0..30_000).map(|key| (format!("k{key}"), json!(""))).collect()
 }
 
 #[test]
@@ -45,6 +45,7 @@ fn a_write_leaves_the_core_whatever_makes_it_large() {
     assert_eq!((grown.status, grown.head.matches("\"grown\"").count()), (201, 1));
     assert_eq!(grown.json()["data"], json!(wide()));
     assert_eq!(moved(), [3]);
+    assert_eq!(webhook.asked().len(), 1);
 
     // The garbage collector and the deletion of a collection meet large objects too.
     assert_eq!(client.ask("DELETE", &format!("{MAPS}/small"), "", None).status, 200);
@@ -78,4 +79,48 @@ fn a_large_write_is_validated_by_the_current_definition() {
         );
         assert_eq!((changed.status, client.post(THINGS, &thing).status), (200, status));
     }
+}
+
+/// The reviews have a generated volume name and a time, and the second webhook's response moves the write.
+#[test]
+fn a_write_that_moves_calls_no_webhook_again_and_stores_what_they_saw() {
+    let webhook = Webhook::start(&["127.0.0.1"], |path, review| {
+        let is_last = path.starts_with("/last");
+        std::thread::sleep(std::time::Duration::from_millis(if is_last { 0 } else { 1100 }));
+        let patch = match is_last {
+            true => json!([{"op": "add", "path": "/metadata/labels", "value": wide()}]),
+            false => {
+                json!([{"op": "add", "path": "/metadata/annotations", "value": {"volume": review["request"]["object"]["spec"]["volumes"][0]["name"]}}])
+            }
+        };
+        verdict(
+            review,
+            true,
+            &json!({"patchType": "JSONPatch", "patch": base64(&patch.to_string())}),
+        )
+    });
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect().patiently();
+    client
+        .create("/api/v1/namespaces/default/serviceaccounts", &json!({"metadata": {"name": "a"}}));
+    let hooks = ["first", "last"].map(|name| json!({
+        "name": format!("{name}.example.com"), "sideEffects": "None", "admissionReviewVersions": ["v1"],
+        "clientConfig": {"url": format!("https://127.0.0.1:{}/{name}", webhook.port), "caBundle": base64(&webhook.authority)},
+        "rules": [{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["pods"]}],
+    }));
+    client.create(
+        "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations",
+        &json!({"metadata": {"name": "a"}, "webhooks": hooks}),
+    );
+    let spec = json!({"serviceAccountName": "a", "containers": [{"name": "a", "image": "a"}]});
+    let pod = client.create(
+        "/api/v1/namespaces/default/pods",
+        &json!({"metadata": {"generateName": "a"}, "spec": spec}),
+    );
+    assert_eq!(metric(&mut client, "mainstay_background_writes_total", "pods"), [1]);
+    assert_eq!(webhook.asked().len(), 2);
+    assert_eq!(
+        pod["metadata"]["annotations"]["volume"].as_str().unwrap(),
+        pod["spec"]["volumes"][0]["name"]
+    );
 }

@@ -2,33 +2,20 @@
 
 use mainstay_tests::api::Connection;
 use mainstay_tests::http;
-use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
+use super::{TABLE, THINGS, define, definition_of_things, thing};
 use crate::support::{MERGE, Server, patch};
 
-const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-const THINGS: &str = "/apis/example.com/v1/things";
 const REVISIONS: &str = "/apis/apps/v1/namespaces/default/controllerrevisions";
-const TABLE: &str = "Accept: application/json;as=Table;g=meta.k8s.io;v=v1\r\n";
 
 fn nested(levels: usize, inner: &str) -> String {
     r#"{"a": "#.repeat(levels) + inner + &" }".repeat(levels)
 }
 
 fn define_things(client: &mut Connection, spec: Value) {
-    let schema = json!({"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}});
-    let definition = json!({"metadata": {"name": "things.example.com"}, "spec": {
-        "group": "example.com", "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"},
-        "versions": [{"name": "v1", "served": true, "storage": true, "schema": schema}],
-    }});
-    assert_eq!(client.post(DEFINITIONS, &definition).status, 201);
-    wait_for("things are served", || client.get(THINGS).status == 200);
-}
-
-fn thing(spec: Value) -> Value {
-    json!({"apiVersion": "example.com/v1", "kind": "Thing", "metadata": {"name": "a"}, "spec": spec})
+    define(client, &definition_of_things(&spec, &json!({})));
 }
 
 #[test]

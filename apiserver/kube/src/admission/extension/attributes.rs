@@ -3,7 +3,6 @@
 use std::cell::{Cell, OnceCell};
 use std::rc::Rc;
 
-use mainstay_cel::Budget;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -13,7 +12,6 @@ use mainstay_machinery::status::{ApiError, Named};
 use crate::admission::Admission;
 use crate::authn::User;
 use crate::catalog::{Entry, Target};
-use crate::limits::INLINE_CEL_COST;
 use crate::write_context::Warnings;
 
 #[doc(hidden)]
@@ -59,8 +57,6 @@ pub struct AdmissionRequest<'a, S: ?Sized = dyn AsRef<Admission> + 'a> {
     namespace: OnceCell<Rc<Object>>,
     /// The last result of [`request`](Self::request) in the version of the target.
     described: Cell<Option<Object>>,
-    /// The work that expressions may still do on the executor.
-    pub(super) inline_budget: Cell<Budget>,
     /// Leads to the admission chain. Its name is a released one.
     pub registry: S,
 }
@@ -106,7 +102,6 @@ impl<'a, S> AdmissionRequest<'a, S> {
             equivalents: OnceCell::new(),
             namespace: OnceCell::new(),
             described: Cell::new(None),
-            inline_budget: Cell::new(Budget::new(INLINE_CEL_COST)),
         }
     }
 }

@@ -94,6 +94,7 @@ impl<T> ConfigCache<T> {
     fn refresh(&self) {
         let generation = self.published.generation.load(Ordering::Acquire);
         if generation != self.generation.get() {
+            let _for_all_requests = mainstay_request::Unmetered::begin();
             let newest =
                 self.published.newest.lock().unwrap_or_else(PoisonError::into_inner).clone();
             let copy = |parts: &[Option<MakeCopy<T>>]| {

@@ -7,7 +7,6 @@ use mainstay_machinery::patch::apply::check_managed_fields;
 use super::attributes::AdmissionRequest;
 use crate::admission::Admission;
 use crate::catalog::Entry;
-use crate::time_slicer::{is_large, is_large_value};
 
 const BAD_MANAGERS: &str = ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests: ";
 
@@ -31,32 +30,22 @@ impl<S: AsRef<Admission> + ?Sized> AdmissionRequest<'_, S> {
         Ok(changed)
     }
 
-    /// Calls `apply` with `before` and `patch`, and decodes its result, on another thread if they
-    /// are large. Returns `None` if the object is unchanged.
-    pub(crate) async fn patched<E: Send + 'static>(
+    /// Calls `apply` with `before` and `patch`, and decodes its result. Returns `None` if the object is
+    /// unchanged.
+    pub(crate) fn patched<E>(
         &self,
         entry: &Entry,
         before: &Object,
         patch: &Value,
-        apply: impl FnOnce(&Entry, &Object, &Value) -> Result<Option<Value>, E> + Send + 'static,
+        apply: impl FnOnce(&Entry, &Object, &Value) -> Result<Option<Value>, E>,
     ) -> Result<Option<Object>, ChangeError<E>> {
-        let has_own_kind = self.has_own_kind(entry);
-        let work = move |entry: &Entry, before: &Object, patch: &Value| {
-            let Some(changed) = apply(entry, before, patch).map_err(ChangeError::Patch)? else {
-                return Ok((None, None));
-            };
-            let (changed, warning) =
-                decode(entry, has_own_kind, before, changed).map_err(ChangeError::Decode)?;
-            Ok(((changed != *before).then_some(changed), warning))
+        let Some(changed) = apply(entry, before, patch).map_err(ChangeError::Patch)? else {
+            return Ok(None);
         };
-        let (changed, warning) = if is_large(before) || is_large_value(patch) {
-            let (entry, before, patch) = (entry.detached(), before.clone(), patch.clone());
-            self.admission().slicer.offload(move || work(&entry, &before, &patch)).await?
-        } else {
-            work(entry, before, patch)?
-        };
+        let (changed, warning) = decode(entry, self.has_own_kind(entry), before, changed)
+            .map_err(ChangeError::Decode)?;
         warning.into_iter().for_each(|warning| self.notes.add(warning));
-        Ok(changed)
+        Ok((changed != *before).then_some(changed))
     }
 
     fn has_own_kind(&self, entry: &Entry) -> bool {

@@ -36,12 +36,12 @@ pub(super) async fn change(
     let patch = patch.await.map_err(MutationError::Failed)?;
     let is_apply = matches!(policy.mutations[index], Mutation::Apply(_));
     let kind = request.kind_in(entry);
-    let patching =
+    let patched =
         request.patched(entry, object, &patch, move |entry, object, patch| match is_apply {
             true => apply(entry, &kind, object, patch).map(Some),
             false => apply_json_patch(object, patch),
         });
-    patching.await.map_err(|error| match error {
+    patched.map_err(|error| match error {
         ChangeError::Patch(reason) => MutationError::Failed(reason),
         ChangeError::Decode(reason) => MutationError::Rejected(ApiError::internal_error(&reason)),
     })

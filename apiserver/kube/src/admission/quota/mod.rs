@@ -15,6 +15,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::request::RequestScope;
 
 use self::count::count;
 use self::usage::{Amounts, add, missing_resources, usage};
@@ -23,7 +24,7 @@ use super::attempt::is_pod;
 use crate::catalog::Target;
 use crate::client::Client;
 use crate::lister::{Read, View};
-use crate::storage::{RequestScope, Stored, is_pending};
+use crate::storage::{Stored, is_pending};
 use crate::write_context::{WriteContext, server_context};
 
 pub(crate) use self::count::Counts;
@@ -107,7 +108,9 @@ pub async fn recount(client: &dyn Client, quota: &Target) -> Result<bool, ApiErr
             let Some((quota, _)) = client.find(&of_quota).await? else { return Ok(None) };
             count(client.lister(), None, &quota).await.map(|used| Some((quota, used)))
         };
-        let Some((quota, used)) = RequestScope::current().run(pin!(counting)).await? else {
+        let request = RequestScope::current();
+        request.share_read_index();
+        let Some((quota, used)) = request.run(pin!(counting)).await? else {
             return Ok(true);
         };
         let known = read(object::at(&quota, &["status", "used"]));

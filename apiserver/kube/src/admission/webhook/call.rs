@@ -62,7 +62,13 @@ pub(super) async fn call(
     versioned: &VersionedObjects,
 ) -> Result<Verdict, CallError> {
     let begun_us = timer::monotonic_us();
-    let verdict = send_review(hook, kind, request, versioned).await;
+    let new_uid = request.admission().network.random().uuid();
+    let mut uid = new_uid.clone();
+    let verdict = send_review(hook, kind, request, versioned, &mut uid).await;
+    if uid != new_uid {
+        // The first attempt of this write has made the call.
+        return verdict;
+    }
     let end = match &verdict {
         Ok(_) => Outcome::Allowed,
         Err(CallError::Rejected(error)) => Outcome::Rejected(error.status().code),
@@ -78,6 +84,7 @@ async fn send_review(
     kind: Kind,
     request: &AdmissionRequest<'_>,
     versioned: &VersionedObjects,
+    uid: &mut String,
 ) -> Result<Verdict, CallError> {
     if request.dry_run && !hook.takes_dry_runs {
         let reason = format!("admission webhook {} does not support dry run", quoted(&hook.name));
@@ -87,8 +94,7 @@ async fn send_review(
         let reason = "could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)";
         return Err(CallError::failed(hook, reason));
     };
-    let uid = request.admission().network.random().uuid();
-    let body = review::review_request(version, &uid, request, versioned);
+    let body = review::review_request(version, uid, request, versioned);
     let credentials = match kind {
         Kind::Mutating => &request.admission().settings.mutating_credentials,
         Kind::Validating => &request.admission().settings.validating_credentials,
@@ -96,14 +102,15 @@ async fn send_review(
     let identified =
         credentials.of(&hook.client().authority()).map(|user| hook.client().with(user));
     let client = identified.as_ref().unwrap_or(hook.client());
-    let response = client.post(&*request.admission().network, &body, hook.timeout, true).await;
+    let response =
+        client.post(&*request.admission().network, (&body, uid), hook.timeout, true).await;
     let response = response.and_then(|response| match review::unreadable(version, &response) {
         Some(reason) => Err(reason),
         None => Ok(response),
     });
     let response = response
         .map_err(|reason| CallError::failed(hook, format!("failed to call webhook: {reason}")))?;
-    let verdict = review::verdict(kind, version, &uid, &response).map_err(|reason| {
+    let verdict = review::verdict(kind, version, uid, &response).map_err(|reason| {
         CallError::failed(hook, format!("received invalid webhook response: {reason}"))
     })?;
     for (key, value) in &verdict.annotations {

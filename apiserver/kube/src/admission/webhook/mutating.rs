@@ -1,13 +1,14 @@
 //! Calls mutating webhooks one at a time, ordered by configuration name. Each sees the result of
 //! the previous one.
 
+use std::pin::pin;
+
 use mainstay_engine::runtime::thread;
 use mainstay_json::Value;
 use mainstay_json::node::Node;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::json as json_patch;
 use mainstay_machinery::status::{ApiError, quoted};
-use mainstay_net::client_memory::Requester;
 
 use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
@@ -16,8 +17,7 @@ use crate::admission::extension::attributes::{AdmissionRequest, Objects, Version
 use crate::admission::extension::changes::ChangeError;
 use crate::admission::extension::json_in_order;
 use crate::admission::extension::reinvocation::Rounds;
-use crate::footprint;
-use crate::time_slicer::is_large_body;
+use crate::interruption::limited;
 
 /// Calls every matching webhook. Returns whether the object changed. `object` is `None` for a
 /// delete.
@@ -93,19 +93,11 @@ async fn patched(
     let undecodable = |reason: String| {
         CallError::failed(hook, format!("received undecodable patch in webhook response: {reason}"))
     };
-    let is_large = is_large_body(&patch.bytes);
-    let _reservation = match is_large {
-        true => Some(
-            footprint::reserve(&Requester::current(), footprint::of_tree(&patch.bytes))
-                .await
-                .map_err(CallError::Rejected)?,
-        ),
-        false => None,
-    };
     let bytes = patch.bytes.clone();
     let parse = move || mainstay_json::parser::parse(&bytes).map(Node::into_value);
-    let operations = thread::offload_if(is_large, parse)
+    let operations = limited(pin!(thread::compute(parse)))
         .await
+        .map_err(CallError::Rejected)?
         .map_err(|error| undecodable(error.to_string()))?;
     if operations.as_array().is_some_and(Vec::is_empty) || operations.is_null() {
         return Ok(None);
@@ -129,11 +121,11 @@ async fn patched(
             format!("unsupported patch type {}", quoted(&patch.kind)),
         ));
     }
-    let patching =
+    let patched =
         request.patched(&versioned.entry, object, &operations, |_, object, operations| {
             json_patch::apply(&Value::Object(object.clone()), operations).map(Some)
         });
-    let changed = patching.await.map_err(|error| match error {
+    let changed = patched.map_err(|error| match error {
         ChangeError::Patch(json_patch::JsonPatchError::Decode(reason)) => undecodable(reason),
         ChangeError::Patch(other) => internal(&other.to_string()),
         ChangeError::Decode(reason) => internal(&reason),

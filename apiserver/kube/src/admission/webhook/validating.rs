@@ -2,6 +2,7 @@
 
 use futures_util::future::join_all;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::Section;
 
 use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
@@ -23,7 +24,11 @@ pub async fn run(
         // Boxed because the call's future is large.
         Box::pin(invoke(index, hook, request, versioned))
     });
-    join_all(calls).await.into_iter().collect()
+    // The write stays on this executor meanwhile, because a call that is in flight could only be made again.
+    let before = Section::current().without_slice().replace_current();
+    let results = join_all(calls).await;
+    before.replace_current();
+    results.into_iter().collect()
 }
 
 async fn invoke(

@@ -98,7 +98,7 @@ impl ResourceRequest<'_> {
         all.retain(|one| selection.matches_object(one));
         if self.call.info.verb == "get" {
             let one = all.pop().ok_or_else(|| self.target.not_found())?;
-            return self.response(StatusCode::OK, one);
+            return self.response(StatusCode::OK, one).await;
         }
         let representation = self.call.representation(Offer::Resource)?;
         let include = IncludeObject::read(&self.call.query);

@@ -25,7 +25,7 @@ use crate::response::encodings::{CachedEncoding, CachingEncoder, shape_code};
 use crate::response::segments::Segments;
 use crate::response::shape::{ShapeContext, shape_item, shape_list};
 use crate::storage::Stored;
-use crate::time_slicer::{Pace, is_wide};
+use crate::time_slicer::Pace;
 
 /// In indented JSON items lie two levels deep.
 const NEW_LINE: &[u8] = b"\n    ";
@@ -88,25 +88,19 @@ impl Items {
         self.style.representation == Representation::default()
     }
 
-    /// Whether an item takes too long for the executor.
-    pub(super) fn is_slow(&self, stored: &Stored) -> bool {
-        is_wide(&stored.value) && !self.is_copied(stored)
-    }
-
-    /// Calls `work` with an item, on another thread if that [`is_slow`](Self::is_slow).
+    /// Calls `work` with an item, on another thread if that takes long.
     pub(super) async fn compute<T: Send + 'static>(
         &self,
         pace: &mut Pace<'_>,
         stored: &Stored,
         work: fn(&Items, &Stored) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
-        if self.is_slow(stored) {
-            pace.pause();
-            return Box::pin(self.elsewhere(stored, move |items, stored| work(items, stored)))
-                .await;
+        match pace.attempt(stored.value.len(), || work(self, stored)).await {
+            Some(result) => result,
+            None => {
+                Box::pin(self.elsewhere(stored, move |items, stored| work(items, stored))).await
+            }
         }
-        pace.step(stored.value.len()).await;
-        work(self, stored)
     }
 
     /// Like [`write`](Self::write), on another thread.
@@ -123,7 +117,7 @@ impl Items {
     async fn elsewhere<T: Send + 'static>(
         &self,
         stored: &Stored,
-        work: impl FnOnce(&mut Items, &Stored) -> Result<T, ApiError> + Send + 'static,
+        work: impl FnOnce(&mut Items, &Stored) -> Result<T, ApiError> + Clone + Send + 'static,
     ) -> Result<T, ApiError> {
         let (stored, Items { style, encoder, written_size, .. }) = (stored.clone(), self);
         let (style, encoder, written_size) = (*style, *encoder, *written_size);
@@ -145,12 +139,13 @@ impl Items {
             let mut items = Items { reader, entry, written_size: usize::from(!is_first), ..*self };
             let (mut out, mut pace) = (BytesMut::new(), self.reader.slicer.pace());
             for stored in &objects {
-                if items.is_slow(stored) {
-                    pace.pause();
-                    out.put(Box::pin(items.write_elsewhere(stored)).await?);
-                } else {
-                    pace.step(stored.value.len()).await;
-                    items.write(stored, &mut out)?;
+                let start = out.len();
+                match pace.attempt(stored.value.len(), || items.write(stored, &mut out)).await {
+                    Some(result) => result?,
+                    None => {
+                        out.truncate(start);
+                        out.put(Box::pin(items.write_elsewhere(stored)).await?);
+                    }
                 }
             }
             Ok(out.into())

@@ -16,12 +16,12 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::Section;
 
 use self::items::Items;
 use self::writer::ListWriter;
 use super::shape::{IncludeObject, ShapeContext, Subject, shape_list, shape_object};
 use crate::catalog::{Entry, Target};
-use crate::limits::INLINE_BODY_BYTES;
 use crate::reader::ObjectReader;
 use crate::reader::encoding_cache::Version;
 use crate::reader::list::{ListHead, ListReader};
@@ -210,17 +210,16 @@ async fn from_trees(
     while let Some(chunk) = chunks.next_chunk().await? {
         objects.extend(chunk);
     }
-    let is_slow =
-        objects.iter().map(|stored| stored.value.len()).sum::<usize>() > INLINE_BODY_BYTES;
+    let objects = std::sync::Arc::new(objects);
     let encode = move |reader: &ObjectReader, entry: &Entry| {
         let tree = |stored| SelectableFields::of(stored).for_shape(reader, entry, shape);
         let trees = objects.iter().map(tree).collect::<Result<_, _>>()?;
-        let list = shape_list(&context(entry, include, now), metadata, trees, shape);
+        let list = shape_list(&context(entry, include, now), metadata.clone(), trees, shape);
         Ok(encoding::encode_value(&Value::Object(list), encoding, pretty))
     };
-    match is_slow {
-        true => reader.in_background(entry, |reader, entry| encode(reader, entry)).await,
-        false => encode(reader, entry),
+    match Section::attempt(|| encode(reader, entry)) {
+        Some(result) => result,
+        None => reader.in_background(entry, move |reader, entry| encode(reader, entry)).await,
     }
 }
 

@@ -21,6 +21,7 @@ use mainstay_machinery::request::negotiation::Encoding;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::client_memory::ReservedBytes;
 use mainstay_net::{BoxError, BoxedBody};
+use mainstay_request::{Section, Unmetered};
 
 use super::Style;
 use super::items::Items;
@@ -211,46 +212,51 @@ impl ListWriter {
 
     /// At least one item, of those that were read.
     async fn next_part(&mut self) -> Result<Bytes, ApiError> {
-        if self.next_is_slow() {
-            let stored = self.rest.next().expect("it was just seen");
-            let part = Box::pin(self.items.write_elsewhere(&stored)).await?;
-            self.written_bytes += part.len();
-            return Ok(part);
-        }
         let needed = self
             .lengths()
             .try_fold(0, |sum, bytes| Some(sum + bytes).filter(|sum| *sum <= LIST_CHUNK_BYTES));
         let mut out = BytesMut::with_capacity(needed.unwrap_or(LIST_CHUNK_BYTES));
         let reader = self.items.reader.clone();
-        loop {
-            let _slice = reader.slicer.acquire().await;
-            for _ in 0..LIST_DECODED_AT_ONCE {
-                self.write_next(&mut out)?;
-                // Stay within the capacity: growing would copy the buffer and fault in new pages.
-                let is_full =
-                    self.lengths().next().is_none_or(|next| out.len() + next > LIST_CHUNK_BYTES);
-                if is_full || self.next_is_slow() {
-                    self.written_bytes += out.len();
-                    return Ok(trimmed(out));
+        let mut is_full = false;
+        while !is_full {
+            let (slice, start) = (reader.slicer.acquire().await, out.len());
+            let mut end = start;
+            let written = Section::attempt(|| {
+                for _ in 0..LIST_DECODED_AT_ONCE {
+                    self.write_next(&mut out)?;
+                    end = out.len();
+                    // Stay within the capacity: growing would copy the buffer and fault in new pages.
+                    is_full =
+                        self.lengths().next().is_none_or(|next| end + next > LIST_CHUNK_BYTES);
+                    if is_full {
+                        break;
+                    }
                 }
+                Ok::<(), ApiError>(())
+            });
+            drop(slice);
+            out.truncate(end);
+            if written.transpose()?.is_none() && end == start {
+                let stored = self.rest.next().expect("only an object is interrupted");
+                out.extend_from_slice(&Box::pin(self.items.write_elsewhere(&stored)).await?);
+                break;
             }
         }
+        self.written_bytes += out.len();
+        Ok(trimmed(out))
     }
 
-    /// Whether the next item has to be made on another thread, as a part of its own.
-    fn next_is_slow(&self) -> bool {
-        let is_made = !self.messages.is_empty() || !self.templates.is_empty();
-        !is_made && self.rest.as_slice().first().is_some_and(|stored| self.items.is_slow(stored))
-    }
-
+    /// If this is interrupted, the item is still the next one.
     fn write_next(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
+        if self.messages.is_empty() && self.templates.is_empty() {
+            self.items.write(&self.rest.as_slice()[0], out)?;
+            self.rest.next();
+            return Ok(());
+        }
+        let _only_copies = Unmetered::begin();
         if let Some(message) = self.messages.pop_front() {
             self.items.write_message(&message, out);
-        } else {
-            let stored = self.rest.next().expect("a part is full when nothing is left");
-            let Some(template) = self.templates.pop_front() else {
-                return self.items.write(&stored, out);
-            };
+        } else if let Some((template, stored)) = self.templates.pop_front().zip(self.rest.next()) {
             self.items.render(&template, &stored, out);
         }
         if self.messages.is_empty() && self.templates.is_empty() {

@@ -117,6 +117,9 @@ impl EncodingCache {
     /// Replaces the encoding of any other version of the key.
     pub(crate) fn put(&self, id: EncodingId, version: Version<'_>, encoded: Arc<[u8]>) {
         let Version { key, value, revision } = version;
+        // The bytes pass from the request to the cache, and the evicted ones were never the request's.
+        mainstay_request::allocation::credit(encoded.len());
+        let _unmetered = mainstay_request::Unmetered::begin();
         self.insert(id, key, Slot { revision, value_bytes: value.len(), encoded });
     }
 

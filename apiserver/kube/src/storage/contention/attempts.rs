@@ -2,13 +2,13 @@
 
 use std::future::poll_fn;
 use std::mem::{replace, take};
-use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::trace::Parent;
+use mainstay_net::request::RequestScope;
+use mainstay_request::Section;
 
 use super::claims::Claim;
 use super::group::Group;
@@ -183,7 +183,8 @@ impl<'a> Attempts<'a> {
         storage: &Rc<dyn Storage>,
         mut transactions: Vec<Transaction>,
     ) -> Outcomes {
-        if self.has_permit() {
+        let before = Section::COMMITTED.replace_current();
+        let outcomes = if self.has_permit() {
             let outcomes = Box::pin(self.submit_in_group(storage, transactions)).await;
             if matches!(outcomes.last(), Some(Ok(Written::Lost(_)))) {
                 self.count_loss();
@@ -195,7 +196,11 @@ impl<'a> Attempts<'a> {
             vec![storage.transact(write, side_writes).await]
         } else {
             storage.transact_in_order(transactions).await
+        };
+        if outcomes.iter().all(|outcome| matches!(outcome, Ok(Written::Lost(_)))) {
+            before.replace_current();
         }
+        outcomes
     }
 
     async fn submit_in_group(
@@ -220,8 +225,9 @@ impl<'a> Attempts<'a> {
             };
         };
         if let Some(entry) = opened {
-            let (trace, commit) = (Parent::current(), group.clone().commit(entry, storage.clone()));
-            spawn_local(async move { trace.into_scope().run(pin!(commit)).await });
+            RequestScope::current()
+                .part()
+                .spawn(Box::pin(group.clone().commit(entry, storage.clone())));
         }
         group.outcomes(positions).await
     }
@@ -249,7 +255,6 @@ mod tests {
     use futures_util::FutureExt as _;
 
     use super::*;
-    use crate::storage::RequestScope;
 
     #[test]
     fn retries_end_at_the_deadline_of_their_request() {
@@ -258,7 +263,9 @@ mod tests {
             attempts.next(String::new).await.unwrap();
             attempts.next(String::new).await
         };
-        let late = RequestScope::NEW.until(0).run(pin!(retry())).now_or_never().unwrap();
+        let request = RequestScope::begin();
+        request.set_deadline_ms(0);
+        let late = request.enter(|| retry().now_or_never().unwrap());
         assert_eq!(late.unwrap_err().code(), 504);
         retry().now_or_never().unwrap().expect("other work has no such deadline");
     }

@@ -1,10 +1,9 @@
 //! Compares the passes that skip canonical values with the same passes on a copy of the table, for
 //! which nothing is skipped.
 
-use std::sync::LazyLock;
-
 use mainstay_json::node::Node;
 use mainstay_json::{json, parser};
+use mainstay_request::Lazy;
 use proptest::prelude::*;
 use proptest::test_runner::TestRng;
 
@@ -14,8 +13,8 @@ use crate::codec::{
 };
 use crate::patch::strategic::conversion_problem;
 
-static PLAIN: LazyLock<Schema> =
-    LazyLock::new(|| Schema::new(Schema::builtin().types().to_vec(), Vec::new()));
+static PLAIN: Lazy<Schema> =
+    Lazy::new(|| Schema::new(Schema::builtin().types().to_vec(), Vec::new()));
 
 fn pick<'a, T>(rng: &mut TestRng, choices: &'a [T]) -> &'a T {
     &choices[rng.next_u32() as usize % choices.len()]

@@ -45,6 +45,7 @@ impl Decoder<'_> {
         message: &[u8],
         object: &mut Map,
     ) -> Result<(), DecodeError> {
+        mainstay_request::step();
         self.depth += 1;
         if self.depth > DEPTH {
             return Err(DecodeError::new("exceeded max depth"));
@@ -160,6 +161,7 @@ impl Decoder<'_> {
 
     /// Only the recursive cases are here, to keep the stack frame small.
     fn value(&mut self, kind: &FieldKind, wire: Wire<'_>) -> Result<Value, DecodeError> {
+        mainstay_request::step();
         match kind {
             FieldKind::SchemaOr(or, id) => self.schema_or(*or, *id, wire.bytes()?),
             FieldKind::Struct(id) => self.structure(*id, wire.bytes()?),

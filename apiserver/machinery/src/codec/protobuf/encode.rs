@@ -93,6 +93,7 @@ impl Encoder<'_> {
     }
 
     fn value(&self, kind: &FieldKind, number: u32, value: &Value, out: &mut Vec<u8>) {
+        mainstay_request::step();
         match kind {
             FieldKind::Boolean => {
                 wire::put_varint(out, number, u64::from(value.as_bool().unwrap_or(false)));

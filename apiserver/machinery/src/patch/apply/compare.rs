@@ -149,6 +149,7 @@ fn compare_values(
     old: Option<&Value>,
     new: Option<&Value>,
 ) -> Result<Changes, String> {
+    mainstay_request::step();
     let mut changes = Changes::default();
     match (old, new) {
         (None, None) => {}
@@ -173,6 +174,7 @@ fn compare_values(
 
 /// All paths below a value that only one of the objects has.
 fn paths_below(types: Types<'_>, kind: &FieldKind, value: &Value) -> Result<FieldSet, String> {
+    mainstay_request::step();
     let mut nodes = Vec::new();
     match (shape(types, kind, Some(value)), value) {
         (Shape::Map { atomic: false, members }, Value::Object(fields)) => {
@@ -330,6 +332,7 @@ pub(super) fn field_set_of(types: Types<'_>, kind: &FieldKind, value: &Value) ->
 
 /// The owned paths below a value. `None` when the value itself is a leaf.
 fn owned_below(types: Types<'_>, kind: &FieldKind, value: &Value) -> Option<FieldSet> {
+    mainstay_request::step();
     let nodes = match shape(types, kind, Some(value)) {
         Shape::Scalar(_)
         | Shape::List { list: ListKind::Atomic, .. }

@@ -60,6 +60,7 @@ impl FieldSet {
 
     /// The set of these nodes, whose elements are strictly ascending.
     pub(super) fn of_sorted(mut nodes: Vec<(PathElement, Node)>) -> FieldSet {
+        mainstay_request::step();
         debug_assert!(nodes.is_sorted_by(|(one, _), (next, _)| one < next));
         nodes.retain(|(_, node)| !node.is_nothing());
         FieldSet { nodes }
@@ -75,6 +76,7 @@ impl FieldSet {
 
     /// Takes constant time if the element is greater than all others.
     fn node_or_insert(&mut self, element: PathElement) -> &mut Node {
+        mainstay_request::step();
         let position = match self.nodes.last() {
             Some((last, _)) if *last >= element => self.position(&element),
             _ => Err(self.nodes.len()),
@@ -227,6 +229,7 @@ impl FieldSet {
     }
 
     fn collect_paths(&self, prefix: &mut String, paths: &mut Vec<String>) {
+        mainstay_request::step();
         for (element, _) in self.nodes.iter().filter(|(_, node)| node.member) {
             paths.push(format!("{prefix}{element}"));
         }

@@ -15,6 +15,7 @@ pub fn encode(set: &FieldSet) -> Value {
 
 /// Appends the JSON of the paths below an element. `name` is scratch space.
 fn write(set: &FieldSet, is_member: bool, name: &mut String, out: &mut Vec<u8>) {
+    mainstay_request::step();
     if set.is_empty() {
         return out.extend_from_slice(b"{}");
     }

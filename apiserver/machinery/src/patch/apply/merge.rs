@@ -26,6 +26,7 @@ fn merge_value(
     live: Option<&Value>,
     applied: Option<&Value>,
 ) -> Result<Option<Value>, String> {
+    mainstay_request::step();
     // A value on one side only stays as it is.
     let (Some(old), Some(new)) = (live, applied) else {
         return Ok(applied.or(live).cloned());

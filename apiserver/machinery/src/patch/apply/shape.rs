@@ -4,7 +4,7 @@
 
 use crate::schema::published;
 use mainstay_json::{Map, Text, Value};
-use std::sync::LazyLock;
+use mainstay_request::Lazy;
 
 use super::path::PathElement;
 use crate::patch::limits::MAX_OWNED_DEPTH;
@@ -34,8 +34,8 @@ pub(super) static ANY: FieldKind = FieldKind::Any;
 static ATOMIC: ListKind = ListKind::Atomic;
 const VOLUME_SPEC: &str = "io.k8s.api.core.v1.PersistentVolumeSpec";
 /// An ObjectReference is atomic, except as the `claimRef` of a PersistentVolume.
-static CLAIM_REF: LazyLock<FieldKind> =
-    LazyLock::new(|| FieldKind::Map { atomic: false, value: Box::new(FieldKind::String) });
+static CLAIM_REF: Lazy<FieldKind> =
+    Lazy::new(|| FieldKind::Map { atomic: false, value: Box::new(FieldKind::String) });
 
 /// A kind, resolved.
 #[derive(Clone, Copy)]

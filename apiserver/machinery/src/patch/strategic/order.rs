@@ -17,6 +17,7 @@ pub(super) enum Key {
 }
 
 pub(super) fn key_of(value: &Value) -> Key {
+    mainstay_request::step();
     match value {
         Value::String(text) => Key::String(text.clone()),
         other => other.as_i64().map_or_else(|| Key::Json(other.to_string()), Key::Integer),

@@ -1,13 +1,12 @@
 //! Namespaces.
 
-use std::sync::LazyLock;
-
 use mainstay_json::json;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::FieldFilter;
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::{names, object};
+use mainstay_request::Lazy;
 
 use crate::kind::{Create, Delete, Kind, Status, Subresource, Update};
 use crate::table::{AGE, Cell, Column, NAME, Table};
@@ -77,8 +76,7 @@ fn prepare_update(new: &mut Object, old: &Object) {
 }
 
 fn field_filter(subresource: &str) -> Option<&'static FieldFilter> {
-    static NO_STATUS: LazyLock<FieldFilter> =
-        LazyLock::new(|| FieldFilter::except_fields(&[&["status"]]));
+    static NO_STATUS: Lazy<FieldFilter> = Lazy::new(|| FieldFilter::except_fields(&[&["status"]]));
     (subresource == "finalize").then(|| &*NO_STATUS)
 }
 

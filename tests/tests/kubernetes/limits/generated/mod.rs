@@ -6,6 +6,7 @@
 mod etcd;
 mod kubernetes;
 mod resources;
+mod search;
 mod shapes;
 mod survival;
 
@@ -25,6 +26,10 @@ const REFERENCE: Duration = Duration::from_millis(15);
 
 /// Five times the target of 50 ms, because a virtual CPU's pauses count as CPU time.
 const LONGEST_STALL: Duration = Duration::from_millis(250);
+
+fn number(name: &str) -> Option<u64> {
+    std::env::var(format!("MAINSTAY_TEST_{name}")).ok().map(|text| text.parse().unwrap())
+}
 
 /// One server, and the random choices of one test.
 struct Run {

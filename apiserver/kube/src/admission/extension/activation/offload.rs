@@ -1,19 +1,19 @@
 //! Moves expensive evaluations to another thread.
 //!
 //! One expression may take a tenth of a second, and neither it nor the size of its inputs tells
-//! that in advance. So it starts on the executor with a small budget, and starts again elsewhere,
-//! on copies of its inputs, if that runs out.
+//! that in advance. So it starts on the executor and starts again on another thread,
+//! on copies of its inputs, if it outlasts its slice.
 
 use std::sync::Arc;
 
-use mainstay_cel::{Budget, ResourceAttributes};
+use mainstay_cel::ResourceAttributes;
 use mainstay_machinery::object::Object;
+use mainstay_request::Section;
 
 use super::super::attributes::AdmissionRequest;
 use super::super::authorizer::{CelAuthorizer, DeferredChecks};
 use super::Inputs;
 use crate::authn::User;
-use crate::limits::INLINE_CEL_COST;
 
 /// A copy of [`Inputs`] that another thread can use.
 struct OwnedInputs {
@@ -58,17 +58,10 @@ impl Inputs<'_> {
         expressions: &E,
         evaluate: impl Fn(&E, &Inputs<'_>) -> T + Copy + Send + 'static,
     ) -> T {
-        let attempt = || {
-            let mut budget = request.inline_budget.get();
-            let result = mainstay_cel::attempt(&mut budget, || evaluate(expressions, self));
-            request.inline_budget.set(budget);
-            result
-        };
+        let attempt = || Section::attempt(|| evaluate(expressions, self));
         if let Some(result) = self.settle(attempt).await {
             return result;
         }
-        // Other requests run while this one waits.
-        request.inline_budget.set(Budget::new(INLINE_CEL_COST));
         let copies = Arc::new((expressions.clone(), self.to_owned_inputs(request.user)));
         loop {
             let (copies, checks) = (copies.clone(), self.rights.take_checks());

@@ -60,7 +60,7 @@ impl GenericRegistry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        let edit = self.parse_patch(target, kind, body, context)?;
+        let edit = Edit::patch(kind, body, context)?;
         self.modify_scale(target, &edit, context).await
     }
 

@@ -80,6 +80,7 @@ impl Transcoder<'_> {
 
     /// Writes the message of a struct after space for its header, and returns its range.
     fn structure(&mut self, id: TypeId) -> Option<Range<usize>> {
+        mainstay_request::step();
         self.depth += 1;
         if self.depth > DEPTH {
             return None;
@@ -150,6 +151,7 @@ impl Transcoder<'_> {
     }
 
     fn entry(&mut self, step: u16, key: &str, kind: &FieldKind, number: u32) -> Option<()> {
+        mainstay_request::step();
         let start = self.room();
         wire::put_bytes(&mut self.out, special::MAP_KEY, key.as_bytes());
         self.scalar(kind, special::MAP_VALUE)?;

@@ -2,14 +2,13 @@
 
 pub(crate) mod validation;
 
-use std::sync::LazyLock;
-
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::FieldFilter;
 use mainstay_machinery::schema::Resource;
 use mainstay_machinery::status::FieldError;
+use mainstay_request::Lazy;
 
 use crate::kind::{Create, Kind, Status, Subresource, Update};
 use crate::table::cells::condition;
@@ -118,7 +117,7 @@ pub fn check_approval(new: &Object, old: &Object) -> Vec<FieldError> {
 
 /// The spec belongs to the server, the conditions to the approver, and the certificate to the signer.
 fn field_filter(subresource: &str) -> Option<&'static FieldFilter> {
-    static FILTERS: LazyLock<[FieldFilter; 3]> = LazyLock::new(|| {
+    static FILTERS: Lazy<[FieldFilter; 3]> = Lazy::new(|| {
         [&["status"][..], &["status", "conditions"], &["status", "certificate"]]
             .map(|other| FieldFilter::except_fields(&[&["spec"], other]))
     });

@@ -25,8 +25,8 @@ use self::actions::ACTIONS;
 use self::servers::{BUDGET_BYTES, Servers, Settings};
 use self::tenant::{Tenant, collection_of};
 use super::super::MAPS;
-use super::Choose as _;
 use super::resources::{FORMATS, JSON, Resource, has};
+use super::{Choose as _, number};
 use crate::support::{MERGE, metric};
 
 /// Everything but the external etcd is on.
@@ -36,10 +36,6 @@ const THREADS: usize = 3;
 /// A kubelet gives up on a renewal after this long.
 const RENEWAL_TIMEOUT: Duration = Duration::from_secs(10);
 const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
-
-fn number(name: &str) -> Option<u64> {
-    std::env::var(format!("MAINSTAY_TEST_{name}")).ok().map(|text| text.parse().unwrap())
-}
 
 /// What the threads of a round share.
 struct Round<'a> {

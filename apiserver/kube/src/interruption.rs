@@ -1,0 +1,56 @@
+//! Runs work within the limits of its request, and words the error of work that was stopped.
+
+use std::pin::Pin;
+
+use http::StatusCode;
+use mainstay_machinery::status::{ApiError, Origin};
+use mainstay_net::request::{self, Purpose, RequestScope, RequestState};
+use mainstay_request::{Section, Stop};
+use mainstay_resources::Features;
+
+/// The result of work, or why it was interrupted before it had any effect.
+pub(crate) type Attempt<T> = Result<Result<T, ApiError>, Stop>;
+
+/// Gives a request the features of this executor's server.
+pub(crate) fn set_features(request: &RequestState) {
+    let features = Features::of_caller();
+    if features != Features::default() {
+        request.set_features(features);
+    }
+}
+
+/// The scope for a piece of work. In a limited section that is the current one. Elsewhere, as in a
+/// stream or a controller, each piece has its own share of memory.
+pub(crate) fn scope_for(purpose: Purpose) -> RequestScope {
+    let current = RequestScope::current();
+    if Section::current().is_limited() {
+        return current;
+    }
+    set_features(&current);
+    let part = current.part();
+    part.set_purpose(purpose);
+    part
+}
+
+/// Runs `work` in the current limited section, or else in a new one.
+pub(crate) async fn limited<T>(work: Pin<&mut impl Future<Output = T>>) -> Result<T, ApiError> {
+    if Section::current().is_limited() {
+        return Ok(work.await);
+    }
+    scope_for(Purpose::Read).run(std::pin::pin!(Section::LIMITED.run(work))).await.map_err(fail)
+}
+
+/// Ends work that was stopped. An enclosing section is interrupted too and gets no error, which a
+/// failure policy of `Ignore` would swallow.
+pub(crate) fn fail(stop: Stop) -> ApiError {
+    mainstay_request::raise(stop);
+    let reason = request::report(stop);
+    let error = match stop {
+        Stop::TooLarge { .. } => {
+            ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, "RequestEntityTooLarge", reason)
+        }
+        Stop::Busy { .. } => ApiError::too_many_requests(reason, 1),
+        Stop::Deadline | Stop::Abandoned | Stop::Slice => ApiError::timeout(reason, 0),
+    };
+    error.with_origin(Origin::RequestLimit)
+}

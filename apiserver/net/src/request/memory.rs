@@ -1,0 +1,154 @@
+//! The measured memory of one request, and how much it may have.
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicIsize, AtomicU8};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+
+use mainstay_request::{Interval, Stop};
+use mainstay_runtime::memory::{self, Level};
+
+use crate::client_memory::{self, Requester, Reservation};
+use crate::limits::{HEAVY_USER_SHARE, STORED_OBJECT_SHARES, UNRESERVED_REQUEST_BYTES};
+
+/// What a request does with its memory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    /// It reads or deletes, which must go on while memory is short.
+    Read,
+    Update,
+    Creation,
+}
+
+impl Purpose {
+    /// The most memory that one request may have.
+    pub fn limit_bytes(self) -> usize {
+        let shares = if self == Purpose::Creation { 1 } else { STORED_OBJECT_SHARES };
+        Reservation::limit_bytes().saturating_mul(shares)
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Memory {
+    /// The settled balance of all threads. Freeing its input can make it negative.
+    bytes: AtomicIsize,
+    purpose: AtomicU8,
+    large: OnceLock<Box<Mutex<Large>>>,
+}
+
+/// What only a request with much memory or work needs.
+#[derive(Default)]
+struct Large {
+    /// The request may grow to this size without asking.
+    granted_bytes: usize,
+    reservation: Option<Reservation>,
+    peak_bytes: usize,
+    /// The most time and the most growth between two checks.
+    longest: Interval,
+}
+
+impl Drop for Large {
+    fn drop(&mut self) {
+        super::metrics::record(self.peak_bytes, self.longest);
+    }
+}
+
+impl Memory {
+    fn large(&self) -> MutexGuard<'_, Large> {
+        self.large.get_or_init(Box::default).lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn set_purpose(&self, purpose: Purpose) {
+        self.purpose.store(purpose as u8, Relaxed);
+    }
+
+    fn purpose(&self) -> Purpose {
+        [Purpose::Read, Purpose::Update, Purpose::Creation][usize::from(self.purpose.load(Relaxed))]
+    }
+
+    pub(super) fn peak_bytes(&self) -> usize {
+        self.large.get().map_or(0, |_| self.large().peak_bytes)
+    }
+
+    pub(super) fn check(
+        &self,
+        new_bytes: isize,
+        requester: impl FnOnce() -> Requester,
+    ) -> Result<(), Stop> {
+        let bytes = self.bytes.load(Relaxed).saturating_add(new_bytes).max(0).cast_unsigned();
+        if bytes <= UNRESERVED_REQUEST_BYTES {
+            return Ok(());
+        }
+        let mut large = self.large();
+        large.peak_bytes = large.peak_bytes.max(bytes);
+        if bytes <= large.granted_bytes {
+            return Ok(());
+        }
+        let limit_bytes = self.purpose().limit_bytes();
+        if bytes > limit_bytes {
+            return Err(Stop::TooLarge { limit_bytes });
+        }
+        let wanted = (bytes + bytes / 8).min(limit_bytes);
+        if !self.reserve(&requester(), &mut large.reservation, wanted) {
+            return Err(Stop::Busy { bytes: wanted });
+        }
+        large.granted_bytes = wanted;
+        Ok(())
+    }
+
+    pub(super) fn has_room(&self, requester: &Requester, bytes: usize) -> bool {
+        self.reserve(requester, &mut None, bytes)
+    }
+
+    /// One request takes at most half of the clients' memory, so that others go on. What it needs beyond
+    /// that must be free in the process's budget.
+    fn reserve(
+        &self,
+        requester: &Requester,
+        reservation: &mut Option<Reservation>,
+        bytes: usize,
+    ) -> bool {
+        let (of_clients, is_read) = (client_memory::budget(), self.purpose() == Purpose::Read);
+        let held_bytes = bytes.min(of_clients / 2);
+        if let Some(budget_bytes) =
+            memory::budget_bytes().filter(|_| bytes >= of_clients / HEAVY_USER_SHARE)
+        {
+            // The periodic measurement is too old for this. A vector may double before the next check.
+            let used_bytes = memory::resident_bytes() + bytes as u64 / 2;
+            let is_full = match held_bytes == bytes && (is_read || requester.is_privileged()) {
+                true => used_bytes >= budget_bytes,
+                false => Level::of(used_bytes, budget_bytes) == Level::Refuse,
+            };
+            if is_full {
+                return false;
+            }
+        }
+        requester.try_grow(
+            reservation,
+            held_bytes,
+            if is_read { Level::Normal } else { memory::level() },
+        )
+    }
+
+    #[inline]
+    pub(super) fn settle(&self, new_bytes: isize) {
+        let before = self.bytes.fetch_add(new_bytes, Relaxed);
+        if self.large.get().is_some() {
+            self.release_above(before.saturating_add(new_bytes).max(0).cast_unsigned());
+        }
+    }
+
+    #[cold]
+    pub(super) fn release_above(&self, bytes: usize) {
+        if self.large.get().is_some() {
+            let mut large = self.large();
+            large.granted_bytes = large.granted_bytes.min(bytes);
+            large.reservation.iter_mut().for_each(|reservation| reservation.shrink_to(bytes));
+        }
+    }
+
+    pub(super) fn record(&self, interval: Interval) {
+        let longest = &mut self.large().longest;
+        longest.cpu_ns = longest.cpu_ns.max(interval.cpu_ns);
+        longest.bytes = longest.bytes.max(interval.bytes);
+    }
+}

@@ -1,0 +1,111 @@
+//! A request stops where it passes a limit, and holds up nobody else until then.
+
+use mainstay_tests::cpu_time::wait_until_idle;
+use mainstay_tests::http;
+use mainstay_tests::wait::wait_for;
+use mainstay_tests::webhook::base64;
+use serde_json::{Value, json};
+
+use super::{
+    BUDGET_BYTES, MAPS, TABLE, THINGS, any_fields, config_map, define, definition_of_things,
+    metric, peak_bytes, start_with_tenants, thing,
+};
+
+const PODS: &str = "/api/v1/namespaces/default/pods";
+
+#[test]
+fn errors_that_quote_the_object_are_shortened() {
+    let server = start_with_tenants();
+    let used = Vec::from_iter((0..1500).map(|number| json!({"name": format!("x{number}")})));
+    let claims = Vec::from_iter(
+        (0..1000).map(|number| json!({"name": format!("c{number:060}"), "resourceClaimName": "a"})),
+    );
+    let container = json!({"name": "a", "image": "a", "resources": {"claims": used}});
+    let pod = json!({"metadata": {"name": "a"}, "spec": {"containers": [container], "resourceClaims": claims}});
+    let refused = server.api.connect_as("tenant", &[]).patiently().post(PODS, &pod);
+    assert!(
+        refused.status == 422 && refused.body.len() < 4 << 20,
+        "{} {}",
+        refused.status,
+        refused.body.len()
+    );
+    let first = refused.json()["details"]["causes"][0].to_string();
+    assert!(first.contains(&format!("c{:060}", 999)), "the first error is whole");
+}
+
+#[test]
+fn a_body_is_charged_for_its_tree_however_it_is_written() {
+    let server = start_with_tenants();
+    let body = "metadata:\r name: a\rspec:\r containers:\r".to_owned() + &" -\r".repeat(900_000);
+    let mut tenant = server.api.connect_as("tenant", &[]).patiently();
+    let refused = tenant.ask("POST", PODS, "Content-Type: application/yaml\r\n", Some(body));
+    assert!(
+        refused.status == 413 && refused.message().contains("--max-held-bytes"),
+        "{:.300}",
+        refused.text()
+    );
+    assert!(peak_bytes(&server) < BUDGET_BYTES);
+    wait_for("its memory is released", || metric(&server, "mainstay_held_bytes") < 4e6);
+}
+
+#[test]
+fn endless_work_delays_no_other_user_and_ends_with_its_request() {
+    let server = start_with_tenants();
+    let connect = |user| server.api.connect_as(user, &[]).patiently();
+    let path = format!(".spec{0}['a','a'].l[?(@{0})]", ".. ".repeat(6));
+    let columns =
+        json!({"additionalPrinterColumns": [{"name": "a", "type": "string", "jsonPath": path}]});
+    define(&mut connect("tenant"), &definition_of_things(&any_fields(), &columns));
+    let nested = |name: &str, inner: Value| (0..30).fold(inner, |inner, _| json!({name: inner}));
+    connect("tenant").create(THINGS, &thing(nested("a", json!({"l": [nested("b", json!(1))]}))));
+
+    let readers = ["", "/a", "?watch=1"].map(|rest| {
+        let mut reader = connect("tenant");
+        reader.begin("GET", &format!("{THINGS}{rest}"), TABLE, 0).unwrap();
+        reader
+    });
+    let created =
+        connect("other").post(&format!("{MAPS}?timeout=20s"), &config_map("large", 900_000));
+    assert_eq!(created.status, 201);
+    drop(readers);
+    // The user's own work waits for the earlier one.
+    let created =
+        connect("tenant").post(&format!("{MAPS}?timeout=20s"), &config_map("own", 900_000));
+    assert_eq!(created.status, 201);
+    assert_eq!(
+        connect("tenant").ask("GET", &format!("{THINGS}?timeout=1s"), TABLE, None).status,
+        504
+    );
+    wait_until_idle(server.process.pid());
+}
+
+#[test]
+fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
+    let server = start_with_tenants();
+    let transact = |operations: Vec<Value>| {
+        http::post(&server.process.etcd, "/v3/kv/txn", &json!({"success": operations}).to_string())
+    };
+    let put = |key: String| json!({"request_put": {"key": base64(&key)}});
+    for batch in 0..16 {
+        assert_eq!(
+            transact((0..125).map(|key| put(format!("k{batch}-{key}"))).collect()).status,
+            200
+        );
+    }
+    let range = |revision: i64| json!({"request_range": {"key": base64("k"), "range_end": base64("l"), "revision": revision}});
+    let served: Value = serde_json::from_str(&transact(vec![range(0); 10]).body).unwrap();
+    assert_eq!(served["responses"][9]["response_range"]["kvs"].as_array().unwrap().len(), 2000);
+    for revision in [0, served["header"]["revision"].as_str().unwrap().parse().unwrap()] {
+        let mut operations =
+            vec![json!({"request_txn": {"success": vec![range(revision); 60]}}); 60];
+        operations.push(put("written".to_owned()));
+        let refused = transact(operations).body;
+        assert!(
+            refused.contains("nothing was changed") && refused.contains("--max-memory-bytes"),
+            "{refused:.300}"
+        );
+    }
+    let read = transact(vec![json!({"request_range": {"key": base64("written")}})]);
+    assert!(read.status == 200 && !read.body.contains("kvs"), "{}", read.body);
+    assert!(peak_bytes(&server) < BUDGET_BYTES);
+}
