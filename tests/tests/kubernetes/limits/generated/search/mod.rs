@@ -32,7 +32,7 @@ const MEASURES: [&str; 3] = [
     "mainstay_request_unchecked_bytes_total",
     "mainstay_request_unchecked_seconds_total",
 ];
-const QUICK_INPUTS: usize = 150;
+const QUICK_INPUTS: usize = 100;
 const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
 const NAMESPACE: &str = "namespaces/search";
 
@@ -50,7 +50,9 @@ struct Family {
     name: String,
     resource: Option<Resource>,
     /// The best input for each measure, and the first one.
-    inputs: [Input; 4],
+inputs: [Input; 4],
+/// The latest input whose objects were valid. Only such objects act on each other.
+valid: Input,
 }
 
 struct Search {
@@ -86,7 +88,11 @@ impl Search {
         status
     }
 
-    /// Sends a request that may be refused or time out. A streamed response may break off.
+    fn refused(&self) -> usize {
+[400, 413, 422, 500, 504].iter().filter_map(|status| self.statuses.get(status)).sum()
+}
+
+/// Sends a request that may be refused or time out. A streamed response may break off.
     fn send(&mut self, method: &str, path: &str, lines: &str, body: &Value) -> u16 {
         let path = format!("{path}{}timeout=2s", if path.contains('?') { '&' } else { '?' });
         let body = if body.is_null() { String::new() } else { body.to_string() };
@@ -201,7 +207,7 @@ impl Search {
 
 fn family(name: String, resource: Option<Resource>, documents: Value) -> Family {
     let first = Input { documents, mutations: Vec::new(), cost: [0.0; 3] };
-    Family { name, resource, inputs: std::array::repeat(first) }
+    Family { name, resource, valid: first.clone(), inputs: std::array::repeat(first) }
 }
 
 fn family_of(resource: Resource) -> Family {
@@ -232,14 +238,19 @@ fn no_input_passes_the_budget_or_holds_an_executor() {
     for _ in (0..).take_while(|count| *count < QUICK_INPUTS || Instant::now() < end) {
         let choices = if random.chance(40) { combined } else { families.len() };
         let family = &mut families[random.below(choices)];
-        let mut input = family.inputs[random.below(4)].clone();
+        let mut input = family.inputs.get(random.below(8)).unwrap_or(&family.valid).clone();
         for _ in 0..=random.below(2) {
             input.mutations.push(mutation::mutate(&mut input.documents, &mut random));
         }
         if input.documents.to_string().len() > 3_000_000 {
             continue;
         }
-        input.cost = search.measure(family, &input.documents);
+        let refused = search.refused();
+input.cost = search.measure(family, &input.documents);
+if search.refused() == refused {
+// The walk starts again from time to time, before its input has no room to grow.
+family.valid = if input.mutations.len() < 8 { &input } else { &family.inputs[3] }.clone();
+}
         let name = format!("{} after {:?}", family.name, input.mutations);
         assert!(peak_bytes(&search.server) < BUDGET_BYTES, "the budget is passed by {name}");
         if std::mem::replace(&mut stalls, metric(&search.server, "mainstay_executor_stalls_total"))

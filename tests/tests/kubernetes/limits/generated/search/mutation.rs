@@ -63,7 +63,7 @@ pub(super) fn mutate(document: &mut Value, random: &mut Random) -> String {
         Value::String(text) if !text.is_empty() && how > 0 => {
             // Expressions and paths have a term between two spaces.
             let terms = Vec::from_iter(text.split_inclusive(' '));
-            let term = random.pick(&terms).to_owned();
+            let term = terms[random.below(terms.len())].to_owned();
             *text = text.replacen(&term, &term.repeat(copies(&json!(term)).end), 1);
         }
         Value::Number(_) => *value = wanted.into(),
