@@ -9,7 +9,7 @@ from dataclasses import replace
 from .. import servers
 from ..edge.pki import Key, named
 from ..edge.setup import until
-from ..seeds import Resource
+from ..seeds import CLAIM, Resource
 from .graphs import AGGREGATED, CUSTOM, DEFINITION, KINDS, THING, VAULT, ZONE, definition
 
 CONTROLLERS = "garbagecollector,namespace,resourcequota,pvc-protection,pv-protection"
@@ -90,10 +90,12 @@ class Cluster:
         for node in graph.nodes:
             body = {"apiVersion": node.resource.api_version, "kind": node.resource.kind, **node.resource.seeds[0], "metadata": {
                 "name": node.name, "labels": {**labels, "obstacle": node.obstacle}, "finalizers": [FINALIZER] * (node.obstacle == "finalizer"),
-                "ownerReferences": [{**reference_to(made[name]), "blockOwnerDeletion": blocks} for name, blocks in node.owners.items()],
+                "ownerReferences": [{**reference_to(made[name]), "blockOwnerDeletion": blocks, "controller": node.is_controlled} for name, blocks in node.owners.items()],
             }}
-            if node.claim:
-                body["spec"] = {**body["spec"], "volumes": [{"name": "a", "persistentVolumeClaim": {"claimName": node.claim}}]}
+            volumes = [{"name": "a", "persistentVolumeClaim": {"claimName": node.claim}}] * bool(node.claim)
+            volumes += [{"name": "scratch", "ephemeral": {"volumeClaimTemplate": {"spec": CLAIM}}}] * node.has_ephemeral
+            if volumes:
+                body["spec"] = {**body["spec"], "volumes": volumes}
             made[node.name] = create(self.server, collection(node.resource, graph.name), body)
         create(self.server, collection(QUOTA, graph.name), {"metadata": {"name": "quota", "labels": labels}, "spec": {"hard": HARD}})
 

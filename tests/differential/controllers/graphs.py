@@ -30,6 +30,9 @@ class Node:
     # "finalizer", or the operation for which a webhook fails.
     obstacle: str = ""
     claim: str = ""
+    # Whether a pod has the ephemeral volume `scratch`, and whether a claim's owner is its controller.
+    has_ephemeral: bool = False
+    is_controlled: bool = False
 
 
 @dataclass
@@ -70,7 +73,13 @@ def generate(random, name):
         if has_obstacles:
             node.obstacle = random.choice([""] * 6 + ["finalizer"] * 2 + ([] if resource is POD else ["DELETE", "UPDATE"]))
             node.claim = next((other.name for other in nodes if resource is POD and other.resource is VOLUME_CLAIM), "")
+    for pod in [node for node in nodes if node.resource is POD and random.random() < 0.7]:
+        pod.has_ephemeral = True
+        nodes.append(Node(f"{pod.name}-scratch", VOLUME_CLAIM, {pod.name: True}, is_controlled=random.random() < 0.8))
     deletions = [(random.choice([0, random.randrange(len(nodes))]), random.choice(POLICIES)) for _ in range(2)]
+    ephemeral = [index for index, node in enumerate(nodes) if node.has_ephemeral or node.name.endswith("-scratch")]
+    if ephemeral and random.random() < 0.5:
+        deletions[0] = (random.choice(ephemeral), "Foreground")
     if own or random.random() < 0.15:
         deletions[1] = "definition" if own else "namespace"
     return Graph(name, nodes, deletions, own)

@@ -20,7 +20,7 @@ const VOLUME: &str = "kubernetes.io/pv-protection";
 /// The recheck interval of a claim in use, in case no event reports its release.
 const RETRY_MS: u64 = 30_000;
 
-/// Claims that are being deleted, and those of pods that are gone.
+/// Claims that are being deleted, and those of pods that are gone or may have shut down.
 pub(super) fn notice_claims(event: &WatchEvent<'_>) -> Vec<Task> {
     let task = |about: String| Task::new(Controller::ClaimProtection, about);
     match event.resource {
@@ -28,7 +28,8 @@ pub(super) fn notice_claims(event: &WatchEvent<'_>) -> Vec<Task> {
             vec![task(event.about.to_owned())]
         }
         "pods"
-            if event.is_gone() && event.may_have_had(&["persistentVolumeClaim", "ephemeral"]) =>
+            if event.is_gone() && event.may_have_had(&["persistentVolumeClaim", "ephemeral"])
+                || event.may_be_terminating() && event.may_have_had(&["volumeClaimTemplate"]) =>
         {
             let pod = event.old_object().unwrap_or_default();
             let claims = claims_of(&pod).into_iter();
@@ -62,7 +63,7 @@ pub(super) async fn release_claim(manager: &Manager, about: &str) -> Result<Next
     let client = manager.client(Controller::ClaimProtection);
     let target = write::target(client, "", "persistentvolumeclaims", about)?;
     let Some(claim) = protected(client, &target, CLAIM).await? else { return Ok(Next::Done) };
-    if is_used(client, &target).await? {
+    if is_used(client, &claim).await? {
         return Ok(Next::Again { after_ms: RETRY_MS });
     }
     release(client, &target, claim, CLAIM).await
@@ -107,15 +108,33 @@ async fn release(
     Ok(Next::Done)
 }
 
-/// Whether a scheduled pod uses the claim. Unscheduled pods can no longer start with it.
-async fn is_used(client: &dyn Client, claim: &Target) -> Result<bool, ApiError> {
-    let pods = write::target(client, "", "pods", &format!("{}/", claim.namespace))?;
+/// The UID of a claim's controller, which for an ephemeral volume is its pod.
+pub(super) fn controller_of(claim: &Object) -> Option<&str> {
+    let mut owners = object::list_at(claim, &["metadata", "ownerReferences"]).iter();
+    owners.find(|one| one["controller"] == true)?["uid"].as_str()
+}
+
+/// Whether a pod holds a terminating claim. An unscheduled pod can no longer start with it. An
+/// ephemeral volume is released once its pod has shut down, because that pod may wait for the claim.
+fn uses(pod: &Object, claim: &Object) -> bool {
+    let grace =
+        object::at(pod, &["metadata", "deletionGracePeriodSeconds"]).and_then(Value::as_i64);
+    let has_shut_down = object::is_being_deleted(pod) && grace == Some(0);
+    let holds_ephemeral = !has_shut_down && controller_of(claim) == Some(object::uid(pod));
+    let holds = |volume: &Value| {
+        claim_of(pod, volume).is_some_and(|name| name == object::name(claim))
+            && (holds_ephemeral || volume["ephemeral"].is_null())
+    };
+    !object::text_at(pod, &["spec", "nodeName"]).is_empty()
+        && object::list_at(pod, &["spec", "volumes"]).iter().any(holds)
+}
+
+async fn is_used(client: &dyn Client, claim: &Object) -> Result<bool, ApiError> {
+    let pods = write::target(client, "", "pods", &format!("{}/", object::namespace(claim)))?;
     let (lister, mut is_used) = (client.lister(), false);
     let mut check = |stored: Stored| {
         if !is_used {
-            let pod = lister.decode(&pods.entry, &stored)?;
-            let has_node = !object::text_at(&pod, &["spec", "nodeName"]).is_empty();
-            is_used = has_node && claims_of(&pod).iter().any(|name| *name == claim.name);
+            is_used = uses(&lister.decode(&pods.entry, &stored)?, claim);
         }
         Ok(())
     };
@@ -136,5 +155,25 @@ mod tests {
             {"name": "a", "persistentVolumeClaim": {"claimName": "c"}},
             {"name": "b", "ephemeral": {}}, {"name": "d", "emptyDir": {}}]}}));
         assert_eq!(claims_of(&pod), ["c", "p-b"]);
+    }
+
+    #[test]
+    fn an_ephemeral_claim_is_held_by_its_own_pod_until_that_has_shut_down() {
+        for (name, owner, grace, expected) in [
+            ("p-b", "own", 30, true),
+            ("p-b", "own", 0, false),
+            ("p-b", "other", 30, false),
+            ("c", "other", 0, true),
+        ] {
+            let pod = into_object(json!({
+                "metadata": {"name": "p", "uid": "own",
+                    "deletionTimestamp": "2020-01-01T00:00:00Z", "deletionGracePeriodSeconds": grace},
+                "spec": {"nodeName": "n", "volumes": [
+                    {"name": "a", "persistentVolumeClaim": {"claimName": "c"}}, {"name": "b", "ephemeral": {}}]},
+            }));
+            let owners = json!([{"uid": owner, "controller": true}]);
+            let claim = into_object(json!({"metadata": {"name": name, "ownerReferences": owners}}));
+            assert_eq!(uses(&pod, &claim), expected, "{name} {owner} {grace}");
+        }
     }
 }

@@ -96,9 +96,7 @@ impl Uses {
         if object::is_being_deleted(claim) || (!is_bound && UNUSED_ONLY_IF_BOUND.applies()) {
             return None;
         }
-        let mut owners = object::list_at(claim, &["metadata", "ownerReferences"]).iter();
-        let owner =
-            owners.find(|one| one["controller"] == true).and_then(|one| one["uid"].as_str());
+        let owner = super::protection::controller_of(claim);
         let is_used_by = |pod: Option<&str>| {
             self.0.contains(&(object::name(claim).to_owned(), pod.map(str::to_owned)))
         };

@@ -215,3 +215,34 @@ fn objects_that_outlive_their_definition_are_pruned_by_the_next() {
     let lamp = client.get(&format!("{LAMPS}/l")).json();
     assert_eq!((&lamp["kind"], &lamp["shade"]), (&json!("Lamp"), &Value::Null));
 }
+
+#[test]
+fn a_pod_and_its_ephemeral_claim_do_not_wait_for_each_other() {
+    const PODS: &str = "/api/v1/namespaces/a/pods";
+    const CLAIMS: &str = "/api/v1/namespaces/a/persistentvolumeclaims";
+    let (_server, mut client) = start(&["--disable-admission-plugins=ServiceAccount"]);
+    let claim =
+        json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
+    let pod = client.create(
+        PODS,
+        &json!({"metadata": {"name": "p"}, "spec": {
+            "nodeName": "n", "containers": [{"name": "c", "image": "i"}],
+            "volumes": [{"name": "v", "ephemeral": {"volumeClaimTemplate": {"spec": claim}}}],
+        }}),
+    );
+    let owner = json!({
+        "apiVersion": "v1", "kind": "Pod", "name": "p", "uid": pod["metadata"]["uid"],
+        "controller": true, "blockOwnerDeletion": true,
+    });
+    client.create(
+        CLAIMS,
+        &json!({"metadata": {"name": "p-v", "ownerReferences": [owner]}, "spec": claim}),
+    );
+    delete(&mut client, &format!("{PODS}/p?propagationPolicy=Foreground"));
+    wait_for("the claim is terminating", || {
+        client.get(&format!("{CLAIMS}/p-v")).text().contains("deletionTimestamp")
+    });
+    delete(&mut client, &format!("{PODS}/p?gracePeriodSeconds=0"));
+    until_gone(&mut client, &format!("{PODS}/p"));
+    until_gone(&mut client, &format!("{CLAIMS}/p-v"));
+}
