@@ -104,7 +104,7 @@ pub enum EvaluationError {
     /// A run-time error, such as a missing key or an overflow.
     #[error("{0}")]
     Failed(String),
-    /// The evaluation exceeded its cost or memory limit.
+    /// The evaluation exceeded its cost limit.
     #[error("operation cancelled: actual cost limit exceeded")]
     CostExceeded,
     /// Earlier evaluations left too little of the budget.
@@ -115,6 +115,27 @@ pub enum EvaluationError {
 impl EvaluationError {
     pub(crate) fn new(message: impl Into<String>) -> EvaluationError {
         EvaluationError::Failed(message.into())
+    }
+
+    pub(crate) fn text_too_long() -> EvaluationError {
+        EvaluationError::new(format!(
+            "a string may have at most {} bytes",
+            crate::limits::TEXT_BYTES
+        ))
+    }
+
+    pub(crate) fn too_many_elements() -> EvaluationError {
+        EvaluationError::new(format!(
+            "a value may have at most {} elements",
+            crate::limits::LIST_ELEMENTS
+        ))
+    }
+
+    pub(crate) fn too_deep() -> EvaluationError {
+        EvaluationError::new(format!(
+            "a value may nest at most {} deep",
+            crate::limits::VALUE_NESTING
+        ))
     }
 
     /// The function has no overload for these types.

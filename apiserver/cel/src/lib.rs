@@ -1,6 +1,7 @@
 //! The Common Expression Language as Kubernetes 1.36 uses it: rules of custom resources, match
 //! conditions of webhooks, admission policies, and configuration of authentication and
-//! authorization. Pure logic: no clock, no I/O, and a bound for everything.
+//! authorization. Pure logic: no clock and no I/O. As in Kubernetes, some work has no cost;
+//! [`attempt`] bounds that too.
 //!
 //! An expression is compiled once, for the variables that it may use, and evaluated often:
 //!

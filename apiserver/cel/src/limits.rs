@@ -26,15 +26,19 @@ pub(crate) const ERRORS: usize = 100;
 /// The components of one type. Nested types can double at each level.
 pub(crate) const TYPE_PARTS: u32 = 1_000;
 
-/// The size of one string or byte string built by an evaluation. Cost alone would allow hundreds of
-/// megabytes, at ten characters per unit.
+/// The size of one string or byte string built by an evaluation. Reading a longer one exceeds
+/// [`COST_PER_CALL`], and a single `replace` could ask for terabytes.
 pub(crate) const TEXT_BYTES: usize = 16 * 1024 * 1024;
-/// The elements of one list built by an evaluation.
+/// The elements of one list built by an evaluation. Visiting more exceeds [`COST_PER_CALL`].
 pub(crate) const LIST_ELEMENTS: usize = 1_000_000;
-/// Memory of one compiled pattern.
-pub(crate) const PATTERN_BYTES: usize = 1024 * 1024;
-/// Memory of a pattern that is compiled once, for a schema or a rule. Go accepts patterns such as
-/// `^\p{L}{1,1000}$`, which need tens of megabytes here.
-pub(crate) const STORED_PATTERN_BYTES: usize = 64 * 1024 * 1024;
-/// The nesting depth of values that are compared, copied or formatted.
-pub(crate) const VALUE_NESTING: u32 = 200;
+/// The nesting depth of values that are compared, copied or formatted. Objects nest 256 deep.
+pub(crate) const VALUE_NESTING: u32 = 300;
+
+/// Go's limit on the size of a pattern: 128 MiB of its instructions, which have 40 bytes.
+pub(crate) const PATTERN_INSTRUCTIONS: u64 = (128 << 20) / 40;
+/// Go's limit on the depth of a pattern.
+pub(crate) const PATTERN_NESTING: usize = 1000;
+/// The compiled patterns of a server. A usual one takes less than a kilobyte.
+pub(crate) const PATTERN_CACHE_BYTES: usize = 16 << 20;
+/// Memory of a pattern for the `regex` crate, in which `^\p{L}{1,1000}$` needs tens of megabytes.
+pub(crate) const REGEX_BYTES: usize = 64 * 1024 * 1024;

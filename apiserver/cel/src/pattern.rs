@@ -1,38 +1,102 @@
 //! Regular expressions in the dialect of Go's `regexp` package, for schemas and for CEL.
 //!
-//! The `regex` crate also matches in linear time, but its syntax differs: its `\w`, `\d`, `\s` and
-//! `\b` are Unicode-aware, its classes nest, and it has no octal escapes or literal braces.
-//! `translate` therefore parses Go's syntax and writes an equivalent pattern for that crate.
+//! The `regex` crate does not suit patterns from users. Its automata work on bytes, so `\pL{1000}`
+//! takes tens of megabytes, and its searches cannot be stopped. Here a class is one instruction, as in
+//! Go, and all work is reported to a meter. The Unicode tables are those of `regex-syntax`.
 
-mod translate;
+mod automaton;
+mod compat;
+mod parse;
+mod search;
 
-use regex::{Regex, RegexBuilder};
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::{Arc, LazyLock, Mutex};
 
-use crate::limits;
+use mainstay_runtime::cache::Cache;
+use mainstay_runtime::context::ServerLocal;
 
-/// Compiles a pattern that is stored in a schema or an expression.
-///
-/// # Errors
-/// The pattern is invalid or too large. The text is that of Go's `regexp.Compile`.
-pub fn compile(text: &str) -> Result<Regex, String> {
-    compile_within(text, limits::STORED_PATTERN_BYTES)
+use self::automaton::Automaton;
+pub use self::compat::compile;
+pub(crate) use self::search::Search;
+use crate::error::EvaluationError;
+use crate::evaluate::Meter;
+use crate::limits::PATTERN_CACHE_BYTES;
+
+/// An automaton with its pattern.
+type Compiled = (Box<str>, Arc<Automaton>);
+
+/// The only owner of automata. Expressions and schemas keep the text.
+static CACHE: ServerLocal<Mutex<Cache<Compiled>>> =
+    ServerLocal::new(|| Cache::new("patterns", PATTERN_CACHE_BYTES).into());
+
+/// Checks a pattern without compiling it. The error is that of Go's `regexp.Compile`.
+#[doc(hidden)]
+pub fn validate(pattern: &str) -> Result<(), String> {
+    parse::parse(pattern, &mut |_| mainstay_request::step()).map_err(describe)
 }
 
-/// Compiles a pattern into at most `bytes` of memory.
-pub(crate) fn compile_within(text: &str, bytes: usize) -> Result<Regex, String> {
-    let describe = |problem: &str, part: &str| format!("error parsing regexp: {problem}: `{part}`");
-    let translated =
-        translate::translate(text).map_err(|(problem, part)| describe(problem, part))?;
-    RegexBuilder::new(&translated).size_limit(bytes).build().map_err(|error| match error {
-        regex::Error::CompiledTooBig(_) => describe("expression too large", text),
-        // The translation is always well-formed, so only the nesting limit remains.
-        _ => describe("expression nests too deeply", text),
-    })
+/// Whether a text contains a match. Fails if the pattern is invalid or the work was stopped.
+#[doc(hidden)]
+pub fn is_match(pattern: &str, text: &str) -> Result<bool, EvaluationError> {
+    let meter = &mut Meter::new(0);
+    Search::new(&*cached(pattern, meter)?, text).is_match(meter)
+}
+
+pub(crate) fn cached(pattern: &str, meter: &mut Meter) -> Result<Arc<Automaton>, EvaluationError> {
+    static HASHER: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    let key = HASHER.hash_one(pattern).into();
+    let if_same = |(text, known): &Compiled| (**text == *pattern).then(|| known.clone());
+    if let Some(known) = CACHE.locked(|cache| cache.get(key, if_same)) {
+        return Ok(known);
+    }
+    let new = Arc::new(Automaton::new(pattern, meter)?);
+    let bytes = pattern.len() + size_of::<Automaton>() + new.heap_bytes();
+    mainstay_request::allocation::credit(new.heap_bytes());
+    let _unmetered = mainstay_request::Unmetered::begin();
+    CACHE.locked(|cache| cache.insert(key, (pattern.into(), new.clone()), bytes));
+    Ok(new)
+}
+
+fn describe((problem, part): parse::SyntaxError<'_>) -> String {
+    format!("error parsing regexp: {problem}: `{part}`")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{Budget, attempt};
+
+    fn find_all(pattern: &str, text: &str) -> Vec<String> {
+        let meter = &mut Meter::new(0);
+        let automaton = cached(pattern, meter).unwrap();
+        let mut search = Search::new(&automaton, text);
+        std::iter::from_fn(|| search.next(meter).unwrap().map(str::to_owned)).collect()
+    }
+
+    #[test]
+    fn a_repeated_class_is_small_and_shared() {
+        let [one, two] = [(); 2].map(|()| cached(r"^\pL{1000}$", &mut Meter::new(0)).unwrap());
+        assert!(Arc::ptr_eq(&one, &two) && one.heap_bytes() < 20_000);
+        let matches = |count| is_match(r"^\pL{1000}$", &"é".repeat(count)).unwrap();
+        assert_eq!([999, 1000, 1001].map(matches), [false, true, false]);
+    }
+
+    #[test]
+    fn size_and_nesting_are_bounded() {
+        let nested = |depth| format!("{}a{}", "(".repeat(depth), ")".repeat(depth));
+        assert_eq!(is_match(&nested(999), "a"), Ok(true));
+        assert!(validate(&nested(1001)).unwrap_err().contains("nests too deeply"));
+        assert_eq!(validate(&r"\pL{1000}".repeat(3000)), Ok(()));
+        assert!(validate(&"a{1000}".repeat(4000)).unwrap_err().contains("too large"));
+    }
+
+    #[test]
+    fn a_long_compilation_or_search_can_be_stopped() {
+        for (pattern, length) in [("a{1000}".repeat(3000), 0), ("a{1000}b".to_owned(), 1 << 20)] {
+            let search = || assert!(is_match(&pattern, &"a".repeat(length)).is_err());
+            assert_eq!(attempt(&mut Budget::new(10_000), search), None);
+        }
+    }
 
     #[test]
     fn patterns_match_as_in_go() {
@@ -73,8 +137,10 @@ mod tests {
             let compiled = compile(pattern).unwrap_or_else(|error| panic!("{pattern}: {error}"));
             assert!(compiled.is_match(matching), "{pattern} must match {matching:?}");
             assert!(!compiled.is_match(other), "{pattern} must not match {other:?}");
+            let found = [matching, other].map(|text| is_match(pattern, text).unwrap());
+            assert_eq!(found, [true, false], "{pattern}");
         }
-        let first = |pattern| compile(pattern).unwrap().find("aaa").unwrap().len();
+        let first = |pattern| find_all(pattern, "aaa")[0].len();
         assert_eq!(["a+", "a+?", "(?U)a+", "(?U)a+?"].map(first), [3, 1, 1, 3]);
     }
 
@@ -106,7 +172,7 @@ mod tests {
             ("(?i-)a", "invalid or unsupported Perl syntax: `(?i-)`"),
             ("(?<=a)b", "invalid named capture: `(?<=a)b`"),
         ] {
-            let error = compile(pattern).expect_err(pattern);
+            let error = validate(pattern).expect_err(pattern);
             assert_eq!(error, format!("error parsing regexp: {expected}"));
         }
     }
@@ -114,8 +180,20 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn every_translation_is_well_formed(text in r"([\[\]()|*+?{}^$.,:a1-]|\\[wbQEpx0\]]|\(\?i|é){0,12}") {
-            if let Ok(translated) = translate::translate(&text) {
-                proptest::prop_assert!(Regex::new(&translated).is_ok(), "{text} became {translated}");
+            let expected = compile(&text).map(|regex| regex.is_match("a1é"));
+            proptest::prop_assert_eq!(is_match(&text, "a1é"), expected.map_err(EvaluationError::new));
+        }
+
+        #[test]
+        fn matches_are_those_of_the_regex_crate(
+            pattern in r"(\(\?[imsU]\))?(([abé.^$]|\\[bwW]|\[\^a\]|\((a|ab|b[*+]|é\?)?(\|(\[ab\]|\(A\|bb\)\+)?)?\))(([*+?]|\{[0-2](,[23]?)?\})\??)?){0,4}(\|B)?",
+            texts in proptest::collection::vec("[abAé \n]{0,8}", 20),
+        ) {
+            let regex = compile(&pattern).unwrap();
+            for text in texts {
+                let expected = Vec::from_iter(regex.find_iter(&text).map(|one| one.as_str()));
+                proptest::prop_assert_eq!(is_match(&pattern, &text), Ok(!expected.is_empty()));
+                proptest::prop_assert_eq!(find_all(&pattern, &text), expected, "in {:?}", text);
             }
         }
     }

@@ -4,7 +4,7 @@ use crate::ast::{Call, Expression, Kind, Literal};
 use crate::cost::call::CallCost;
 use crate::environment::Environment;
 use crate::error::{CompileErrors, EvaluationError};
-use crate::evaluate::{Budget, Evaluation, Operation, Patterns, Tools, Variables};
+use crate::evaluate::{Budget, Evaluation, Operation, Tools, Variables};
 use crate::types::Type;
 use crate::value::Outcome;
 use crate::{check, cost, library, limits, parse, pattern, types};
@@ -13,7 +13,6 @@ use crate::{check, cost, library, limits, parse, pattern, types};
 #[derive(Debug)]
 pub struct Program {
     tree: Expression,
-    patterns: Patterns,
     max_cost: u64,
 }
 
@@ -23,10 +22,8 @@ pub fn compile(source: &str, environment: &Environment) -> Result<Program, Compi
     let mut tree = parse::parse(source, environment.has_bind).map_err(wrong)?;
     check::check(&mut tree, environment).map_err(wrong)?;
     let max_cost = cost::estimate(&tree, environment);
-    let mut patterns = Patterns::new();
-    prepare(&mut tree, &mut patterns)
-        .map_err(|detail| CompileErrors::of_constant(source, detail))?;
-    let program = Program { tree, patterns, max_cost };
+    prepare(&mut tree).map_err(|detail| CompileErrors::of_constant(source, detail))?;
+    let program = Program { tree, max_cost };
     program.check_constants().map_err(|detail| CompileErrors::of_constant(source, detail))?;
     Ok(program)
 }
@@ -57,7 +54,7 @@ impl Program {
     /// Evaluates the expression. Its cost is limited to [`limits::COST_PER_CALL`] and deducted from
     /// the budget.
     pub fn evaluate<'a>(&'a self, variables: &Variables<'a>, budget: &mut Budget) -> Outcome<'a> {
-        let tools = Tools::new(limits::COST_PER_CALL.min(budget.left()), &self.patterns);
+        let tools = Tools::new(limits::COST_PER_CALL.min(budget.left()));
         let mut evaluation = Evaluation::new(variables, tools);
         let outcome = evaluation.value(&self.tree);
         let is_enough = budget.spend(evaluation.tools.meter.cost);
@@ -70,7 +67,7 @@ impl Program {
         let mut waiting = vec![&self.tree];
         while let Some(next) = waiting.pop() {
             if next.is_constant && matches!(next.kind, Kind::Call(_)) {
-                let tools = Tools::new(limits::COST_PER_CALL, &self.patterns);
+                let tools = Tools::new(limits::COST_PER_CALL);
                 let outcome = Evaluation::new(&variables, tools).value(next);
                 outcome.map_err(|error| error.to_string())?;
             }
@@ -84,10 +81,10 @@ impl Program {
 const CONVERSIONS: [&str; 10] =
     ["bool", "bytes", "double", "duration", "dyn", "int", "string", "timestamp", "type", "uint"];
 
-/// Resolves operations, marks constant subtrees and compiles literal patterns.
-fn prepare(expression: &mut Expression, patterns: &mut Patterns) -> Result<(), String> {
+/// Resolves operations, marks constant subtrees and validates literal patterns.
+fn prepare(expression: &mut Expression) -> Result<(), String> {
     for child in expression.children_mut() {
-        prepare(child, patterns)?;
+        prepare(child)?;
     }
     let all_constant = expression.children().iter().all(|child| child.is_constant);
     expression.is_constant = match &mut expression.kind {
@@ -100,7 +97,7 @@ fn prepare(expression: &mut Expression, patterns: &mut Patterns) -> Result<(), S
         Kind::Call(call) => {
             call.operation = operation(call)?;
             if matches!(&*call.function, "matches" | "find" | "findAll") {
-                keep_pattern(call, patterns)?;
+                check_pattern(call)?;
             }
             all_constant && call.arguments.len() == 1 && CONVERSIONS.contains(&&*call.function)
         }
@@ -109,17 +106,15 @@ fn prepare(expression: &mut Expression, patterns: &mut Patterns) -> Result<(), S
     Ok(())
 }
 
-fn keep_pattern(call: &Call, patterns: &mut Patterns) -> Result<(), String> {
+fn check_pattern(call: &Call) -> Result<(), String> {
     let mut argument = call.arguments.get(1);
     while let Some(Kind::Call(inner)) = argument.map(|argument| &argument.kind)
         && &*inner.function == "dyn"
     {
         argument = inner.arguments.first();
     }
-    if let Some(Kind::Literal(Literal::String(text))) = argument.map(|argument| &argument.kind)
-        && !patterns.contains_key(text)
-    {
-        patterns.insert(text.clone(), pattern::compile(text)?);
+    if let Some(Kind::Literal(Literal::String(text))) = argument.map(|argument| &argument.kind) {
+        pattern::validate(text)?;
     }
     Ok(())
 }

@@ -84,7 +84,7 @@ fn conversion(call: &Call, issues: &mut Vec<Issue>) {
         ("timestamp", Literal::Int(seconds)) => {
             (-62_135_596_800..=253_402_300_799).contains(seconds)
         }
-        ("matches", Literal::String(text)) => pattern::compile(text).is_ok(),
+        ("matches", Literal::String(text)) => pattern::validate(text).is_ok(),
         _ => true,
     };
     if !is_fine {

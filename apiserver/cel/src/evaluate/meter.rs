@@ -1,12 +1,8 @@
-//! Cost accounting and resource limits of an evaluation.
-
-use std::collections::BTreeMap;
-
-use regex::Regex;
+//! The cost of an evaluation. Work without a cost has no limit here: it is reported to `attempt`.
 
 use super::attempt::{self, STEPS_PER_COST};
 use crate::error::EvaluationError;
-use crate::{limits, pattern};
+use crate::limits;
 
 /// The cost that several evaluations may spend together, in Kubernetes' units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,23 +27,19 @@ impl Budget {
     }
 }
 
-/// The limit on steps that take time but have no cost, such as comparing nested values.
-const WORK: u64 = 5_000_000;
-/// The limit on bytes allocated for strings and lists in one evaluation, including freed ones.
-const BYTES: u64 = 256 * 1024 * 1024;
+/// The bytes that are copied in the time of one step.
+const BYTES_PER_STEP: usize = 64;
 
 /// Counts one evaluation.
 #[derive(Debug)]
 pub(crate) struct Meter {
     pub(crate) cost: u64,
     limit: u64,
-    work: u64,
-    bytes: u64,
 }
 
 impl Meter {
     pub(crate) fn new(limit: u64) -> Meter {
-        Meter { cost: 0, limit, work: 0, bytes: 0 }
+        Meter { cost: 0, limit }
     }
 
     pub(crate) fn charge(&mut self, cost: u64) -> Result<(), EvaluationError> {
@@ -63,66 +55,33 @@ impl Meter {
 
     /// Counts steps that have no cost.
     pub(crate) fn work(&mut self, steps: u64) -> Result<(), EvaluationError> {
-        attempt::spend(steps)?;
-        self.work = self.work.saturating_add(steps);
-        if self.work > WORK { Err(EvaluationError::CostExceeded) } else { Ok(()) }
+        attempt::spend(steps)
     }
 
-    /// Accounts for bytes before they are allocated.
+    /// Accounts for a string before it is allocated.
     pub(crate) fn bytes(&mut self, bytes: usize) -> Result<(), EvaluationError> {
-        self.bytes = self.bytes.saturating_add(bytes as u64);
-        let is_too_much = bytes > limits::TEXT_BYTES || self.bytes > BYTES;
-        if is_too_much { Err(EvaluationError::CostExceeded) } else { Ok(()) }
+        self.work((bytes.min(limits::TEXT_BYTES) / BYTES_PER_STEP) as u64)?;
+        if bytes > limits::TEXT_BYTES { Err(EvaluationError::text_too_long()) } else { Ok(()) }
     }
 
     /// Accounts for a list before it is allocated.
     pub(crate) fn elements(&mut self, count: usize) -> Result<(), EvaluationError> {
+        self.work(count.min(limits::LIST_ELEMENTS) as u64)?;
         if count > limits::LIST_ELEMENTS {
-            return Err(EvaluationError::CostExceeded);
+            Err(EvaluationError::too_many_elements())
+        } else {
+            Ok(())
         }
-        self.bytes(
-            count
-                .saturating_mul(std::mem::size_of::<crate::value::Value<'_>>())
-                .min(limits::TEXT_BYTES),
-        )
     }
 }
-
-/// Patterns by their text.
-pub(crate) type Patterns = BTreeMap<Box<str>, Regex>;
-
-/// The number of patterns compiled at run time that one evaluation caches.
-const OWN_PATTERNS: usize = 16;
-/// The work charged for compiling a pattern.
-const PATTERN_WORK: u64 = 20_000;
 
 /// What functions need besides their arguments.
-pub(crate) struct Tools<'p> {
+pub(crate) struct Tools {
     pub(crate) meter: Meter,
-    /// The literal patterns of the expression.
-    patterns: &'p Patterns,
-    own: Vec<(String, Regex)>,
 }
 
-impl<'p> Tools<'p> {
-    pub(crate) fn new(limit: u64, patterns: &'p Patterns) -> Tools<'p> {
-        Tools { meter: Meter::new(limit), patterns, own: Vec::new() }
-    }
-
-    pub(crate) fn pattern(&mut self, text: &str) -> Result<Regex, EvaluationError> {
-        if let Some(found) = self.patterns.get(text) {
-            return Ok(found.clone());
-        }
-        if let Some((_, found)) = self.own.iter().find(|(own, _)| own == text) {
-            return Ok(found.clone());
-        }
-        self.meter.work(PATTERN_WORK + 100 * text.len() as u64)?;
-        let made =
-            pattern::compile_within(text, limits::PATTERN_BYTES).map_err(EvaluationError::new)?;
-        if self.own.len() == OWN_PATTERNS {
-            self.own.remove(0);
-        }
-        self.own.push((text.to_owned(), made.clone()));
-        Ok(made)
+impl Tools {
+    pub(crate) fn new(limit: u64) -> Tools {
+        Tools { meter: Meter::new(limit) }
     }
 }

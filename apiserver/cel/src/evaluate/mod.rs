@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, HashMap};
 
 pub use self::attempt::attempt;
 pub use self::meter::Budget;
-pub(crate) use self::meter::{Meter, Patterns, Tools};
+pub(crate) use self::meter::{Meter, Tools};
 use crate::ast::{ACCUMULATOR, Call, Entry, Expression, Kind, Literal, Structure};
 use crate::cost::call::CallCost;
 use crate::error::EvaluationError;
@@ -70,13 +70,13 @@ pub(crate) struct Evaluation<'a, 'v> {
     variables: &'v Variables<'a>,
     /// Loop variables. An accumulator can hold an error that a later iteration absorbs.
     scope: Vec<(&'a str, Outcome<'a>)>,
-    pub(crate) tools: Tools<'a>,
+    pub(crate) tools: Tools,
     /// The values of constant subtrees, by node address.
     constants: HashMap<*const Expression, Value<'a>>,
 }
 
 impl<'a, 'v> Evaluation<'a, 'v> {
-    pub(crate) fn new(variables: &'v Variables<'a>, tools: Tools<'a>) -> Evaluation<'a, 'v> {
+    pub(crate) fn new(variables: &'v Variables<'a>, tools: Tools) -> Evaluation<'a, 'v> {
         Evaluation { variables, scope: Vec::new(), tools, constants: HashMap::new() }
     }
 

@@ -52,7 +52,7 @@ fn cannot<'a>(from: &str, to: &str) -> Outcome<'a> {
     failed(format!("type conversion error from '{from}' to '{to}'"))
 }
 
-fn to_bool<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn to_bool<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [Value::Bool(value)] => Ok(Value::Bool(*value)),
         [Value::String(text)] => match &**text {
@@ -64,7 +64,7 @@ fn to_bool<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     }
 }
 
-fn to_double<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn to_double<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [Value::Double(value)] => Ok(Value::Double(*value)),
         [Value::Int(value)] => Ok(Value::Double(*value as f64)),
@@ -77,7 +77,7 @@ fn to_double<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     }
 }
 
-fn to_int<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn to_int<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     // 2^63, the first double outside the range of i64.
     const LIMIT: f64 = 9_223_372_036_854_775_808.0;
     match arguments {
@@ -99,7 +99,7 @@ fn to_int<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     }
 }
 
-fn to_uint<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn to_uint<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [Value::Uint(value)] => Ok(Value::Uint(*value)),
         [Value::Int(value)] => match u64::try_from(*value) {
@@ -118,7 +118,7 @@ fn to_uint<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     }
 }
 
-fn to_string<'a>(tools: &mut Tools<'_>, value: &Value<'a>) -> Outcome<'a> {
+fn to_string<'a>(tools: &mut Tools, value: &Value<'a>) -> Outcome<'a> {
     let text = match value {
         Value::String(text) => return Ok(Value::String(text.clone())),
         Value::Bytes(bytes) => {

@@ -232,7 +232,7 @@ fn thousands(number: &str) -> String {
     format!("{sign}{grouped}{fraction}")
 }
 
-pub(super) fn format<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+pub(super) fn format<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     let [Value::String(format), Value::List(values)] = arguments else { return wrong() };
     let mut writer = ValueWriter { text: String::new(), depth: 0 };
     let mut index = 0;
@@ -245,11 +245,13 @@ pub(super) fn format<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outc
                     return Err(EvaluationError::new(message));
                 };
                 index += 1;
-                clause.map_err(EvaluationError::new)?.show(&value?, &mut writer)?;
+                let before = writer.text.len();
+                let shown = clause.map_err(EvaluationError::new)?.show(&value?, &mut writer);
+                tools.meter.bytes(writer.text.len().saturating_sub(before))?;
+                shown?;
             }
         }
     }
-    tools.meter.bytes(writer.text.len())?;
     Ok(Value::text(writer.text))
 }
 
@@ -262,7 +264,7 @@ struct ValueWriter {
 impl ValueWriter {
     fn push(&mut self, text: &str) -> Result<(), EvaluationError> {
         if self.text.len() + text.len() > limits::TEXT_BYTES {
-            return Err(EvaluationError::CostExceeded);
+            return Err(EvaluationError::text_too_long());
         }
         self.text.push_str(text);
         Ok(())
@@ -333,7 +335,7 @@ impl ValueWriter {
 
     fn enter(&mut self) -> Result<(), EvaluationError> {
         self.depth += 1;
-        if self.depth > limits::VALUE_NESTING { Err(EvaluationError::CostExceeded) } else { Ok(()) }
+        if self.depth > limits::VALUE_NESTING { Err(EvaluationError::too_deep()) } else { Ok(()) }
     }
 }
 

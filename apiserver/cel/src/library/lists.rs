@@ -91,7 +91,7 @@ pub(super) fn list<'v, 'a>(
 }
 
 fn has_all<'a>(
-    tools: &mut Tools<'_>,
+    tools: &mut Tools,
     all: &List<'a>,
     needle: &List<'a>,
 ) -> Result<bool, EvaluationError> {
@@ -113,7 +113,7 @@ pub(super) fn sum_of(element: &Type) -> Option<Function> {
     })
 }
 
-fn sum<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>], zero: Value<'a>) -> Outcome<'a> {
+fn sum<'a>(tools: &mut Tools, arguments: &[Value<'a>], zero: Value<'a>) -> Outcome<'a> {
     let mut sum: Option<Value<'a>> = None;
     for value in list(arguments, 0)?.iter() {
         let value = value?;
@@ -137,7 +137,7 @@ fn extreme<'a>(arguments: &[Value<'a>], name: &str, worse: Ordering) -> Outcome<
     best.map_or_else(|| failed(format!("{name} called on empty list")), Ok)
 }
 
-fn position<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>], is_last: bool) -> Outcome<'a> {
+fn position<'a>(tools: &mut Tools, arguments: &[Value<'a>], is_last: bool) -> Outcome<'a> {
     let (list, Some(needle)) = (list(arguments, 0)?, arguments.get(1)) else { return wrong() };
     let mut found = -1;
     for (index, value) in list.iter().enumerate() {
@@ -151,23 +151,24 @@ fn position<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>], is_last: bool) -
     Ok(Value::Int(found))
 }
 
-fn range<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn range<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     let end = int(arguments, 0)?;
+    // Each element is going to cost one unit.
+    if end > crate::limits::COST_PER_CALL as i64 {
+        return Err(EvaluationError::CostExceeded);
+    }
     tools.meter.elements(usize::try_from(end).unwrap_or(0))?;
     Ok(Value::list((0..end).map(Value::Int).collect()))
 }
 
-pub(super) fn non_negative_range<'a>(
-    tools: &mut Tools<'_>,
-    arguments: &[Value<'a>],
-) -> Outcome<'a> {
+pub(super) fn non_negative_range<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match int(arguments, 0)? {
         end @ ..0 => failed(format!("lists.range: size must be non-negative, got {end}")),
         _ => range(tools, arguments),
     }
 }
 
-fn slice<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn slice<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     let (list, start, end) = (list(arguments, 0)?, int(arguments, 1)?, int(arguments, 2)?);
     let cannot = |detail: String| failed(format!("cannot slice({start}, {end}), {detail}"));
     let (Ok(from), Ok(to)) = (usize::try_from(start), usize::try_from(end)) else {
@@ -184,7 +185,7 @@ fn slice<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     Ok(Value::list(values.collect::<Result<_, _>>()?))
 }
 
-fn flatten<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn flatten<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     let depth = if arguments.len() == 2 { int(arguments, 1)? } else { 1 };
     if depth < 0 {
         return failed("level must be non-negative");
@@ -203,7 +204,7 @@ fn flatten<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
                 other => next.push(other),
             }
             if next.len() > crate::limits::LIST_ELEMENTS {
-                return Err(EvaluationError::CostExceeded);
+                return Err(EvaluationError::too_many_elements());
             }
         }
         flat = next;

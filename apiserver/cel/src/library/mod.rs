@@ -21,7 +21,7 @@ use crate::evaluate::Tools;
 use crate::value::{Outcome, Text, Value};
 
 /// A function of evaluated arguments.
-pub(crate) type Function = for<'a> fn(&mut Tools<'_>, &[Value<'a>]) -> Outcome<'a>;
+pub(crate) type Function = for<'a> fn(&mut Tools, &[Value<'a>]) -> Outcome<'a>;
 
 /// The function with a name.
 pub(crate) fn function(name: &str) -> Option<Function> {

@@ -58,7 +58,7 @@ fn duration<'a>(value: Option<i64>) -> Outcome<'a> {
     value.map(Value::Duration).map_or_else(|| failed("duration overflow"), Ok)
 }
 
-pub(super) fn add<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+pub(super) fn add<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [Value::Int(one), Value::Int(two)] => int(one.checked_add(*two)),
         [Value::Uint(one), Value::Uint(two)] => uint(one.checked_add(*two)),
@@ -81,7 +81,7 @@ pub(super) fn add<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome
 
 /// Concatenates lists. A set skips items that it has; in a map list an item replaces the one with
 /// the same key.
-fn join<'a>(tools: &mut Tools<'_>, one: &List<'a>, two: &List<'a>) -> Outcome<'a> {
+fn join<'a>(tools: &mut Tools, one: &List<'a>, two: &List<'a>) -> Outcome<'a> {
     tools.meter.elements(one.len() + two.len())?;
     let mut elements = one.values()?;
     match one.kind() {
@@ -111,7 +111,7 @@ fn join<'a>(tools: &mut Tools<'_>, one: &List<'a>, two: &List<'a>) -> Outcome<'a
 
 /// The position of the item with the same key, or of an equal item if there are no keys.
 fn position<'a>(
-    tools: &mut Tools<'_>,
+    tools: &mut Tools,
     kind: &ListKind,
     elements: &[Value<'a>],
     index: &Index<'_>,
@@ -139,7 +139,7 @@ fn key_of<'a>(element: &Value<'a>, keys: &[String]) -> Result<Option<Value<'a>>,
     Ok(Some(Value::list(values.collect::<Result<_, EvaluationError>>()?)))
 }
 
-fn subtract<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn subtract<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [Value::Int(one), Value::Int(two)] => int(one.checked_sub(*two)),
         [Value::Uint(one), Value::Uint(two)] => uint(one.checked_sub(*two)),
@@ -156,7 +156,7 @@ fn subtract<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     }
 }
 
-fn multiply<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn multiply<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [Value::Int(one), Value::Int(two)] => int(one.checked_mul(*two)),
         [Value::Uint(one), Value::Uint(two)] => uint(one.checked_mul(*two)),
@@ -165,7 +165,7 @@ fn multiply<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     }
 }
 
-fn divide<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn divide<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [Value::Int(_), Value::Int(0)] | [Value::Uint(_), Value::Uint(0)] => {
             failed("division by zero")
@@ -177,7 +177,7 @@ fn divide<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     }
 }
 
-fn modulo<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn modulo<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [Value::Int(_), Value::Int(0)] | [Value::Uint(_), Value::Uint(0)] => {
             failed("modulus by zero")
@@ -188,7 +188,7 @@ fn modulo<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     }
 }
 
-fn negate<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn negate<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [Value::Int(value)] => int(value.checked_neg()),
         [Value::Double(value)] => Ok(Value::Double(-value)),
@@ -196,7 +196,7 @@ fn negate<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     }
 }
 
-fn is_in<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn is_in<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     match arguments {
         [target, Value::List(list)] => Ok(Value::Bool(contains(tools, list, target)?)),
         [key, Value::Map(map)] => {
@@ -208,7 +208,7 @@ fn is_in<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
 }
 
 pub(super) fn contains<'a>(
-    tools: &mut Tools<'_>,
+    tools: &mut Tools,
     list: &List<'a>,
     target: &Value<'a>,
 ) -> Result<bool, EvaluationError> {

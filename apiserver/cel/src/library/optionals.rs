@@ -40,7 +40,7 @@ pub(super) fn function(name: &str) -> Option<Function> {
 }
 
 /// The values of the non-empty optionals of a list.
-fn unwrap<'a>(_: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn unwrap<'a>(_: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     let mut values = Vec::new();
     for element in list(arguments, 0)?.iter() {
         match element? {

@@ -17,7 +17,7 @@ pub(super) fn function(name: &str) -> Option<Function> {
     })
 }
 
-fn by_keys<'a>(tools: &mut Tools<'_>, list: &List<'a>, keys: &List<'a>) -> Outcome<'a> {
+fn by_keys<'a>(tools: &mut Tools, list: &List<'a>, keys: &List<'a>) -> Outcome<'a> {
     let (values, keys) = (list.values()?, keys.values()?);
     if values.len() != keys.len() {
         return failed(format!(

@@ -1,8 +1,8 @@
 //! String functions. Indexes count characters.
 
 use super::{Function, failed, int, text, wrong};
-use crate::error::EvaluationError;
 use crate::evaluate::Tools;
+use crate::pattern::{self, Search};
 use crate::value::{Outcome, Text, Value};
 
 pub(super) fn function(name: &str) -> Option<Function> {
@@ -23,13 +23,13 @@ pub(super) fn function(name: &str) -> Option<Function> {
             |_, arguments| Ok(Value::Bool(text(arguments, 0)?.ends_with(&**text(arguments, 1)?)))
         }
         "matches" => |tools, arguments| {
-            let pattern = tools.pattern(text(arguments, 1)?)?;
-            Ok(Value::Bool(pattern.is_match(text(arguments, 0)?)))
+            let pattern = pattern::cached(text(arguments, 1)?, &mut tools.meter)?;
+            Search::new(&pattern, text(arguments, 0)?).is_match(&mut tools.meter).map(Value::Bool)
         },
         "find" => |tools, arguments| {
-            let pattern = tools.pattern(text(arguments, 1)?)?;
-            let found = pattern.find(text(arguments, 0)?).map_or("", |found| found.as_str());
-            new_text(tools, found.to_owned())
+            let pattern = pattern::cached(text(arguments, 1)?, &mut tools.meter)?;
+            let found = Search::new(&pattern, text(arguments, 0)?).next(&mut tools.meter)?;
+            new_text(tools, found.unwrap_or("").to_owned())
         },
         "findAll" => find_all,
         "charAt" => |_, arguments| char_at(text(arguments, 0)?, int(arguments, 1)?),
@@ -53,7 +53,7 @@ pub(super) fn function(name: &str) -> Option<Function> {
     })
 }
 
-fn new_text<'a>(tools: &mut Tools<'_>, text: String) -> Outcome<'a> {
+fn new_text<'a>(tools: &mut Tools, text: String) -> Outcome<'a> {
     tools.meter.bytes(text.len())?;
     Ok(Value::text(text))
 }
@@ -76,7 +76,7 @@ fn char_at<'a>(text: &Text<'a>, index: i64) -> Outcome<'a> {
     Ok(Value::text(text[at..].chars().next().map(String::from).unwrap_or_default()))
 }
 
-fn substring<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn substring<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     let (whole, start) = (text(arguments, 0)?, int(arguments, 1)?);
     let end = match arguments.len() {
         3 => Some(int(arguments, 2)?),
@@ -146,7 +146,7 @@ pub(super) fn last_index_of<'a>(arguments: &[Value<'a>]) -> Outcome<'a> {
     Ok(Value::Int(found.map_or(-1, |at| whole[..at].chars().count() as i64)))
 }
 
-fn replace<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn replace<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     let (whole, old, new) = (text(arguments, 0)?, text(arguments, 1)?, text(arguments, 2)?);
     let count = match arguments.len() {
         4 => usize::try_from(int(arguments, 3)?).unwrap_or(usize::MAX),
@@ -158,7 +158,7 @@ fn replace<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     Ok(Value::text(whole.replacen(&**old, new, count)))
 }
 
-fn split<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn split<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     let (whole, separator) = (text(arguments, 0)?, text(arguments, 1)?);
     let count = match arguments.len() {
         3 => usize::try_from(int(arguments, 2)?).unwrap_or(usize::MAX),
@@ -187,7 +187,7 @@ fn split<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
     Ok(Value::list(parts.into_iter().map(|part| Value::text(part.to_owned())).collect()))
 }
 
-fn join<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+fn join<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
     let Some(Value::List(list)) = arguments.first() else { return wrong() };
     let separator = match arguments.len() {
         2 => &**text(arguments, 1)?,
@@ -206,24 +206,26 @@ fn join<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
             }
         }
         if joined.len() > crate::limits::TEXT_BYTES {
-            return Err(EvaluationError::CostExceeded);
+            // `new_text` reports the limit.
+            break;
         }
     }
     new_text(tools, joined)
 }
 
-fn find_all<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
-    let pattern = tools.pattern(text(arguments, 1)?)?;
+fn find_all<'a>(tools: &mut Tools, arguments: &[Value<'a>]) -> Outcome<'a> {
+    let pattern = pattern::cached(text(arguments, 1)?, &mut tools.meter)?;
     let count = match arguments.len() {
         3 => usize::try_from(int(arguments, 2)?).unwrap_or(usize::MAX),
         _ => usize::MAX,
     };
     let whole = text(arguments, 0)?;
-    let found: Vec<Value<'a>> = pattern
-        .find_iter(whole)
-        .take(count)
-        .map(|found| Value::text(found.as_str().to_owned()))
-        .collect();
+    let (mut search, mut found) = (Search::new(&pattern, whole), Vec::new());
+    while found.len() < count.min(crate::limits::LIST_ELEMENTS + 1)
+        && let Some(next) = search.next(&mut tools.meter)?
+    {
+        found.push(Value::text(next.to_owned()));
+    }
     tools.meter.elements(found.len())?;
     tools.meter.bytes(whole.len())?;
     Ok(Value::list(found))

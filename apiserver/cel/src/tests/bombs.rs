@@ -1,4 +1,4 @@
-//! Short expressions that demand unbounded resources. Each must fail or finish quickly.
+//! Short expressions that demand unbounded resources. Each must fail, finish quickly or let itself be stopped.
 
 use std::time::{Duration, Instant};
 
@@ -10,8 +10,12 @@ use crate::{Budget, Environment, EvaluationError, Type, Value, Variables, compil
 /// unbounded expression would take hours or all memory.
 const TIME_LIMIT: Duration = Duration::from_secs(120);
 
-/// What an expression gives: `invalid`, `cost`, `error` or `value`.
+/// What an expression gives: `invalid`, `cost`, `size`, `error` or `value`, or `stopped` by its caller.
 fn outcome(source: &str, object: &Json) -> &'static str {
+    outcome_within(3 * limits::COST_PER_CALL, source, object)
+}
+
+fn outcome_within(work: u64, source: &str, object: &Json) -> &'static str {
     let start = Instant::now();
     let environment = Environment::new().variable("object", Type::Dyn).with_bind();
     let outcome = match compile(source, &environment) {
@@ -21,10 +25,14 @@ fn outcome(source: &str, object: &Json) -> &'static str {
         }
         Ok(program) => {
             let variables = Variables::new().with("object", Value::json(object));
-            match program.evaluate(&variables, &mut Budget::new(limits::COST_PER_OBJECT)) {
-                Ok(_) => "value",
-                Err(EvaluationError::CostExceeded) => "cost",
-                Err(_) => "error",
+            let evaluate =
+                || program.evaluate(&variables, &mut Budget::new(limits::COST_PER_OBJECT));
+            match crate::attempt(&mut Budget::new(work), evaluate) {
+                None => "stopped",
+                Some(Ok(_)) => "value",
+                Some(Err(EvaluationError::CostExceeded)) => "cost",
+                Some(Err(error)) if error.to_string().contains("at most") => "size",
+                Some(Err(_)) => "error",
             }
         }
     };
@@ -75,17 +83,17 @@ fn types_that_double() {
     let steps: String = (0..40).map(|n| format!(".map(x{n}, [x{n}, x{n}])")).collect();
     // Its type is a list of lists; it is its value that doubles.
     let source = format!("[1]{steps} == [1]{steps}");
-    assert_ne!(outcome(&source, &json!({})), "value");
+    assert_eq!(outcome_within(100_000, &source, &json!({})), "stopped");
 }
 
 #[test]
 fn texts_that_grow() {
     // Each step multiplies the length, and costs by what was there before.
     let steps = ".replace('', object.a + object.a)".repeat(30);
-    expect("cost", &format!("object.a{steps}"));
+    expect("size", &format!("object.a{steps}"));
     let doubled = (0..60)
         .fold("object.a".to_owned(), |inner, n| format!("cel.bind(b{n}, {inner}, b{n} + b{n})"));
-    expect("cost", &doubled);
+    expect("size", &doubled);
     expect("cost", "lists.range(900000).map(i, object.a.replace('', object.a))");
 }
 
@@ -98,7 +106,23 @@ fn lists_that_grow() {
     );
     let doubled =
         (0..60).fold("[1]".to_owned(), |inner, n| format!("cel.bind(b{n}, {inner}, b{n} + b{n})"));
-    expect("cost", &doubled);
+    expect("size", &doubled);
+}
+
+#[test]
+fn work_without_a_cost_has_no_limit_of_its_own() {
+    let rows = || json!([vec![1; 3000]]);
+    let deep = || (0..255).fold(json!(1), |inner, _| Json::Array(vec![inner]));
+    let object = json!({"a": rows(), "b": rows(), "c": deep(), "d": deep()});
+    for source in [
+        "lists.range(1800).all(i, object.a == object.b)",
+        "lists.range(2000).all(i, size(object.a[0] + object.b[0]) > 0)",
+        "lists.range(2000).all(i, !'a'.matches('^b' + string(i)))",
+        r"'a'.matches(r'^\pL{1,253}' + '$')",
+        "object.c == object.d",
+    ] {
+        assert_eq!(outcome(source, &object), "value", "{source}");
+    }
 }
 
 #[test]

@@ -66,7 +66,7 @@ impl Comparison<'_> {
         &mut self,
         inner: impl FnOnce(&mut Self) -> Result<bool, EvaluationError>,
     ) -> Result<bool, EvaluationError> {
-        self.depth = self.depth.checked_sub(1).ok_or(EvaluationError::CostExceeded)?;
+        self.depth = self.depth.checked_sub(1).ok_or_else(EvaluationError::too_deep)?;
         let result = inner(self);
         self.depth += 1;
         result

@@ -105,8 +105,8 @@ impl Value<'_> {
 }
 
 fn to_json(value: &Value<'_>, left: &mut usize, depth: u32) -> Result<Json, EvaluationError> {
-    *left = left.checked_sub(1).ok_or(EvaluationError::CostExceeded)?;
-    let depth = depth.checked_sub(1).ok_or(EvaluationError::CostExceeded)?;
+    *left = left.checked_sub(1).ok_or_else(EvaluationError::too_many_elements)?;
+    let depth = depth.checked_sub(1).ok_or_else(EvaluationError::too_deep)?;
     Ok(match value {
         Value::Null | Value::Optional(None) => Json::Null,
         Value::Bool(value) => Json::Bool(*value),

@@ -5,7 +5,7 @@ mod numbers;
 
 use std::collections::{HashMap, HashSet};
 
-use mainstay_cel::string_format;
+use mainstay_cel::{EvaluationError, pattern, string_format};
 use mainstay_json::{Map, Number, Value};
 use regex::Regex;
 
@@ -27,9 +27,49 @@ pub fn validate(
     patterns: &Patterns,
     prefix: &str,
 ) -> Vec<FieldError> {
-    let mut validator =
-        Validator { patterns, prefix, path: Path::default(), errors: Vec::new(), checks: 0 };
+    let matches = |pattern: &str, text: &str| {
+        Ok(patterns.get(pattern).is_none_or(|compiled| compiled.is_match(text)))
+    };
+    check_with(value, old, schema, &matches, prefix)
+}
+
+/// Like [`validate`], with the server's cache of patterns.
+pub(super) fn check(
+    value: &Value,
+    old: Option<&Value>,
+    schema: &Value,
+    prefix: &str,
+) -> Vec<FieldError> {
+    let matches = |pattern: &str, text: &str| match pattern::is_match(pattern, text) {
+        // A CRD that was created through `v1beta1` may have an invalid pattern.
+        Err(_) if pattern::validate(pattern).is_err() => Ok(true),
+        result => result,
+    };
+    check_with(value, old, schema, &matches, prefix)
+}
+
+/// Whether a pattern matches a text. It fails if the search was stopped.
+type Matcher<'a> = &'a dyn Fn(&str, &str) -> Result<bool, EvaluationError>;
+
+fn check_with(
+    value: &Value,
+    old: Option<&Value>,
+    schema: &Value,
+    matches: Matcher<'_>,
+    prefix: &str,
+) -> Vec<FieldError> {
+    let mut validator = Validator {
+        matches,
+        stopped: None,
+        prefix,
+        path: Path::default(),
+        errors: Vec::new(),
+        checks: 0,
+    };
     validator.ratcheted(value, schema, old.map(|old| Pair { new: value, old, schema }));
+    if let Some(error) = validator.stopped {
+        return vec![error];
+    }
     // Several subschemas can find the same error.
     let mut seen = HashSet::new();
     validator.errors.retain(|error| seen.insert((error.field.clone(), error.message())));
@@ -41,7 +81,7 @@ pub(super) fn compile_patterns(schema: &Value, patterns: &mut Patterns) {
     let text = str_field(schema, "pattern");
     if !text.is_empty()
         && !patterns.contains_key(text)
-        && let Ok(compiled) = mainstay_cel::pattern::compile(text)
+        && let Ok(compiled) = pattern::compile(text)
     {
         patterns.insert(text.to_owned(), compiled);
     }
@@ -56,7 +96,9 @@ pub(super) fn compile_patterns(schema: &Value, patterns: &mut Patterns) {
 }
 
 struct Validator<'a> {
-    patterns: &'a Patterns,
+    matches: Matcher<'a>,
+    /// The error of a search that was stopped. Neither `not` nor ratcheting may discard it.
+    stopped: Option<FieldError>,
     prefix: &'a str,
     /// The path of the current value, below `prefix`.
     path: Path,
@@ -234,10 +276,15 @@ impl Validator<'_> {
             self.errors.push(FieldError::too_long(self.current_field(), max));
         } else if let Some(min) = bound(schema, "minLength").filter(|min| length() < *min) {
             self.invalid(text, &format!("should be at least {min} chars long"));
-        } else if !pattern.is_empty()
-            && self.patterns.get(pattern).is_some_and(|compiled| !compiled.is_match(text))
-        {
-            self.invalid(text, &format!("should match '{pattern}'"));
+        } else if !pattern.is_empty() && self.stopped.is_none() {
+            match (self.matches)(pattern, text) {
+                Ok(true) => {}
+                Ok(false) => self.invalid(text, &format!("should match '{pattern}'")),
+                Err(error) => {
+                    let detail = format!("the pattern was not checked: {error}");
+                    self.stopped = Some(FieldError::invalid(self.current_field(), "", detail));
+                }
+            }
         }
         let format = str_field(schema, "format");
         let is_string = matches!(str_field(schema, "type"), "" | "string");

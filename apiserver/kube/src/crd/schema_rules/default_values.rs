@@ -10,12 +10,11 @@ use mainstay_resources::validation::field_ref::{Errors, FieldRef};
 
 pub(super) fn check(root: &FieldRef<'_>, errors: &mut Errors) {
     let budget = Budget::new(limits::COST_PER_OBJECT);
-    Checker { errors, patterns: validate::Patterns::new(), budget }.node(root, true, &[]);
+    Checker { errors, budget }.node(root, true, &[]);
 }
 
 struct Checker<'a> {
     errors: &'a mut Errors,
-    patterns: validate::Patterns,
     /// Shared by the CEL rules of all defaults.
     budget: Budget,
 }
@@ -57,8 +56,7 @@ impl Checker<'_> {
             errors.push(default.invalid(format!("must result in valid metadata: {problem}")));
         }
         if errors.is_empty() {
-            validate::compile_patterns(schema, &mut self.patterns);
-            errors = validate::validate(value, None, schema, &self.patterns, path);
+            errors = validate::check(value, None, schema, path);
         }
         if errors.is_empty() {
             errors =

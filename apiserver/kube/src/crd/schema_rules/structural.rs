@@ -157,7 +157,7 @@ fn constraints(schema: &FieldRef<'_>, errors: &mut Errors) {
 
 fn pattern(schema: &FieldRef<'_>, errors: &mut Errors) {
     if let Some(Err(problem)) =
-        schema.value()["pattern"].as_str().map(mainstay_cel::pattern::compile)
+        schema.value()["pattern"].as_str().map(mainstay_cel::pattern::validate)
     {
         let detail = format!("must be a valid regular expression, but isn't: {problem}");
         errors.push(schema.child("pattern").invalid(detail));

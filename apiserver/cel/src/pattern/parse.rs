@@ -1,11 +1,23 @@
-//! Parses Go's regular expression syntax and writes the same pattern for the `regex` crate.
-//!
-//! The output has no captures and no flags that outlive an atom, and escapes every literal.
+//! Parses Go's regular expression syntax into tokens, which have no captures and no flags.
 
-use std::collections::HashMap;
-use std::fmt::Write as _;
+use std::collections::{BTreeSet, HashMap};
 
-use regex::Regex;
+use crate::limits::{PATTERN_INSTRUCTIONS, PATTERN_NESTING};
+
+#[derive(Clone, Copy)]
+pub(super) enum Token<'a> {
+    Literal(char),
+    /// A class or an assertion, in the syntax of the `regex` crate.
+    Atom(&'a str),
+    Open,
+    Or,
+    Close,
+    Repeat {
+        min: u32,
+        max: Option<u32>,
+        is_lazy: bool,
+    },
+}
 
 /// Go's description of a syntax error, and the part of the pattern that it quotes.
 pub(super) type SyntaxError<'a> = (&'static str, &'a str);
@@ -24,15 +36,30 @@ const POSIX_CLASSES: [&str; 14] = [
     "space", "upper", "word", "xdigit",
 ];
 
-pub(super) fn translate(pattern: &str) -> Parsed<'_, String> {
-    let mut translator = Translator { rest: pattern, ..Translator::default() };
-    while !translator.rest.is_empty() {
-        translator.token(pattern)?;
+/// Passes each token to `emit`. A repetition always has an operand, and a `Close` an `Open`.
+pub(super) fn parse<'a>(pattern: &'a str, emit: &mut dyn FnMut(Token<'_>)) -> Parsed<'a, ()> {
+    let mut parser = Parser {
+        rest: pattern,
+        emit,
+        group: Group::default(),
+        outer: Vec::new(),
+        operand: None,
+        size: 0,
+        operand_start: 0,
+        last_repetition: None,
+        posix_tail: pattern.len() - pattern.rfind(":]").unwrap_or(0),
+        properties: HashMap::new(),
+    };
+    while !parser.rest.is_empty() {
+        parser.token(pattern)?;
+        if parser.size > PATTERN_INSTRUCTIONS {
+            return Err(("expression too large", pattern));
+        }
+        if parser.outer.len() > PATTERN_NESTING {
+            return Err(("expression nests too deeply", pattern));
+        }
     }
-    match translator.outer.is_empty() {
-        true => Ok(translator.out),
-        false => Err(("missing closing )", pattern)),
-    }
+    if parser.outer.is_empty() { Ok(()) } else { Err(("missing closing )", pattern)) }
 }
 
 /// The state of one group, or of the pattern outside all groups.
@@ -44,23 +71,29 @@ struct Group {
     is_ungreedy: bool,
     /// The largest product of nested repeat counts in the group.
     repeats: u32,
+    /// The size of the pattern before the group.
+    start: u64,
 }
 
-#[derive(Default)]
-struct Translator<'a> {
+struct Parser<'a, 'e> {
     rest: &'a str,
-    out: String,
+    emit: &'e mut dyn FnMut(Token<'_>),
     group: Group,
     outer: Vec<Group>,
     /// The product of the repeat counts in the last atom; `None` if there is nothing to repeat.
     operand: Option<u32>,
+    /// The instructions that the tokens so far compile to, and those before the last atom or group.
+    size: u64,
+    operand_start: u64,
+    /// The length of the input from its last `:]` on, where no search for another is needed.
+    posix_tail: usize,
     /// The input from the previous token on, if that token was a repetition operator.
     last_repetition: Option<&'a str>,
     /// The `regex` crate's property for each Unicode class name that was looked up.
     properties: HashMap<&'a str, String>,
 }
 
-impl<'a> Translator<'a> {
+impl<'a> Parser<'a, '_> {
     fn next(&mut self) -> Option<char> {
         let next = self.rest.chars().next()?;
         self.rest = &self.rest[next.len_utf8()..];
@@ -86,12 +119,14 @@ impl<'a> Translator<'a> {
             Some('(') => self.open(start)?,
             Some(')') => {
                 let outer = self.outer.pop().ok_or(("unexpected )", pattern))?;
-                let repeats = std::mem::replace(&mut self.group, outer).repeats;
-                self.out.push(')');
+                let Group { repeats, start, .. } = std::mem::replace(&mut self.group, outer);
+                (self.emit)(Token::Close);
+                self.operand_start = start;
                 self.set_operand(repeats.max(1));
             }
             Some('|') => {
-                self.out.push('|');
+                (self.emit)(Token::Or);
+                self.size += 2;
                 self.operand = None;
             }
             Some('^') => self.atom(if self.group.is_multiline { "(?m:^)" } else { r"\A" }),
@@ -117,7 +152,12 @@ impl<'a> Translator<'a> {
     }
 
     fn atom(&mut self, text: &str) {
-        self.out.push_str(text);
+        self.single(Token::Atom(text));
+    }
+
+    fn single(&mut self, token: Token<'_>) {
+        (self.emit)(token);
+        (self.operand_start, self.size) = (self.size, self.size + 1);
         self.set_operand(1);
     }
 
@@ -131,6 +171,7 @@ impl<'a> Translator<'a> {
 
     fn literal(&mut self, code: u32) {
         match char::from_u32(code) {
+            Some(literal) if !self.group.ignores_case => self.single(Token::Literal(literal)),
             Some(_) => self.characters(&format!(r"\x{{{code:X}}}")),
             None => self.atom(NOTHING),
         }
@@ -172,8 +213,9 @@ impl<'a> Translator<'a> {
         if repeats > MAX_REPEAT {
             return Err((BAD_COUNT, self.since(start)));
         }
-        let max = max.map(|max| max.to_string()).unwrap_or_default();
-        let _ = write!(self.out, "{{{min},{max}}}{}", if is_lazy { "?" } else { "" });
+        (self.emit)(Token::Repeat { min, max, is_lazy });
+        let (operand, branches) = (self.size - self.operand_start, max.map_or(2, |max| max - min));
+        self.size = self.operand_start + operand * u64::from(count.max(1)) + u64::from(branches);
         self.set_operand(repeats);
         self.last_repetition = Some(start);
         Ok(())
@@ -192,8 +234,12 @@ impl<'a> Translator<'a> {
             self.group = inner;
             return Ok(());
         }
-        self.outer.push(std::mem::replace(&mut self.group, Group { repeats: 0, ..inner }));
-        self.out.push_str("(?:");
+        self.outer.push(std::mem::replace(
+            &mut self.group,
+            Group { repeats: 0, start: self.size, ..inner },
+        ));
+        (self.emit)(Token::Open);
+        self.size += 1;
         self.operand = None;
         Ok(())
     }
@@ -272,7 +318,8 @@ impl<'a> Translator<'a> {
         if !self.properties.contains_key(name) {
             let is_plain = name.chars().all(|c| c.is_ascii_alphabetic() || " _-".contains(c));
             let candidates = ["gc", "sc"].map(|property| format!(r"\p{{{property}={name}}}"));
-            let known = candidates.into_iter().find(|class| is_plain && Regex::new(class).is_ok());
+            let known =
+                candidates.into_iter().find(|class| is_plain && regex_syntax::parse(class).is_ok());
             // Strings hold no surrogates, and the `regex` crate has no class for them.
             let known = known.or_else(|| (name == "Cs").then(|| NOTHING.to_owned()));
             let known = known.ok_or((BAD_RANGE, self.since(start)))?;
@@ -327,17 +374,19 @@ impl<'a> Translator<'a> {
 
     /// Parses what follows `[`. A `]` in first position is a literal, and so is every `[`.
     fn class(&mut self, start: &'a str) -> Parsed<'a, String> {
-        let mut class = String::from(if self.accept("^") { "[^" } else { "[" });
+        let negation = if self.accept("^") { "^" } else { "" };
+        let mut members = BTreeSet::new();
         loop {
+            mainstay_request::step();
             if let Some(name) = self.posix_class()? {
-                class.push_str(name);
-            } else if let Some(members) = self.escaped_class()? {
-                class.push_str(&members);
+                members.insert(name.to_owned());
+            } else if let Some(class) = self.escaped_class()? {
+                members.insert(class);
             } else {
-                class.push_str(&self.range(start)?);
+                members.insert(self.range(start)?);
             }
             if self.accept("]") {
-                return Ok(class + "]");
+                return Ok(format!("[{negation}{}]", String::from_iter(members)));
             }
         }
     }
@@ -345,7 +394,8 @@ impl<'a> Translator<'a> {
     /// Parses a class such as `[:alpha:]`, which both dialects write alike.
     fn posix_class(&mut self) -> Parsed<'a, Option<&'a str>> {
         let start = self.rest;
-        let parts = start.strip_prefix("[:").and_then(|inner| inner.split_once(":]"));
+        let inner = start.strip_prefix("[:").filter(|inner| inner.len() >= self.posix_tail);
+        let parts = inner.and_then(|inner| inner.split_once(":]"));
         let Some((name, rest)) = parts else { return Ok(None) };
         self.rest = rest;
         match POSIX_CLASSES.contains(&name.strip_prefix('^').unwrap_or(name)) {
@@ -366,7 +416,11 @@ impl<'a> Translator<'a> {
         // The ends of a range must not be surrogates.
         let low = if char::from_u32(low).is_some() { low } else { 0xE000 };
         let high = if char::from_u32(high).is_some() { high } else { 0xD7FF };
-        Ok(if low <= high { format!(r"\x{{{low:X}}}-\x{{{high:X}}}") } else { NOTHING.to_owned() })
+        Ok(if low <= high {
+            format!(r"\x{{{low:06X}}}-\x{{{high:X}}}")
+        } else {
+            NOTHING.to_owned()
+        })
     }
 
     fn class_character(&mut self, class: &'a str) -> Parsed<'a, u32> {
