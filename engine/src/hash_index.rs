@@ -28,6 +28,10 @@ impl Default for HashIndex {
 }
 
 impl HashIndex {
+    pub(crate) fn allocated_bytes(&self) -> usize {
+        self.0.iter().map(HashTable::allocation_size).sum()
+    }
+
     pub(crate) fn find(&self, hash: u64, mut is_match: impl FnMut(u32) -> bool) -> Option<u32> {
         let (table, short_hash) = split_hash(hash);
         let is_match = |entry: &Entry| entry.short_hash == short_hash && is_match(entry.number);

@@ -40,6 +40,11 @@ impl fmt::Debug for Record {
 }
 
 impl Record {
+    /// What a record takes beside its key and value.
+    pub(crate) fn header_bytes() -> usize {
+        row::packed_bytes(0)
+    }
+
     /// A live version. `version` counts from 1.
     pub fn new(
         key: &[u8],

@@ -38,7 +38,7 @@ pub(crate) struct Log {
     pub(crate) damaged: BTreeMap<u64, Damage>,
     /// The newest entries, without a gap up to the last.
     recent: VecDeque<Entry>,
-    recent_bytes: usize,
+    pub(crate) recent_bytes: usize,
     cache_bytes: usize,
 }
 

@@ -157,6 +157,12 @@ impl Node {
         self.leader
     }
 
+    /// The bytes of the recent entries that are kept for followers.
+    #[doc(hidden)]
+    pub fn cached_bytes(&self) -> usize {
+        self.log.recent_bytes
+    }
+
     pub fn last_index(&self) -> u64 {
         self.log.last_index
     }

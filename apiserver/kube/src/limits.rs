@@ -298,6 +298,11 @@ pub(crate) const CACHED_LENGTH_BYTES: usize = 16 << 20;
 /// Bytes of the segments that equal lists share: the Services and EndpointSlices of the largest clusters.
 pub(crate) const SHARED_LIST_BYTES: usize = 64 << 20;
 
+/// The unpacked schemas and compiled rules of CRDs take one byte in so many of the memory budget.
+pub(crate) const SCHEMA_BUDGET_PARTS: u64 = 8;
+/// The same for compressed OpenAPI fragments. With 2,000 large CRDs, one format has about 15 MB.
+pub(crate) const OPENAPI_BUDGET_PARTS: u64 = 16;
+
 /// The stored bytes of an average segment. A change costs one, and shorter ones compress less.
 pub(crate) const LIST_SEGMENT_BYTES: usize = 128 << 10;
 

@@ -43,6 +43,12 @@ impl Kube {
         self.admission.extensions.expect_sync(!first);
         if first {
             self.start_shared_informers();
+            for cache in [&crd::schema::CACHE, &crate::discovery::openapi::CACHE] {
+                let shutdown = self.shutdown.clone();
+                spawn_local(async move {
+                    select(pin!(cache.get().follow_limit()), pin!(shutdown.requested())).await;
+                });
+            }
         }
         let kube = self.clone();
         spawn_local(async move {

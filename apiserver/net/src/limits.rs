@@ -382,8 +382,16 @@ pub(crate) const DISCARD_TIMEOUT: Duration = Duration::from_secs(1);
 /// connection for every 4 KiB that the application reads; this is four times as generous.
 pub(crate) const BYTES_PER_WINDOW_UPDATE: usize = 512;
 
-/// Label combinations of one metric on one thread. Further ones are not counted.
-pub(crate) const METRIC_SERIES: usize = 8192;
+/// The series of one counter or histogram that a thread collects before it adds them to the server's
+/// totals. So many are also kept when the memory for series is used up.
+pub(crate) const METRIC_BUFFERED_SERIES: usize = 256;
+/// All series take at most one byte in so many of the memory budget.
+pub(crate) const METRIC_BUDGET_PARTS: u64 = 16;
+/// The bytes of a metrics page that are written at a time.
+pub(crate) const METRIC_CHUNK_BYTES: usize = 32 << 10;
+
+/// Label combinations of one metric: sixteen for each of 4,000 resources. Further ones are not counted.
+pub(crate) const METRIC_SERIES: usize = 65_536;
 
 /// Buckets of one series of a native histogram, as in kube-apiserver. One more halves its
 /// resolution. At the lowest resolution that Prometheus accepts, all numbers fit into 144.

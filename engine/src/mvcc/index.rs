@@ -63,6 +63,15 @@ impl Mvcc {
         self.usage
     }
 
+    /// The memory of the live records with the index, and that of older versions and tombstones.
+    pub(crate) fn memory_bytes(&self) -> (usize, usize) {
+        let Usage { live_keys, live_bytes, versions, version_bytes } = self.usage;
+        let index =
+            self.entries.len() * size_of::<(Versions, Handle)>() + self.hashes.allocated_bytes();
+        let live = live_bytes + live_keys * Record::header_bytes();
+        (live + index, (version_bytes + versions * Record::header_bytes()).saturating_sub(live))
+    }
+
     /// The newest version of a key, committed or not, unless it is deleted.
     pub fn newest(&self, key: &[u8]) -> Option<&Record> {
         self.newest_or_tombstone(key).filter(|record| !record.is_tombstone())

@@ -126,6 +126,10 @@ impl StoreController {
         self.pending.len()
     }
 
+    pub(crate) fn cached_log_bytes(&self) -> usize {
+        self.sequencer.node().cached_bytes()
+    }
+
     pub fn lease_count(&self) -> usize {
         self.leases.len()
     }

@@ -117,6 +117,10 @@ impl WatchHub {
         self.ring.begins_after().unwrap_or(self.head)
     }
 
+    pub(crate) fn batch_bytes(&self) -> usize {
+        self.ring.batch_bytes()
+    }
+
     /// How many watchers there are.
     pub fn len(&self) -> usize {
         self.watchers.len()

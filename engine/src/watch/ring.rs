@@ -66,6 +66,15 @@ impl Ring {
             && now_ms >= *self.oversized_ms.get_or_insert(now_ms) + OVERSIZED_BATCH_MS
     }
 
+    /// The memory of the batches without their records, which the shards count.
+    pub(super) fn batch_bytes(&self) -> usize {
+        let ends = self.batches.front().zip(self.batches.back());
+        let revisions =
+            ends.map_or(0, |(first, last)| last.0.revision_after - first.0.revision_before);
+        self.batches.len() * size_of::<Batch>()
+            + revisions as usize * size_of::<crate::effect::Item>()
+    }
+
     /// Removes all batches and returns their deletions.
     pub(super) fn clear(&mut self) -> Vec<Arc<Deleted>> {
         self.bytes = 0;

@@ -49,7 +49,7 @@ pub struct Row {
 impl CustomType {
     /// Applies the schema's defaults.
     pub fn complete(&self, object: &mut Object) {
-        self.apply_defaults(object, self.schema.value());
+        self.apply_defaults(object, &self.schema.tree());
     }
 
     /// Validates an object against the schema, ratcheting against `old`.
@@ -61,8 +61,8 @@ impl CustomType {
         }
         let value = Value::Object(object.clone());
         let old = old.cloned().map(Value::Object);
-        let (schema, patterns) = (self.schema.value(), self.schema.patterns());
-        let mut errors = validate::validate(&value, old.as_ref(), schema, patterns, "");
+        let schema = &*self.schema.tree();
+        let mut errors = validate::check(&value, old.as_ref(), schema, "");
         errors.extend(self.scale_errors(&value, true));
         if self.schema.has_embedded() {
             errors.extend(embedded::validate(&value, schema, ""));
@@ -76,14 +76,14 @@ impl CustomType {
         let whole = Value::Object(object.clone());
         let mut errors = Vec::new();
         if let (Some(status), Some(schema)) =
-            (object.get("status"), self.schema.value()["properties"].get("status"))
+            (object.get("status"), self.schema.tree()["properties"].get("status"))
         {
             let old = old.get("status");
-            errors = validate::validate(status, old, schema, self.schema.patterns(), "status");
+            errors = validate::check(status, old, schema, "status");
         }
         errors.extend(self.scale_errors(&whole, false));
         let old = Value::Object(old.clone());
-        errors.extend(self.lists(&whole, Some(&old), self.schema.value()));
+        errors.extend(self.lists(&whole, Some(&old), &self.schema.tree()));
         errors
     }
 
@@ -116,7 +116,7 @@ impl CustomType {
         errors: &mut Vec<FieldError>,
         warnings: &Warnings,
     ) {
-        let Some(rules) = self.schema.rules() else { return };
+        let Some(rules) = &*self.schema.cached_rules() else { return };
         if errors.iter().any(FieldError::is_structural) {
             let detail = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
             errors.push(FieldError::invalid("<nil>", Value::Null, detail));
@@ -124,7 +124,7 @@ impl CustomType {
         }
         let new = Value::Object(object.clone());
         let old = old.cloned().map(Value::Object);
-        let (schema, mut budget) = (self.schema.value(), Budget::new(COST_PER_OBJECT));
+        let (schema, mut budget) = (&self.schema.tree(), Budget::new(COST_PER_OBJECT));
         let outcome =
             cel::evaluate::evaluate_at("", rules, schema, &new, old.as_ref(), &mut budget);
         errors.extend(outcome.errors);

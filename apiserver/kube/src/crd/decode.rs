@@ -26,7 +26,7 @@ pub fn decode(
     }
     let text = || String::from_utf8_lossy(body).into_owned();
     let mut decoded = coerce(custom, expected, node.into_value(), text)?;
-    defaults::drop_nulls(&mut decoded.value, custom.schema.value());
+    defaults::drop_nulls(&mut decoded.value, &custom.schema.tree());
     problems.append(&mut decoded.strict_errors);
     Ok(Decoded { strict_errors: problems, ..decoded })
 }
@@ -40,7 +40,7 @@ pub(crate) fn decode_tree(
 ) -> Result<Decoded, ApiError> {
     let mut decoded = coerce(custom, expected, tree.clone(), || tree.to_string())?;
     if !keeps_nulls {
-        defaults::drop_nulls(&mut decoded.value, custom.schema.value());
+        defaults::drop_nulls(&mut decoded.value, &custom.schema.tree());
     }
     Ok(decoded)
 }
@@ -67,7 +67,7 @@ fn coerce(
     mut value: Value,
     source: impl Fn() -> String,
 ) -> Result<Decoded, ApiError> {
-    let schema = custom.schema.value();
+    let schema = &custom.schema.tree();
     let malformed = custom.schema.has_embedded().then(|| embedded::malformed(&value, schema));
     let Value::Object(members) = &mut value else {
         return Err(cannot_be_handled(expected, "the document is not an object".to_owned()));

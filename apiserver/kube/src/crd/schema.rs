@@ -1,19 +1,30 @@
 //! The schema of one custom resource version, and the data derived from it.
 //!
 //! A large cluster has a thousand CRDs, and most are never used. A schema therefore
-//! stays compressed, in a few kilobytes, until its first use.
+//! stays compressed, in a few kilobytes, and its tree and rules are in a cache.
 
 use std::io::Write;
 use std::sync::{Arc, OnceLock};
 
 use flate2::Compression;
 use flate2::write::{DeflateDecoder, DeflateEncoder};
+use mainstay_engine::runtime::cache::{Holding, Size, Slot, SlotCache};
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_json::Value;
 use mainstay_machinery::schema::Schema;
 
 use super::validate::Patterns;
 use super::{cel, embedded, flag, types, validate, walk};
-use crate::limits::INLINE_SCHEMA_BYTES;
+use crate::limits::{INLINE_SCHEMA_BYTES, SCHEMA_BUDGET_PARTS};
+
+pub(crate) static CACHE: ServerLocal<SlotCache> =
+    ServerLocal::new(|| SlotCache::new("schemas", Size::PartOfBudget(SCHEMA_BUDGET_PARTS)));
+
+/// The owner of the memory that a CRD holds outside the caches.
+pub(crate) const OWNER: &str = "definitions";
+
+/// A schema's parts of the OpenAPI documents, by format and section.
+pub(crate) type Fragments = [[Slot; 2]; 4];
 
 /// An `openAPIV3Schema` as deflated JSON.
 #[derive(Clone)]
@@ -76,16 +87,37 @@ pub(super) struct Compiled {
     has_embedded: bool,
     /// It is large, or has patterns or CEL rules.
     is_slow_to_compile: bool,
+    tree: Slot,
+    rules: Slot,
+    fragments: Arc<Fragments>,
+    types: OnceLock<(Schema, Holding)>,
+    released: Released,
+}
+
+/// What the released accessors lend out, and can therefore never evict.
+#[derive(Debug, Default)]
+struct Released {
     value: OnceLock<Value>,
-    types: OnceLock<Schema>,
     patterns: OnceLock<Patterns>,
-    rules: OnceLock<Option<cel::Rules>>,
+    rules: OnceLock<Arc<Option<cel::Rules>>>,
+}
+
+/// Removes the descriptions, which are most of a schema's text and serve only OpenAPI.
+fn remove_descriptions(schema: &mut Value) {
+    let Value::Object(node) = schema else { return };
+    node.remove("description");
+    if let Some(Value::Object(properties)) = node.get_mut("properties") {
+        properties.values_mut().for_each(remove_descriptions);
+    }
+    for keyword in ["items", "additionalProperties"] {
+        node.get_mut(keyword).into_iter().for_each(remove_descriptions);
+    }
 }
 
 impl Compiled {
     pub(super) fn new(schema: &Value, name: String) -> Arc<Compiled> {
         let has_embedded = walk::any_node(schema, &|node| flag(node, embedded::KEYWORD));
-        let (value, types, patterns, rules) = Default::default();
+        let (tree, rules, fragments, types, released) = Default::default();
         let packed = Packed::new(schema);
         let has_program = |node: &Value| {
             ["pattern", "x-kubernetes-validations"].iter().any(|key| node.get(*key).is_some())
@@ -97,15 +129,20 @@ impl Compiled {
             name,
             has_embedded,
             is_slow_to_compile,
-            value,
-            types,
-            patterns,
+            tree,
             rules,
+            fragments,
+            types,
+            released,
         })
     }
 
-    fn value(&self) -> &Value {
-        self.value.get_or_init(|| self.packed.unpack())
+    fn tree(&self) -> Arc<Value> {
+        self.tree.get_or_make(&CACHE, || {
+            let mut tree = self.packed.unpack();
+            remove_descriptions(&mut tree);
+            tree
+        })
     }
 }
 
@@ -123,46 +160,66 @@ impl CustomSchema {
         &self.own.packed
     }
 
-    /// `openAPIV3Schema`
+    /// `openAPIV3Schema`. It stays in memory for as long as this schema.
     pub fn value(&self) -> &Value {
-        self.own.value()
+        self.own.released.value.get_or_init(|| self.own.packed.unpack())
     }
 
-    /// The `openAPIV3Schema` of any version of the same CRD.
-    pub(super) fn value_of(&self, api_version: &str) -> Option<&Value> {
+    /// `openAPIV3Schema` without descriptions, from the cache.
+    pub(crate) fn tree(&self) -> Arc<Value> {
+        self.own.tree()
+    }
+
+    /// The [`tree`](Self::tree) of any version of the same CRD.
+    pub(super) fn tree_of(&self, api_version: &str) -> Option<Arc<Value>> {
         let found = self.definition.versions.iter().find(|(name, _)| name == api_version);
-        found.map(|(_, schema)| schema.value())
+        found.map(|(_, schema)| schema.tree())
     }
 
     /// The types of the objects, for server-side apply.
     pub fn types(&self) -> &Schema {
-        self.own.types.get_or_init(|| {
-            types::types_of(self.value(), &self.own.name, self.preserves_unknown_fields())
-        })
+        let make =
+            || types::types_of(&self.tree(), &self.own.name, self.preserves_unknown_fields());
+        &self.own.types.get_or_init(|| Holding::measure(OWNER, make)).0
     }
 
-    /// The compiled patterns.
+    /// The compiled patterns. The server uses its cache of patterns instead.
     pub fn patterns(&self) -> &Patterns {
-        self.own.patterns.get_or_init(|| {
+        self.own.released.patterns.get_or_init(|| {
             let mut patterns = Patterns::new();
-            validate::compile_patterns(self.value(), &mut patterns);
+            validate::compile_patterns(&self.tree(), &mut patterns);
             patterns
         })
     }
 
-    /// The compiled CEL rules, if there are any.
+    /// The compiled CEL rules, if there are any. They stay in memory for as long as this schema.
     pub fn rules(&self) -> Option<&cel::Rules> {
-        self.own.rules.get_or_init(|| cel::rules(self.value())).as_ref()
+        Option::as_ref(self.own.released.rules.get_or_init(|| self.cached_rules()))
+    }
+
+    pub(crate) fn cached_rules(&self) -> Arc<Option<cel::Rules>> {
+        self.own.rules.get_or_make(&CACHE, || cel::rules(&self.tree()))
+    }
+
+    pub(crate) fn fragments(&self) -> &Arc<Fragments> {
+        &self.own.fragments
+    }
+
+    /// Frees what is cached for all versions of the CRD, whoever still refers to them.
+    pub(crate) fn evict(&self) {
+        for (_, own) in &self.definition.versions {
+            own.fragments.iter().flatten().chain([&own.tree, &own.rules]).for_each(Slot::clear);
+        }
     }
 
     /// Whether the next use may spend more time on compilation than an executor can spare.
     pub(crate) fn is_slow_to_compile(&self) -> bool {
-        self.own.is_slow_to_compile && self.own.rules.get().is_none()
+        self.own.is_slow_to_compile && !(self.own.rules.is_filled() && self.own.tree.is_filled())
     }
 
     /// Builds all derived forms.
     pub(crate) fn compile(&self) {
-        let _forms = (self.types(), self.patterns(), self.rules());
+        let _forms = (self.tree(), self.types(), self.cached_rules());
     }
 
     pub(super) fn has_embedded(&self) -> bool {
@@ -210,6 +267,10 @@ mod tests {
         let custom = CustomSchema::new(&schema, "example.com/v1.Thing".to_owned());
         assert!(custom.packed().0.len() < 2048, "{} bytes", custom.packed().0.len());
         assert_eq!(custom.value(), &schema);
+        assert_eq!(
+            custom.tree()["properties"]["field0"],
+            json!({"type": "string", "pattern": "^[a-z]+$"})
+        );
         assert_eq!(custom.patterns().len(), 1);
         assert!(custom.rules().is_none());
     }

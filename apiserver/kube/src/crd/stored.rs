@@ -12,21 +12,22 @@ impl CustomType {
     /// Converts a stored object to this version, whose name is `api_version`. One that `is_complete` got
     /// the defaults of its own version before a webhook converted it, and gets no others.
     pub(crate) fn read_stored(&self, object: &mut Object, api_version: &str, is_complete: bool) {
-        let stored = self.schema.value_of(object::text(object, "apiVersion"));
-        let schema = stored.unwrap_or_else(|| self.schema.value());
+        let stored = self.schema.tree_of(object::text(object, "apiVersion"));
+        let own = self.schema.tree();
+        let schema = stored.as_ref().unwrap_or(&own);
         self.prune(object, schema);
         if !is_complete {
             self.apply_defaults(object, schema);
         }
-        if !std::ptr::eq(schema, self.schema.value()) {
-            self.prune(object, self.schema.value());
+        if !std::sync::Arc::ptr_eq(schema, &own) {
+            self.prune(object, &own);
         }
         object.insert("apiVersion", api_version.into());
     }
 
     /// Prunes and defaults a stored object in its own version, before a webhook converts it.
     pub(crate) fn complete_stored(&self, object: &mut Object) {
-        if let Some(schema) = self.schema.value_of(object::text(object, "apiVersion")) {
+        if let Some(schema) = &self.schema.tree_of(object::text(object, "apiVersion")) {
             self.prune(object, schema);
             self.apply_defaults(object, schema);
         }
@@ -34,7 +35,7 @@ impl CustomType {
 
     /// Converts an object of any version to the storage version, whose name is `api_version`.
     pub(crate) fn write_stored(&self, object: &mut Object, api_version: &str) {
-        if let Some(schema) = self.schema.value_of(api_version) {
+        if let Some(schema) = &self.schema.tree_of(api_version) {
             self.prune(object, schema);
         }
         object.insert("apiVersion", api_version.into());

@@ -36,11 +36,6 @@ impl Document {
         Document { bytes, etag, compressed: OnceLock::new(), protobuf: OnceLock::new() }
     }
 
-    /// A document whose gzipped bytes are known.
-    pub(super) fn with_compressed(bytes: Bytes, compressed: Bytes) -> Document {
-        Document { compressed: compressed.into(), ..Document::new(bytes) }
-    }
-
     /// The gzipped bytes, computed on first use.
     pub fn compressed(&self) -> &Bytes {
         self.compressed.get_or_init(|| {

@@ -12,11 +12,13 @@ use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
-use mainstay_net::{profile, usage};
+use mainstay_net::{BoxedBody, profile, usage};
 
 use super::health;
 use super::health::Check;
-use crate::discovery::openapi::{OpenApi, SWAGGER_PROTOBUF_TYPES, SwaggerFormat, protobuf};
+use crate::discovery::openapi::{
+    OpenApi, SWAGGER_PROTOBUF_TYPES, Streamed, SwaggerFormat, protobuf,
+};
 use crate::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
 use crate::limits::{GZIP_MIN_BYTES, HEALTH_BOOTSTRAP_WAIT};
 use crate::request_context::RequestContext;
@@ -43,8 +45,8 @@ pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpRespons
             return super::zpages::flags(kube, call);
         }
         ".well-known" | "openid" => return Ok(issuer(kube, call)),
-        "openapi" if path.trim_matches('/') == "openapi/v2" => return swagger(kube, call).await,
-        "openapi" => return openapi(kube, call).await,
+        "openapi" if path.trim_matches('/') == "openapi/v2" => return swagger(kube, call),
+        "openapi" => return openapi(kube, call),
         "debug" if path == usage::PATH => return Ok(super::debug::top(kube, call).await),
         "debug" if profile::is_path(path) => return Ok(super::debug::pprof(kube, call).await),
         "debug" => return Ok(fairness_page(kube, call).await),
@@ -106,66 +108,44 @@ fn builtin_open_api(kube: &Kube) -> &'static OpenApi {
 }
 
 /// `/openapi/v2`
-async fn swagger(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
-    let (format, content_type) = match accepted(call, &SWAGGER_PROTOBUF_TYPES) {
-        Some(JSON) => (SwaggerFormat::Json, JSON),
-        Some(_) => (SwaggerFormat::Protobuf, SWAGGER_PROTOBUF_TYPES[1]),
-        None => return Err(ApiError::not_acceptable(&[JSON])),
-    };
-    let document = kube.custom_open_api().swagger(builtin_open_api(kube), format).await;
-    Ok(with_etag(call, &document, content_type))
+fn swagger(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
+    let (format, content_type) = open_api_encoding(call, &SWAGGER_PROTOBUF_TYPES)?;
+    let document = kube.custom_open_api().streamed_swagger(builtin_open_api(kube), format);
+    Ok(streamed(call, document, content_type))
 }
 
 /// `/openapi/v3` and the documents below it.
-async fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
+fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.trim_matches('/');
     let (open_api, custom) = (builtin_open_api(kube), kube.custom_open_api());
-    let (document, content_type) = match path.strip_prefix("openapi/v3/") {
-        _ if path == "openapi/v3" => {
-            let index = Document::json(&open_api.index(&custom.hashes()));
-            return Ok(with_etag(call, &index, "text/plain; charset=utf-8"));
-        }
-        Some(name) => {
-            open_api.build(name).await;
-            custom.build(name).await;
-            (
-                open_api.document(name).or_else(|| custom.document(name)),
-                accepted(call, &protobuf::CONTENT_TYPES),
-            )
-        }
-        None => (None, None),
+    if path == "openapi/v3" {
+        let index = Document::json(&open_api.index(&custom.hashes()));
+        return Ok(with_etag(call, &index, "text/plain; charset=utf-8"));
+    }
+    let name = path.strip_prefix("openapi/v3/").unwrap_or_default();
+    let Some(hash) = open_api.hash(name).or_else(|| custom.hash(name)) else {
+        return Ok(response::page_not_found());
     };
-    match (document, content_type) {
-        (None, _) => Ok(response::page_not_found()),
-        (Some(_), None) => Err(ApiError::not_acceptable(&[JSON])),
-        (Some(document), Some(content_type)) => {
-            let name = path.trim_start_matches("openapi/v3/");
-            let hash = open_api.hash(name).or_else(|| custom.hash(name));
-            let response = match content_type {
-                JSON => with_etag(call, document, JSON),
-                _ => {
-                    with_etag(call, as_protobuf(kube, document).await?, protobuf::CONTENT_TYPES[1])
-                }
-            };
-            Ok(cache_by_hash(call, name, hash, response))
-        }
+    let (format, content_type) = open_api_encoding(call, &protobuf::CONTENT_TYPES)?;
+    let document = open_api.streamed(name, format).or_else(|| custom.streamed(name, format));
+    let response = streamed(call, document.expect("it has a hash"), content_type);
+    Ok(cache_by_hash(call, name, hash, response))
+}
+
+fn open_api_encoding(
+    call: &RequestContext,
+    protobuf_types: &[&'static str],
+) -> Result<(SwaggerFormat, &'static str), ApiError> {
+    match accepted(call, protobuf_types) {
+        Some(JSON) => Ok((SwaggerFormat::Json, JSON)),
+        Some(_) => Ok((SwaggerFormat::Protobuf, protobuf_types[1])),
+        None => Err(ApiError::not_acceptable(&[JSON])),
     }
 }
 
-/// An OpenAPI v3 document in protobuf.
-async fn as_protobuf<'a>(kube: &Kube, document: &'a Document) -> Result<&'a Document, ApiError> {
-    if let Some(known) = document.protobuf.get() {
-        return Ok(known);
-    }
-    let json = document.bytes.clone();
-    let encode = move || {
-        let tree = mainstay_json::parser::parse_value(&json).map_err(|error| error.to_string())?;
-        let document = Document::new(protobuf::encode(&tree).into());
-        document.compressed();
-        Ok::<_, String>(document)
-    };
-    let encoded = kube.reader.slicer.offload(encode).await.map_err(ApiError::internal)?;
-    Ok(document.protobuf.get_or_init(|| encoded.into()))
+fn streamed(call: &RequestContext, document: Streamed, content_type: &'static str) -> HttpResponse {
+    let etag = document.etag.clone();
+    conditional(call, &etag, content_type, true, |compress| document.into_body(compress))
 }
 
 const JSON: &str = "application/json";
@@ -183,11 +163,13 @@ fn accepted(call: &RequestContext, others: &[&'static str]) -> Option<&'static s
 fn cache_by_hash(
     call: &RequestContext,
     name: &str,
-    hash: Option<&str>,
+    hash: &str,
     mut response: HttpResponse,
 ) -> HttpResponse {
     let requested = call.query.text("hash");
-    let Some(hash) = hash.filter(|_| !requested.is_empty()) else { return response };
+    if requested.is_empty() {
+        return response;
+    }
     if requested != hash {
         let location = format!("/openapi/v3/{name}?hash={hash}");
         let mut response = response::text(StatusCode::MOVED_PERMANENTLY, "");
@@ -241,17 +223,27 @@ fn with_etag(
     document: &Document,
     content_type: &'static str,
 ) -> HttpResponse {
-    let etag = HeaderValue::from_str(&document.etag).expect("a quoted hash is ASCII");
+    let is_long = document.bytes.len() >= GZIP_MIN_BYTES;
+    conditional(call, &document.etag, content_type, is_long, |compress| {
+        BoxedBody::full(if compress { document.compressed() } else { &document.bytes }.clone())
+    })
+}
+
+/// Responds with 304 if the client has the document. `body` is told whether to compress it.
+fn conditional(
+    call: &RequestContext,
+    etag: &str,
+    content_type: &'static str,
+    may_compress: bool,
+    body: impl FnOnce(bool) -> BoxedBody,
+) -> HttpResponse {
+    let etag = HeaderValue::from_str(etag).expect("a quoted hash is ASCII");
     let known = call.head.headers.get(IF_NONE_MATCH) == Some(&etag);
-    let compress = document.bytes.len() >= GZIP_MIN_BYTES
-        && response::accepts_gzip(&call.head.headers)
-        && !known;
+    let compress = may_compress && response::accepts_gzip(&call.head.headers) && !known;
     let mut response = if known {
         response::encoded(StatusCode::NOT_MODIFIED, Default::default(), Encoding::Json)
-    } else if compress {
-        response::encoded(StatusCode::OK, document.compressed().clone(), Encoding::Json)
     } else {
-        response::encoded(StatusCode::OK, document.bytes.clone(), Encoding::Json)
+        response::streamed(content_type, body(compress))
     };
     if compress {
         response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));

@@ -3,6 +3,7 @@
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use bytes::Bytes;
+use mainstay_engine::runtime::cache::Holding;
 use mainstay_json::Text;
 use mainstay_machinery::request::negotiation::{Encoding, Shape};
 use mainstay_machinery::status::ApiError;
@@ -60,6 +61,11 @@ struct Written {
     kind: &'static str,
     format: Format,
     bytes: Bytes,
+    _memory: Holding,
+}
+
+thread_local! {
+    static MEMORY: Holding = Holding::new("watch_events", 0);
 }
 
 impl Event {
@@ -142,7 +148,8 @@ impl Event {
         let bytes = write()?;
         let mut written = retained.unwrap_or_else(|| self.lock_written());
         Ok(known(&written).unwrap_or_else(|| {
-            written.push(Written { kind, format, bytes: bytes.clone() });
+            let _memory = MEMORY.with(|owner| owner.another(bytes.len()));
+            written.push(Written { kind, format, bytes: bytes.clone(), _memory });
             bytes
         }))
     }

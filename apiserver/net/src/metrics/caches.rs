@@ -1,4 +1,4 @@
-//! The size and the use of each cache.
+//! The size and the use of each cache, and the memory of each owner.
 
 use mainstay_runtime::cache::{self, Usage};
 
@@ -18,4 +18,12 @@ pub(super) fn encode(encoder: &mut Encoder) {
     family("mainstay_cache_hits_total", Counter, "Lookups that it served.", |one| one.hits);
     family("mainstay_cache_misses_total", Counter, "Lookups that it missed.", |one| one.misses);
     family("mainstay_cache_evictions_total", Counter, "Entries dropped.", |one| one.evictions);
+
+    let mut owners = cache::holdings();
+    owners.insert("caches", caches.values().map(|usage| usage.bytes as usize).sum());
+    owners.insert("clients", crate::client_memory::total_bytes());
+    encoder.family("mainstay_memory_owned_bytes", Gauge, "Memory by its owner.");
+    for (owner, bytes) in owners {
+        encoder.sample(&[("owner", owner)], bytes);
+    }
 }

@@ -1,12 +1,12 @@
 //! The Prometheus text format.
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 use std::fmt::{Display, Write as _};
 
 use mainstay_runtime::counters::Distribution;
 
 use super::native::NativeBuckets;
-use super::protobuf;
+use super::series::Snapshot;
 
 /// The content type of the text format.
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -42,8 +42,19 @@ impl<'a> Buckets<'a> {
 pub struct Encoder {
     text: String,
     family: String,
-    /// What text cannot express, by the `_count` line of its series.
-    native: BTreeMap<String, NativeBuckets>,
+    /// The exponential buckets of the last histogram series.
+    native: Option<NativeBuckets>,
+    /// Series that are not text yet, with their positions in `text`.
+    deferred: VecDeque<(usize, Snapshot)>,
+    /// The families that are left out.
+    hidden: Vec<String>,
+}
+
+/// Whole lines of a page.
+pub(super) struct Piece {
+    pub(super) text: String,
+    /// What text cannot express of their series.
+    pub(super) native: Option<NativeBuckets>,
 }
 
 impl Encoder {
@@ -95,12 +106,9 @@ impl Encoder {
         let count = buckets.count.max(below);
         self.line("_bucket", labels.iter().copied().chain([("le", "+Inf")]), count);
         self.line("_sum", labels.iter().copied(), buckets.sum);
-        let start = self.text.len();
         self.line("_count", labels.iter().copied(), count);
         // A series that began before native histograms were enabled has only classic buckets.
-        if let Some(native) = native.filter(|native| native.count == count) {
-            self.native.insert(self.text[start..].trim_end().to_owned(), native);
-        }
+        self.native = native.filter(|native| native.count == count);
     }
 
     /// Adds the finished page of another encoder.
@@ -112,27 +120,45 @@ impl Encoder {
     /// Leaves out the families with these names. Each begins with its help line.
     #[doc(hidden)]
     pub fn remove_families(&mut self, names: &[String]) {
-        if names.is_empty() {
-            return;
-        }
-        let mut is_shown = true;
-        let lines = self.text.split_inclusive('\n').filter(|line| {
-            if let Some((name, _)) = line.strip_prefix("# HELP ").and_then(|it| it.split_once(' '))
-            {
-                is_shown = !names.iter().any(|one| one == name);
-            }
-            is_shown
-        });
-        self.text = lines.collect();
+        self.hidden.extend_from_slice(names);
     }
 
-    pub(super) fn finish_protobuf(self) -> Vec<u8> {
-        protobuf::encode(&self.text, &self.native)
+    /// Adds series to the last family without writing them yet.
+    pub(super) fn defer(&mut self, series: Snapshot) {
+        self.deferred.push_back((self.text.len(), series));
+    }
+
+    /// The page in small pieces: one line, or the lines of one deferred series.
+    pub(super) fn into_pieces(mut self) -> impl Iterator<Item = Piece> {
+        let (mut at, mut is_shown, mut series) = (0, true, Encoder::default());
+        std::iter::from_fn(move || {
+            loop {
+                if let Some((_, next)) = self.deferred.front_mut().filter(|next| next.0 <= at) {
+                    if is_shown && next.write_next(&mut series).is_some() {
+                        let text = std::mem::take(&mut series.text);
+                        return Some(Piece { text, native: series.native.take() });
+                    }
+                    self.deferred.pop_front();
+                    continue;
+                }
+                let line = self.text[at..].split_inclusive('\n').next()?;
+                at += line.len();
+                if let Some((name, _)) =
+                    line.strip_prefix("# HELP ").and_then(|it| it.split_once(' '))
+                {
+                    is_shown = !self.hidden.iter().any(|one| one == name);
+                    name.clone_into(&mut series.family);
+                }
+                if is_shown {
+                    return Some(Piece { text: line.to_owned(), native: None });
+                }
+            }
+        })
     }
 
     /// The page.
     pub fn finish(self) -> String {
-        self.text
+        self.into_pieces().map(|piece| piece.text).collect()
     }
 
     fn line<'a>(

@@ -1,18 +1,15 @@
 //! The responses of `/metrics`. The status page is a view of the same path, so whatever authorizes
 //! the metrics authorizes the page.
 
-use std::io::Write as _;
 use std::sync::LazyLock;
 
 use aws_lc_rs::digest;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use http::header::{self, HeaderMap, HeaderValue};
 use http::{Response, StatusCode, Uri};
 
-use super::{CONTENT_TYPE, Encoder, has_native_histograms, protobuf};
+use super::{CONTENT_TYPE, Encoder, has_native_histograms, protobuf, stream};
 use crate::BoxedBody;
 
 const SCRIPT: &str = include_str!("status.js");
@@ -70,34 +67,33 @@ pub(crate) fn plain_text(status: StatusCode, line: &str) -> Response<BoxedBody> 
 
 /// The response for [`View::Metrics`], compressed if the request allows it.
 pub fn metrics(request: &HeaderMap, page: String) -> Response<BoxedBody> {
-    compressed(request, CONTENT_TYPE, page.into_bytes())
+    let body = match accepts_gzip(request) {
+        true => Vec::from_iter(stream::compressed(Box::new([page.into()].into_iter()))).concat(),
+        false => page.into_bytes(),
+    };
+    with_coding(request, response(CONTENT_TYPE, BoxedBody::full(body)))
 }
 
-/// Like [`metrics`], but in protobuf if there are native histograms and the request prefers it.
+/// Like [`metrics`], but streamed, and in protobuf if there are native histograms and the request
+/// prefers it.
 #[doc(hidden)]
 pub fn negotiated(request: &HeaderMap, page: Encoder) -> Response<BoxedBody> {
     let accept = request.get(header::ACCEPT).and_then(|value| value.to_str().ok());
-    if has_native_histograms() && accept.is_some_and(protobuf::is_preferred) {
-        compressed(request, protobuf::CONTENT_TYPE, page.finish_protobuf())
-    } else {
-        metrics(request, page.finish())
-    }
+    let is_protobuf = has_native_histograms() && accept.is_some_and(protobuf::is_preferred);
+    let content_type = if is_protobuf { protobuf::CONTENT_TYPE } else { CONTENT_TYPE };
+    let body = stream::body(page, is_protobuf, accepts_gzip(request));
+    with_coding(request, response(content_type, body))
 }
 
-fn compressed(
-    request: &HeaderMap,
-    content_type: &'static str,
-    page: Vec<u8>,
-) -> Response<BoxedBody> {
+fn accepts_gzip(request: &HeaderMap) -> bool {
     let accepted = request.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
-    if !accepted.is_some_and(|codings| codings.split(',').any(|coding| coding.trim() == "gzip")) {
-        return response(content_type, BoxedBody::full(page));
+    accepted.is_some_and(|codings| codings.split(',').any(|coding| coding.trim() == "gzip"))
+}
+
+fn with_coding(request: &HeaderMap, mut response: Response<BoxedBody>) -> Response<BoxedBody> {
+    if accepts_gzip(request) {
+        response.headers_mut().insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     }
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-    let compressed = encoder.write_all(&page).and_then(|()| encoder.finish());
-    let mut response =
-        response(content_type, BoxedBody::full(compressed.expect("a Vec takes all")));
-    response.headers_mut().insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     response
 }
 

@@ -1,16 +1,19 @@
 //! Labelled metrics. Each thread updates its own shard, so only a scrape contends for a lock.
+//!
+//! For counters and histograms, a shard is a small buffer before the server's totals. Gauges stay in
+//! the shards, because each thread sets its own share.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use mainstay_runtime::cache::{Allowance, Size};
 use mainstay_runtime::context::ServerLocal;
-use mainstay_runtime::counters::Distribution;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::native::NativeBuckets;
-use super::{Buckets, Encoder, MetricType};
-use crate::limits::METRIC_SERIES;
+use super::series::{Labels, Snapshot, Totals, Value};
+use super::{Encoder, MetricType};
+use crate::limits::{METRIC_BUDGET_PARTS, METRIC_BUFFERED_SERIES, METRIC_SERIES};
 
 /// Threads beyond this number share shards.
 const SHARDS: usize = 64;
@@ -18,12 +21,17 @@ const SHARDS: usize = 64;
 /// The values of one server's metrics.
 struct Values {
     shards: [Arc<Shard>; SHARDS],
+    /// By the index of the family.
+    totals: Mutex<BTreeMap<usize, Totals>>,
+    allowance: Arc<Allowance>,
     threads: AtomicUsize,
     has_native_histograms: AtomicBool,
 }
 
 static VALUES: ServerLocal<Values> = ServerLocal::new(|| Values {
     shards: std::array::from_fn(|_| Arc::default()),
+    totals: Mutex::default(),
+    allowance: Allowance::new("metric_series", Size::PartOfBudget(METRIC_BUDGET_PARTS)),
     threads: AtomicUsize::new(0),
     has_native_histograms: AtomicBool::new(false),
 });
@@ -82,26 +90,22 @@ impl Registry {
             else {
                 continue;
             };
+            let is_obsolete =
+                |labels: &Labels| is_obsolete(std::array::from_fn(|at| &*labels[positions[at]]));
             family.each_shard(|series| {
                 series.retain(|_, (labels, value)| {
                     // A raised gauge is going to be lowered, and must still be there then.
                     let is_in_use = family.kind == MetricType::Gauge && value.classic.sum != 0.0;
-                    is_in_use || !is_obsolete(std::array::from_fn(|at| &*labels[positions[at]]))
+                    is_in_use || !is_obsolete(labels)
                 });
             });
+            family.with_totals(|totals, allowance| totals.remove(is_obsolete, allowance));
         }
     }
 }
 
-#[derive(Default)]
-struct Value {
-    /// A counter or gauge uses only the sum.
-    classic: Distribution<Vec<u64>>,
-    native: Option<Box<NativeBuckets>>,
-}
-
 /// Label values and their series, by the hash of the values.
-type Series = BTreeMap<u64, (Vec<String>, Value)>;
+type Series = BTreeMap<u64, (Labels, Value)>;
 
 /// The series of each family, by its index.
 #[derive(Default)]
@@ -154,9 +158,27 @@ impl Family {
                     value.native = Some(Box::default());
                 }
                 update(&mut value);
-                series
-                    .insert(key, (labels.iter().map(|label| (*label).to_owned()).collect(), value));
+                series.insert(key, (labels.iter().map(|label| (*label).into()).collect(), value));
+                if self.kind != MetricType::Gauge && series.len() > METRIC_BUFFERED_SERIES {
+                    drop(families);
+                    self.flush(shard);
+                }
             }
+        });
+    }
+
+    fn with_totals<T>(&self, work: impl FnOnce(&mut Totals, &Allowance) -> T) -> Option<T> {
+        let index = *self.index.get()?;
+        Some(VALUES.with(|own| work(lock(&own.totals).entry(index).or_default(), &own.allowance)))
+    }
+
+    /// Moves a shard's series to the totals. Those are locked first, so that no scrape misses a count.
+    #[cold]
+    fn flush(&self, shard: &Shard) {
+        let Some(&index) = self.index.get() else { return };
+        self.with_totals(|totals, allowance| {
+            let series = lock(&shard.0).get_mut(index).map(std::mem::take).unwrap_or_default();
+            series.values().for_each(|(labels, value)| totals.add(labels, value, allowance));
         });
     }
 
@@ -169,29 +191,20 @@ impl Family {
 
     /// Writes the sums over all shards, and over the label `without`.
     fn encode(&self, name: &str, help: &str, without: &str, encoder: &mut Encoder) {
-        let mut sums: BTreeMap<Vec<(&str, String)>, Value> = BTreeMap::new();
-        self.each_shard(|series| {
-            for (labels, value) in series.values() {
-                let pairs = self.labels.iter().copied().zip(labels.iter().cloned());
-                let sum = sums.entry(pairs.filter(|pair| pair.0 != without).collect()).or_default();
-                sum.classic.buckets.resize(self.bounds.len(), 0);
-                sum.classic.merge(&value.classic);
-                if let Some(native) = &value.native {
-                    sum.native.get_or_insert_default().merge(native);
-                }
-            }
-        });
-        encoder.family(name, self.kind, help);
-        for (labels, Value { classic, native }) in sums {
-            let labels: Vec<_> =
-                labels.iter().map(|(name, value)| (*name, value.as_str())).collect();
-            if self.kind == MetricType::Histogram {
-                let classic = Buckets::of(self.bounds, &classic);
-                encoder.histogram_with_native(&labels, classic, native.map(|native| *native));
-            } else {
-                encoder.sample(&labels, classic.sum);
-            }
+        let mut all = Vec::new();
+        if self.kind == MetricType::Gauge {
+            self.each_shard(|series| {
+                all.extend(
+                    series.values().map(|(labels, value)| (labels.clone(), value.clone().into())),
+                );
+            });
+        } else {
+            VALUES.get().shards.iter().for_each(|shard| self.flush(shard));
+            all = self.with_totals(|totals, _| totals.share()).unwrap_or_default();
         }
+        let shown = self.labels.iter().copied().enumerate().filter(|label| label.1 != without);
+        let snapshot = Snapshot::new(self.kind, self.bounds, shown.collect(), all);
+        encoder.family(name, self.kind, help).defer(snapshot);
     }
 }
 

@@ -13,6 +13,8 @@ mod lag;
 mod native;
 pub mod process;
 mod protobuf;
+mod series;
+mod stream;
 #[cfg(feature = "store-summary")]
 mod summary;
 

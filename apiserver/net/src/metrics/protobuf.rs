@@ -3,10 +3,9 @@
 //! Public functions return parts of the page as text. So this format is translated from the text
 //! that an [`Encoder`](super::Encoder) wrote, and both always have the same series.
 
-use std::collections::BTreeMap;
-
 use prost::Message;
 
+use super::encoder::Piece;
 use super::native::{NativeBuckets, Sign, ZERO_THRESHOLD};
 
 pub(super) const CONTENT_TYPE: &str =
@@ -15,6 +14,9 @@ pub(super) const CONTENT_TYPE: &str =
 const COUNTER: i32 = 0;
 const GAUGE: i32 = 1;
 const HISTOGRAM: i32 = 4;
+
+/// The field number and wire type of [`Family::series`].
+const SERIES_KEY: u8 = 4 << 3 | 2;
 
 #[derive(Message)]
 struct Family {
@@ -135,33 +137,62 @@ pub(super) fn is_preferred(accept: &str) -> bool {
     is_preferred
 }
 
-/// Translates a page. `native` has the buckets of a series under its `_count` line.
-pub(super) fn encode(text: &str, native: &BTreeMap<String, NativeBuckets>) -> Vec<u8> {
-    let mut page = Vec::new();
-    for text in text.strip_prefix("# HELP ").unwrap_or(text).split_terminator("\n# HELP ") {
-        let family = family(text, native);
-        debug_assert!(family.is_some(), "not an encoder's text: {text}");
-        // Prometheus' libraries refuse a family without series.
-        if let Some(family) = family.filter(|family| !family.series.is_empty()) {
-            family.encode_length_delimited(&mut page).expect("a Vec takes all");
-        }
-    }
-    page
+/// Translates a page piece by piece. A family begins with its length, so it is kept until it ends.
+#[derive(Default)]
+pub(super) struct Translator {
+    /// The current family, without its series.
+    family: Family,
+    /// Those series, encoded.
+    series: Vec<u8>,
+    histogram: Histogram,
 }
 
-fn family(text: &str, native: &BTreeMap<String, NativeBuckets>) -> Option<Family> {
-    let mut lines = text.lines();
-    let (name, help) = lines.next()?.split_once(' ')?;
-    let kind = match lines.next()?.rsplit_once(' ')?.1 {
-        "counter" => COUNTER,
-        "histogram" => HISTOGRAM,
-        _ => GAUGE,
-    };
-    let (mut all, mut histogram) = (Vec::new(), Histogram::default());
-    for line in lines {
-        let (head, value) = line.strip_prefix(name)?.rsplit_once(' ')?;
+impl Translator {
+    pub(super) fn add(&mut self, piece: &Piece, page: &mut Vec<u8>) {
+        for line in piece.text.lines() {
+            let read = self.line(line, piece.native.as_ref(), page);
+            debug_assert!(read.is_some(), "not an encoder's text: {line}");
+        }
+    }
+
+    pub(super) fn end_family(&mut self, page: &mut Vec<u8>) {
+        let series = std::mem::take(&mut self.series);
+        // Prometheus' libraries refuse a family without series.
+        if !series.is_empty() {
+            let head = self.family.encode_to_vec();
+            prost::encode_length_delimiter(head.len() + series.len(), page)
+                .expect("a Vec takes all");
+            page.extend(head);
+            page.extend(series);
+        }
+    }
+
+    fn line(
+        &mut self,
+        line: &str,
+        native: Option<&NativeBuckets>,
+        page: &mut Vec<u8>,
+    ) -> Option<()> {
+        if let Some(rest) = line.strip_prefix("# HELP ") {
+            self.end_family(page);
+            let (name, help) = rest.split_once(' ')?;
+            (self.family.name, self.family.help) = (name.to_owned(), help.to_owned());
+        } else if line.starts_with("# TYPE ") {
+            self.family.kind = match line.rsplit_once(' ')?.1 {
+                "counter" => COUNTER,
+                "histogram" => HISTOGRAM,
+                _ => GAUGE,
+            };
+        } else {
+            self.sample(line, native)?;
+        }
+        Some(())
+    }
+
+    fn sample(&mut self, line: &str, native: Option<&NativeBuckets>) -> Option<()> {
+        let (head, value) = line.strip_prefix(&self.family.name)?.rsplit_once(' ')?;
         let (suffix, pairs) = head.split_once('{').unwrap_or((head, ""));
-        let mut series = Series::default();
+        let (mut series, histogram) = (Series::default(), &mut self.histogram);
         match suffix {
             "_bucket" => {
                 let upper_bound: f64 = pairs.rsplit('"').nth(1)?.parse().ok()?;
@@ -170,26 +201,28 @@ fn family(text: &str, native: &BTreeMap<String, NativeBuckets>) -> Option<Family
                         .classic
                         .push(Bucket { cumulative_count: value.parse().ok()?, upper_bound });
                 }
-                continue;
+                return Some(());
             }
             "_sum" => {
                 histogram.sum = value.parse().ok()?;
-                continue;
+                return Some(());
             }
             "_count" => {
                 histogram.count = value.parse().ok()?;
-                if let Some(native) = native.get(line) {
+                if let Some(native) = native {
                     histogram.set_native(native);
                 }
-                series.histogram = Some(std::mem::take(&mut histogram));
+                series.histogram = Some(std::mem::take(histogram));
             }
-            _ if kind == COUNTER => series.counter = Some(Number { value: value.parse().ok()? }),
+            _ if self.family.kind == COUNTER => {
+                series.counter = Some(Number { value: value.parse().ok()? })
+            }
             _ => series.gauge = Some(Number { value: value.parse().ok()? }),
         }
         series.labels = labels(pairs)?;
-        all.push(series);
+        self.series.push(SERIES_KEY);
+        series.encode_length_delimited(&mut self.series).ok()
     }
-    Some(Family { name: name.to_owned(), help: help.to_owned(), kind, series: all })
 }
 
 /// Reads `a="x",b="y"}`.
@@ -241,10 +274,12 @@ mod tests {
         encoder.family("empty", MetricType::Gauge, "");
         encoder.family("time", MetricType::Histogram, "The time.");
         let classic = Buckets { bounds: &[0.5, 1.0], counts: &[3, 2], count: 6, sum: 2.55 };
-        encoder.histogram_with_native(&labels, classic, Some(native));
+        encoder.histogram(&labels, classic);
         encoder.counter("event_count", "", 7);
 
-        let page = encoder.finish_protobuf();
+        let (mut translator, mut page) = (Translator::default(), Vec::new());
+        translator.add(&Piece { text: encoder.finish(), native: Some(native) }, &mut page);
+        translator.end_family(&mut page);
         let mut rest = page.as_slice();
         let [time, events] = [(); 2].map(|()| Family::decode_length_delimited(&mut rest).unwrap());
         assert!(rest.is_empty());

@@ -66,7 +66,11 @@ fn empty<V>(allowance: &Allowance) -> Map<V> {
 impl<V> Cache<V> {
     /// A cache of `full_bytes` on a large machine. Metrics show it as `name`.
     pub fn new(name: &'static str, full_bytes: usize) -> Cache<V> {
-        let allowance = Allowance::new(name, Size::Bytes(full_bytes));
+        Cache::with_size(name, Size::Bytes(full_bytes))
+    }
+
+    pub fn with_size(name: &'static str, size: Size) -> Cache<V> {
+        let allowance = Allowance::new(name, size);
         Cache { map: empty(&allowance), allowance }
     }
 

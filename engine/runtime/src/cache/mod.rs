@@ -3,14 +3,18 @@
 //! A cache learns how large it may be only from its [`Allowance`]. The owner scales all allowances to
 //! the memory budget, lowers them when memory gets short, and reports their use.
 
+mod holding;
 mod map;
+mod slot;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, Weak};
 
+pub use holding::{Holding, holdings};
 pub use map::Cache;
+pub use slot::{Slot, SlotCache};
 
 use crate::context::ServerLocal;
 use crate::limits::{LEVEL_CHECK_INTERVAL, SHRUNK_CACHE_DIVISOR};

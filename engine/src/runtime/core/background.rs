@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::CoreState;
 use crate::limits::TICK_MS;
 use crate::replica::{OffloadedEvaluation, StoreController};
+use crate::runtime::cache::Holding;
 use crate::runtime::thread::on_a_thread;
 use crate::runtime::timer::{monotonic_ms, sleep};
 use crate::runtime::wal::WalHandle;
@@ -69,18 +70,29 @@ impl CoreState {
 
     pub(super) async fn tick(self: Rc<Self>) {
         let mut due_ms = monotonic_ms();
+        let memory = ["data", "history", "raft_log"].map(|owner| Holding::new(owner, 0));
         loop {
             self.shared.lease_clock().tick(self.number, due_ms, monotonic_ms());
             due_ms = monotonic_ms() + TICK_MS;
             sleep(Duration::from_millis(TICK_MS)).await;
             self.drive(|replica, out| replica.tick(monotonic_ms(), out));
             self.refresh_status();
+            self.report_memory(&memory);
             self.check_space();
             self.wal.iter().for_each(WalHandle::measure_space);
             self.relocate.raise();
             // Drain commit messages, which arrive without a wake-up when this core has no waiter.
             self.mesh.wake_self();
         }
+    }
+
+    fn report_memory(&self, [data, history, raft_log]: &[Holding; 3]) {
+        let mut replica = self.replica.borrow_mut();
+        let (live_bytes, old_bytes) = replica.shard().mvcc().memory_bytes();
+        data.set(live_bytes);
+        // All cores share the batches.
+        history.set(old_bytes + if self.number == 0 { replica.hub().batch_bytes() } else { 0 });
+        raft_log.set(replica.controller().map_or(0, StoreController::cached_log_bytes));
     }
 
     /// Publishes this core's status counters.

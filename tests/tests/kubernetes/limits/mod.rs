@@ -1,12 +1,14 @@
 //! No client and no amount of data takes the server down.
 
 mod background;
+mod definitions;
 mod generated;
 mod growth;
 mod heads;
 mod memory;
 mod metered;
 mod ordinary_work;
+mod patterns;
 mod slow_clients;
 mod stalls;
 mod trees;

@@ -107,7 +107,7 @@ fn declared(builtin: &Schema, entry: &Entry) -> Option<Arc<Declared>> {
     let schema = match &entry.custom {
         None => of_type(builtin, entry.resource.type_id, &mut Vec::new()),
         Some(custom) => {
-            let mut schema = custom.schema.value().clone();
+            let mut schema = mainstay_json::Value::clone(&custom.schema.tree());
             let metadata = builtin.type_named(OBJECT_META)?;
             schema["properties"]["metadata"] = of_type(builtin, metadata, &mut Vec::new());
             schema["properties"]["apiVersion"] = json!({"type": "string"});

@@ -12,15 +12,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{Either, OptionFuture, select};
+use mainstay_engine::runtime::cache::Holding;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 
 use self::controller::CrdController;
-use self::parsed::Parsed;
 pub(crate) use self::parsed::ParsedDefinitions;
+use self::parsed::{Parsed, Rows};
 use crate::catalog::Entry;
 use crate::client::Client;
-use crate::crd::{GROUP, PLURAL, definition};
+use crate::crd::{GROUP, PLURAL, schema};
 use crate::storage::informer::Event;
 use crate::storage::informers::Informers;
 use crate::storage::{Change, Stored};
@@ -93,7 +94,7 @@ struct Handler<'a> {
     controller: Option<CrdController<'a>>,
     parsed: &'a ParsedDefinitions,
     /// The versions in this core's catalog, by name.
-    served: HashMap<String, Arc<Parsed>>,
+    served: HashMap<String, (Arc<Parsed>, Holding)>,
     /// The known CRDs that the list in progress has not contained so far.
     unlisted: HashSet<String>,
 }
@@ -132,16 +133,17 @@ impl Handler<'_> {
         let (client, entry) = (self.client, self.entry.clone());
         let decode = || client.lister().decode(&entry, stored).map_err(|error| error.to_string());
         let (parsed, mut decoded) = (self.parsed.of(stored), None);
-        let rows = parsed.get_or_init(|| Ok(definition::rows(decoded.insert(decode()?))));
+        let rows = parsed.get_or_init(|| Ok(Rows::of(decoded.insert(decode()?))));
         match rows {
             Ok(rows) => {
-                client.catalog().set_rows(&name, &stored.revision.to_string(), || rows.clone());
+                let (copy, memory) = Holding::measure(schema::OWNER, || rows.all.clone());
+                client.catalog().set_rows(&name, &stored.revision.to_string(), || copy);
                 if let Some(controller) = &mut self.controller
                     && let Ok(definition) = decoded.map_or_else(decode, Ok)
                 {
                     controller.set(&name, definition);
                 }
-                self.served.insert(name, parsed.clone());
+                self.served.insert(name, (parsed.clone(), memory));
             }
             Err(error) => {
                 self.remove(&name);

@@ -5,13 +5,36 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use bytes::Bytes;
+use mainstay_engine::runtime::cache::Holding;
+use mainstay_machinery::object::Object;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::crd::Row;
+use crate::crd::{Row, definition, schema};
 use crate::storage::Stored;
 
 /// The resources of one version of a CRD, or why it is unreadable.
-pub(super) type Parsed = OnceLock<Result<Vec<Row>, String>>;
+pub(super) type Parsed = OnceLock<Result<Rows, String>>;
+
+/// When no core serves these resources any more, their cached data is freed.
+pub(super) struct Rows {
+    pub(super) all: Vec<Row>,
+    _memory: Holding,
+}
+
+impl Rows {
+    pub(super) fn of(definition: &Object) -> Rows {
+        let (all, _memory) = Holding::measure(schema::OWNER, || definition::rows(definition));
+        Rows { all, _memory }
+    }
+}
+
+impl Drop for Rows {
+    fn drop(&mut self) {
+        if let Some(row) = self.all.first() {
+            row.custom.schema.evict();
+        }
+    }
+}
 
 /// The key, revision and hash of a stored value. An external etcd that was restored from a backup
 /// reuses revisions.

@@ -1,24 +1,22 @@
 //! The OpenAPI documents of custom resources.
 //!
-//! The v2 document covers all CRDs and at first takes seconds for a thousand of them, so it is built on
-//! another thread. Later ones reuse the fragments of the CRDs that have not changed.
+//! Each core has its own list of the sources. Their fragments belong to the schemas, which all cores
+//! share.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::iter::once_with;
 use std::sync::{Arc, OnceLock};
 
-use futures_util::future::{FutureExt as _, LocalBoxFuture, Shared};
 use mainstay_engine::runtime::blocking;
 use mainstay_json::{Map, Value};
 use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
 
-use super::fragments::{Assembly, Format, Fragments};
+use super::fragments::{Format, Fragment, Section, Source, assemble};
 use super::{
-    Document, OpenApi, SwaggerFormat, custom_schema, document, hash_of_text, paths, schemas,
+    Document, OpenApi, Streamed, SwaggerFormat, custom_schema, hash_of_text, paths, schemas,
 };
-use crate::crd::schema::{CustomSchema, Packed};
+use crate::crd::schema::{CustomSchema, Fragments, Packed};
 use crate::remotes::Remote;
 
 /// The documents of the custom resources of one generation. Each is made at its first use.
@@ -28,18 +26,6 @@ pub struct CustomOpenApi {
     entries: BTreeMap<String, Arc<Entry>>,
     /// The last generation's entries of aggregated servers, until `with_remotes` has seen them.
     previous_remotes: BTreeMap<String, Arc<Entry>>,
-    swagger: LazyDocument,
-    swagger_protobuf: LazyDocument,
-}
-
-/// A document built on first request. Concurrent requests share one build.
-#[derive(Default)]
-struct LazyDocument(RefCell<Option<Shared<LocalBoxFuture<'static, Arc<Document>>>>>);
-
-impl std::fmt::Debug for LazyDocument {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("Making").finish_non_exhaustive()
-    }
 }
 
 #[derive(Debug)]
@@ -50,50 +36,93 @@ struct Entry {
 }
 
 impl Entry {
-    fn document(&self) -> &Document {
-        self.document.get_or_init(|| match &self.content {
-            Content::Remote(document, _) => Document::json(document),
-            content => {
-                let mut assembly = Assembly::new(Format::V3);
-                content.add_to(&mut assembly, false);
-                assembly.finish(Release::DEFAULT)
+    fn streamed(&self, encoding: SwaggerFormat) -> Streamed {
+        let format = Format::V3(encoding);
+        match &self.content {
+            Content::Remote(remote) => {
+                let own = remote.clone();
+                let whole =
+                    move || Fragment::whole(&own.fragments, encoding, || own.document.clone());
+                Streamed::new(self.version(), format, once_with(whole))
             }
-        })
+            content => Streamed::new(
+                self.version(),
+                format,
+                assemble(content.sources(), format, Release::DEFAULT),
+            ),
+        }
+    }
+
+    /// A text that changes with the content.
+    fn version(&self) -> &str {
+        match &self.content {
+            Content::Remote(remote) if self.hash.is_empty() => {
+                remote.hash.get_or_init(|| Document::json(&remote.document).etag)
+            }
+            _ => &self.hash,
+        }
     }
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 enum Content {
-    Version(Vec<CustomRow>),
-    /// Another server's document.
-    Remote(Value, Arc<Fragments>),
+    Version(Vec<Arc<CustomRow>>),
+    Remote(Arc<RemoteDocument>),
 }
 
 impl Content {
-    fn rows(&self) -> &[CustomRow] {
+    fn rows(&self) -> &[Arc<CustomRow>] {
         match self {
             Content::Version(rows) => rows,
             Content::Remote(..) => &[],
         }
     }
 
-    fn add_to(&self, assembly: &mut Assembly, for_v2: bool) {
-        if let Content::Remote(document, fragments) = self {
-            assembly.add(fragments, once_with(|| document.clone()));
-        }
-        for row in self.rows() {
-            assembly.add(&row.fragments, once_with(|| document_of(row, for_v2)));
+    fn sources(&self) -> Vec<Arc<dyn Source>> {
+        match self {
+            Content::Version(rows) => rows.iter().map(|row| row.clone() as _).collect(),
+            Content::Remote(remote) => vec![remote.clone()],
         }
     }
 }
 
-#[derive(Debug, Clone)]
+/// An aggregated server's document.
+#[derive(Debug)]
+struct RemoteDocument {
+    document: Value,
+    /// Takes the place of the hash of a server that states none.
+    hash: OnceLock<String>,
+    fragments: Fragments,
+}
+
+impl Source for RemoteDocument {
+    fn fragments(&self) -> &Fragments {
+        &self.fragments
+    }
+
+    fn members(&self, section: Section, _: Format) -> Map {
+        let members = match section {
+            Section::Schemas => &self.document["components"]["schemas"],
+            Section::Paths => &self.document["paths"],
+        };
+        members.as_object().cloned().unwrap_or_default()
+    }
+}
+
 struct CustomRow {
     resource: Arc<Resource>,
     schema: Packed,
     list_kind: String,
     preserves_unknown_fields: bool,
     fragments: Arc<Fragments>,
+}
+
+/// Omits the fragments, because a document's hash is derived from this text.
+impl std::fmt::Debug for CustomRow {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        (&self.resource, &self.schema, &self.list_kind, self.preserves_unknown_fields)
+            .fmt(formatter)
+    }
 }
 
 impl CustomRow {
@@ -128,19 +157,20 @@ impl CustomOpenApi {
             schema: schema.packed().clone(),
             list_kind: schema.list_kind().to_owned(),
             preserves_unknown_fields: schema.preserves_unknown_fields(),
-            fragments: Arc::default(),
+            fragments: schema.fragments().clone(),
         }))
     }
 
     fn with_rows(&self, rows: impl Iterator<Item = CustomRow>) -> CustomOpenApi {
-        let mut versions: BTreeMap<String, Vec<CustomRow>> = BTreeMap::new();
+        let mut versions: BTreeMap<String, Vec<Arc<CustomRow>>> = BTreeMap::new();
         for row in rows {
             let path = format!("apis/{}/{}", row.resource.group, row.resource.version);
             let before = self.entries.get(&path).map_or(&[][..], |entry| entry.content.rows());
-            let row = before.iter().find(|known| known.is(&row)).cloned().unwrap_or(row);
+            let row =
+                before.iter().find(|known| known.is(&row)).cloned().unwrap_or_else(|| row.into());
             versions.entry(path).or_default().push(row);
         }
-        let entry = |(path, rows): (String, Vec<CustomRow>)| {
+        let entry = |(path, rows): (String, Vec<Arc<CustomRow>>)| {
             let known = self.entries.get(&path).filter(|known| {
                 let known = known.content.rows();
                 known.len() == rows.len()
@@ -158,7 +188,6 @@ impl CustomOpenApi {
         CustomOpenApi {
             previous_remotes: remotes.map(|(path, one)| (path.clone(), one.clone())).collect(),
             entries: versions.into_iter().map(entry).collect(),
-            ..CustomOpenApi::default()
         }
     }
 
@@ -173,9 +202,11 @@ impl CustomOpenApi {
             let path = format!("apis/{}/{}", remote.group, remote.version);
             let known = previous.remove(&path).filter(|known| {
                 known.hash == hash
-                    && matches!(&known.content, Content::Remote(old, _) if *old == document)
+                    && matches!(&known.content, Content::Remote(old) if old.document == document)
             });
-            let content = Content::Remote(document, Arc::default());
+            let remote =
+                RemoteDocument { document, hash: OnceLock::new(), fragments: Default::default() };
+            let content = Content::Remote(remote.into());
             let new = || Arc::new(Entry { content, hash, document: OnceLock::new() });
             self.entries.insert(path, known.unwrap_or_else(new));
         }
@@ -194,62 +225,61 @@ impl CustomOpenApi {
 
     /// The document of a path such as `apis/example.com/v1`.
     pub fn document(&self, path: &str) -> Option<&Document> {
-        self.entries.get(path.trim_matches('/')).map(|entry| entry.document())
+        let entry = self.entries.get(path.trim_matches('/'))?;
+        Some(entry.document.get_or_init(|| entry.streamed(SwaggerFormat::Json).into_document()))
     }
 
-    /// Builds the document of a path on another thread, unless it exists.
-    pub(crate) async fn build(&self, path: &str) {
-        let entry = self.entries.get(path.trim_matches('/'));
-        if let Some(entry) = entry.filter(|entry| entry.document.get().is_none()).cloned() {
-            blocking(move || entry.document().compressed().len()).await;
-        }
+    /// Like [`document`](Self::document), without keeping it.
+    pub(crate) fn streamed(&self, path: &str, encoding: SwaggerFormat) -> Option<Streamed> {
+        Some(self.entries.get(path.trim_matches('/'))?.streamed(encoding))
     }
 
     /// The document of OpenAPI v2, with the built-in types.
     pub async fn swagger(&self, builtin: &'static OpenApi, format: SwaggerFormat) -> Arc<Document> {
-        let cached = match format {
-            SwaggerFormat::Json => &self.swagger,
-            SwaggerFormat::Protobuf => &self.swagger_protobuf,
+        let streamed = self.streamed_swagger(builtin, format);
+        blocking(move || Arc::new(streamed.into_document())).await
+    }
+
+    pub(crate) fn streamed_swagger(&self, builtin: &OpenApi, encoding: SwaggerFormat) -> Streamed {
+        let (first, own) = (builtin.entries.values(), self.entries.values());
+        let hashes = first.clone().map(|entry| &*entry.hash);
+        let hashes: String = hashes.chain(own.clone().map(|entry| entry.version())).collect();
+        let sources = first.map(|entry| entry.clone() as _);
+        let sources = sources.chain(own.flat_map(|entry| entry.content.sources())).collect();
+        let format = Format::V2(encoding);
+        Streamed::new(&hashes, format, assemble(sources, format, builtin.release))
+    }
+}
+
+impl Source for CustomRow {
+    fn fragments(&self) -> &Fragments {
+        &self.fragments
+    }
+
+    fn members(&self, section: Section, format: Format) -> Map {
+        let CustomRow { resource, schema, list_kind, preserves_unknown_fields, .. } = self;
+        let name = |kind: &str| type_name(&resource.group, &resource.version, kind);
+        let name_of = |kind: &GroupVersionKind| match kind {
+            kind if kind.group != resource.group => {
+                paths::builtin_type_name(Schema::builtin(), kind)
+            }
+            kind if kind.kind == resource.kind => Some(name(&kind.kind)),
+            _ => Some(name(list_kind)),
         };
-        let pending =
-            cached.0.borrow_mut().get_or_insert_with(|| self.make(builtin, format)).clone();
-        pending.await
+        let paths = paths::of_custom(&name_of, resource);
+        if let Section::Paths = section {
+            return paths;
+        }
+        let (mut own, for_v2) = (Map::new(), matches!(format, Format::V2(_)));
+        let schema =
+            if for_v2 && *preserves_unknown_fields { Value::Null } else { schema.unpack() };
+        own.insert(name(&resource.kind), custom_schema::object(resource, schema, for_v2));
+        own.insert(
+            name(list_kind),
+            custom_schema::list(resource, list_kind, &name(&resource.kind)),
+        );
+        with_referenced(&paths.into(), own)
     }
-
-    fn make(
-        &self,
-        builtin: &'static OpenApi,
-        format: SwaggerFormat,
-    ) -> Shared<LocalBoxFuture<'static, Arc<Document>>> {
-        let contents: Vec<Content> =
-            self.entries.values().map(|entry| entry.content.clone()).collect();
-        blocking(move || Arc::new(swagger(&contents, builtin, format))).boxed_local().shared()
-    }
-}
-
-fn swagger(contents: &[Content], builtin: &OpenApi, format: SwaggerFormat) -> Document {
-    if contents.is_empty() {
-        return builtin.swagger(format).clone();
-    }
-    let mut assembly = builtin.begin_swagger(format);
-    contents.iter().for_each(|content| content.add_to(&mut assembly, true));
-    assembly.finish(builtin.release)
-}
-
-/// The v3 document of one resource.
-fn document_of(row: &CustomRow, for_v2: bool) -> Value {
-    let CustomRow { resource, schema, list_kind, preserves_unknown_fields, .. } = row;
-    let name = |kind: &str| type_name(&resource.group, &resource.version, kind);
-    let name_of = |kind: &GroupVersionKind| match kind {
-        kind if kind.group != resource.group => paths::builtin_type_name(Schema::builtin(), kind),
-        kind if kind.kind == resource.kind => Some(name(&kind.kind)),
-        _ => Some(name(list_kind)),
-    };
-    let mut own = Map::new();
-    let schema = if for_v2 && *preserves_unknown_fields { Value::Null } else { schema.unpack() };
-    own.insert(name(&resource.kind), custom_schema::object(resource, schema, for_v2));
-    own.insert(name(list_kind), custom_schema::list(resource, list_kind, &name(&resource.kind)));
-    with_schemas(Value::Object(paths::of_custom(&name_of, resource)), own)
 }
 
 /// `com.example.stable.v1.CronTab`
@@ -258,14 +288,14 @@ fn type_name(group: &str, version: &str, kind: &str) -> String {
     format!("{}.{version}.{kind}", reversed.join("."))
 }
 
-/// The document of these paths; what they and the custom types refer to is added.
-fn with_schemas(paths: Value, own: Map) -> Value {
-    let mut names = paths::referenced_types(&paths);
+/// The custom types, and the built-in ones that they or the paths refer to.
+fn with_referenced(paths: &Value, own: Map) -> Map {
+    let mut names = paths::referenced_types(paths);
     names.extend(own.values().flat_map(paths::referenced_types));
     names.retain(|name| !own.contains_key(name));
     let mut all = schemas::components(Schema::builtin(), names);
     all.extend(own);
-    document(Release::DEFAULT, paths, all)
+    all
 }
 
 #[cfg(test)]
@@ -310,9 +340,8 @@ mod tests {
     #[test]
     fn swagger_has_both_kinds_of_types() {
         let (custom, builtin) = (custom(), OpenApi::builtin());
-        let contents: Vec<Content> =
-            custom.entries.values().map(|entry| entry.content.clone()).collect();
-        let made = swagger(&contents, builtin, SwaggerFormat::Json);
+        let swagger = |format| custom.streamed_swagger(builtin, format).into_document();
+        let made = swagger(SwaggerFormat::Json);
         let document: Value = serde_json::from_slice(&made.bytes).unwrap();
         let definitions = &document["definitions"];
         assert!(definitions["io.k8s.api.core.v1.Pod"].is_object());
@@ -323,7 +352,7 @@ mod tests {
             "#/definitions/io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"
         );
         assert_ne!(made.etag, builtin.swagger(SwaggerFormat::Json).etag);
-        let protobuf = swagger(&contents, builtin, SwaggerFormat::Protobuf);
+        let protobuf = swagger(SwaggerFormat::Protobuf);
         assert!(protobuf.bytes.len() > builtin.swagger(SwaggerFormat::Protobuf).bytes.len());
     }
 
@@ -334,7 +363,9 @@ mod tests {
         let tree = |all: &CustomOpenApi| {
             serde_json::from_slice::<Value>(&all.document(path).unwrap().bytes).unwrap()
         };
-        assert_eq!(tree(&before), document_of(first, false));
+        let [paths, schemas] = [Section::Paths, Section::Schemas]
+            .map(|section| first.members(section, Format::V3(SwaggerFormat::Json)));
+        assert_eq!(tree(&before), super::super::document(Release::DEFAULT, paths.into(), schemas));
 
         let mut second = Resource::clone(&first.resource);
         (second.kind, second.plural) = ("Other".to_owned(), "others".to_owned());

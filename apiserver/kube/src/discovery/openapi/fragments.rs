@@ -1,214 +1,232 @@
 //! Assembles a document from the encoded and compressed fragments of its sources: the built-in types, a
-//! custom resource, or an aggregated server. A change then costs only the fragment of its own source.
+//! custom resource, or an aggregated server. A change then costs only the fragments of its own source.
 
 use std::collections::HashSet;
 use std::io::Write as _;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use bytes::Bytes;
 use flate2::write::DeflateEncoder;
-use flate2::{Compression, Crc, Decompress, FlushDecompress};
-use mainstay_json::{Map, Text, Value, write_text};
+use flate2::{Compression, Crc};
+use mainstay_engine::runtime::cache::{Size, SlotCache};
+use mainstay_engine::runtime::context::ServerLocal;
+use mainstay_json::{Map, Value, json, write_text};
 use mainstay_machinery::release::Release;
+use xxhash_rust::xxh3::xxh3_64;
 
-use super::{Document, SwaggerFormat, document, gnostic, v2};
+use super::{SwaggerFormat, document, gnostic, v2};
+use crate::crd::schema::Fragments;
+use crate::limits::OPENAPI_BUDGET_PARTS;
 use crate::response::gzip_parts;
 
+pub(crate) static CACHE: ServerLocal<SlotCache> =
+    ServerLocal::new(|| SlotCache::new("openapi", Size::PartOfBudget(OPENAPI_BUDGET_PARTS)));
+
 /// The version and encoding of a document.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy)]
 pub(super) enum Format {
     V2(SwaggerFormat),
-    V3,
+    V3(SwaggerFormat),
 }
 
-/// The fragments of one source, by format.
-#[derive(Default)]
-pub(super) struct Fragments([Mutex<Option<Arc<Fragment>>>; 3]);
+/// The two parts of a document to which sources add.
+#[derive(Clone, Copy)]
+pub(super) enum Section {
+    Schemas,
+    Paths,
+}
 
-/// Prints no content, because a document's hash is derived from the text of its sources.
-impl std::fmt::Debug for Fragments {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str("Fragments")
+pub(super) trait Source: Send + Sync {
+    fn fragments(&self) -> &Fragments;
+
+    /// The members of a section, in the form of v3.
+    fn members(&self, section: Section, format: Format) -> Map;
+}
+
+/// A part of a document. Only the compressed bytes are kept, since inflating them costs little.
+pub(super) struct Fragment {
+    pub(super) blocks: Bytes,
+    pub(super) checksum: Crc,
+    /// The hashes of the names of its members.
+    added: Vec<u64>,
+    /// Those of the members that it lacks because an earlier source had them.
+    omitted: Vec<u64>,
+}
+
+impl Fragment {
+    fn new(plain: &[u8], blocks: &[u8]) -> Fragment {
+        let (blocks, mut checksum) = (Bytes::copy_from_slice(blocks), Crc::new());
+        checksum.update(plain);
+        Fragment { blocks, checksum, added: Vec::new(), omitted: Vec::new() }
     }
-}
 
-/// What one source adds to those before it.
-struct Fragment {
-    /// The names of its schemas and paths.
-    added: HashSet<Text>,
-    /// Those that it lacks because an earlier source had them.
-    omitted: HashSet<Text>,
-    /// The schemas, and the paths.
-    sections: [Section; 2],
-}
-
-/// Only the compressed bytes are kept, since inflating them costs little.
-struct Section {
-    blocks: Box<[u8]>,
-    plain_bytes: usize,
-}
-
-impl Section {
-    fn new(plain: &[u8]) -> Section {
+    fn compressed(plain: &[u8]) -> Fragment {
         let mut encoder = DeflateEncoder::new(Vec::new(), Compression::default());
         encoder.write_all(plain).expect("writing to memory works");
-        Section { blocks: gzip_parts::blocks(encoder)[..].into(), plain_bytes: plain.len() }
+        Fragment::new(plain, &gzip_parts::blocks(encoder))
     }
 
-    fn uncompressed(plain: &[u8]) -> Section {
-        Section { blocks: gzip_parts::uncompressed_blocks(plain).into(), plain_bytes: plain.len() }
+    fn uncompressed(plain: &[u8]) -> Arc<Fragment> {
+        Arc::new(Fragment::new(plain, &gzip_parts::uncompressed_blocks(plain)))
+    }
+
+    /// A v3 document that has a single source.
+    pub(super) fn whole(
+        cached: &Fragments,
+        encoding: SwaggerFormat,
+        make: impl FnOnce() -> Value,
+    ) -> Arc<Fragment> {
+        let format = Format::V3(encoding);
+        cached[format.index()][0]
+            .get_or_make(&CACHE, || Fragment::compressed(&format.encode(&make())))
+    }
+
+    /// What a source adds to the members that are `known`.
+    fn after(
+        known: &HashSet<u64>,
+        source: &dyn Source,
+        section: Section,
+        format: Format,
+    ) -> Arc<Fragment> {
+        let make = || {
+            let (mut added, mut omitted) = (Vec::new(), Vec::new());
+            let mut members = source.members(section, format);
+            members.retain(|name, _| {
+                let name = xxh3_64(name.as_bytes());
+                let is_new = !known.contains(&name);
+                if is_new { &mut added } else { &mut omitted }.push(name);
+                is_new
+            });
+            Fragment { added, omitted, ..Fragment::compressed(&format.write(section, members)) }
+        };
+        let slot = &source.fragments()[format.index()][section as usize];
+        // A second round makes the fragment anew, unless another request has just done so.
+        loop {
+            let (found, is_known) =
+                (slot.get_or_make(&CACHE, make), |name: &u64| known.contains(name));
+            if !found.added.iter().any(is_known) && found.omitted.iter().all(is_known) {
+                return found;
+            }
+            slot.clear();
+        }
     }
 }
 
 impl Format {
-    /// Appends the schemas and the paths of a v3 document to their sections.
-    fn write(self, members: [Map; 2], sections: &mut [Vec<u8>; 2]) {
-        let members = if self == Format::V3 { members } else { v2::convert(members) };
-        for ((members, out), field) in
-            members.into_iter().zip(sections).zip(["definitions", "paths"])
-        {
-            if self == Format::V2(SwaggerFormat::Protobuf) {
-                // Concatenated protobuf messages merge into one.
-                out.extend(gnostic::encode(&Map::from([(field, members.into())]).into()));
-                continue;
-            }
-            for (name, value) in &members {
-                if !out.is_empty() {
-                    out.push(b',');
-                }
-                write_text(name, out);
-                out.push(b':');
-                value.write(out);
-            }
+    fn index(self) -> usize {
+        match self {
+            Format::V2(encoding) => encoding as usize,
+            Format::V3(encoding) => 2 + encoding as usize,
         }
+    }
+
+    fn is_json(self) -> bool {
+        matches!(self, Format::V2(SwaggerFormat::Json) | Format::V3(SwaggerFormat::Json))
+    }
+
+    fn encode(self, document: &Value) -> Vec<u8> {
+        match self {
+            _ if self.is_json() => document.to_string().into_bytes(),
+            Format::V2(_) => gnostic::encode(document),
+            Format::V3(_) => gnostic::v3::encode(document),
+        }
+    }
+
+    fn write(self, section: Section, members: Map) -> Vec<u8> {
+        let (members, path): (_, &[&str]) = match (self, section) {
+            (Format::V2(_), Section::Schemas) => (v2::definitions(members), &["definitions"]),
+            (Format::V2(_), Section::Paths) => (v2::paths(members), &["paths"]),
+            (Format::V3(_), Section::Schemas) => (members, &["components", "schemas"]),
+            (Format::V3(_), Section::Paths) => (members, &["paths"]),
+        };
+        if !self.is_json() {
+            // Concatenated protobuf messages merge into one.
+            let around = |inner: Value, field: &&'static str| Map::from([(*field, inner)]).into();
+            return self.encode(&path.iter().rfold(members.into(), around));
+        }
+        let mut out = Vec::new();
+        for (name, value) in &members {
+            if !out.is_empty() {
+                out.push(b',');
+            }
+            write_text(name, &mut out);
+            out.push(b':');
+            value.write(&mut out);
+        }
+        out
     }
 
     /// What stands before the schemas, before the paths, at the end, and between two fragments.
-    fn frame(self, release: Release) -> [Section; 4] {
-        let empty = match self {
-            Format::V2(SwaggerFormat::Protobuf) => {
-                let head = gnostic::encode(&v2::frame(release));
-                return [&head[..], b"", b"", b""].map(Section::uncompressed);
-            }
-            Format::V2(SwaggerFormat::Json) => v2::frame(release),
-            Format::V3 => document(release, Map::new().into(), Map::new()),
-        }
-        .to_string();
-        let [schemas, paths] = [empty.find("{}"), empty.rfind("{}")]
-            .map(|start| start.expect("these are its only empty objects") + 1);
-        [&empty[..schemas], &empty[schemas..paths], &empty[paths..], ","]
-            .map(|text| Section::uncompressed(text.as_bytes()))
-    }
-}
-
-/// A document under construction. Of several schemas or paths with one name, it has the first.
-pub(super) struct Assembly {
-    format: Format,
-    known: HashSet<Text>,
-    fragments: Vec<Arc<Fragment>>,
-}
-
-impl Assembly {
-    pub(super) fn new(format: Format) -> Assembly {
-        Assembly { format, known: HashSet::new(), fragments: Vec::new() }
-    }
-
-    /// Adds a source. Its v3 `documents` are read only if `cache` has no fragment that fits here.
-    pub(super) fn add(&mut self, cache: &Fragments, documents: impl Iterator<Item = Value>) {
-        let slot = match self.format {
-            Format::V2(SwaggerFormat::Json) => &cache.0[0],
-            Format::V2(SwaggerFormat::Protobuf) => &cache.0[1],
-            Format::V3 => &cache.0[2],
-        };
-        let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
-        slot.take_if(|old| {
-            !(old.added.is_disjoint(&self.known) && old.omitted.is_subset(&self.known))
+    fn frame(self, release: Release) -> [Arc<Fragment>; 4] {
+        let empty = self.encode(&match self {
+            Format::V2(_) => v2::frame(release),
+            Format::V3(_) => document(release, json!({}), Map::new()),
         });
-        let fragment = slot.get_or_insert_with(|| Arc::new(self.encode(documents)));
-        self.known.extend(fragment.added.iter().cloned());
-        self.fragments.push(fragment.clone());
-    }
-
-    /// Takes one document at a time, because a tree has ten times the size of its text.
-    fn encode(&self, documents: impl Iterator<Item = Value>) -> Fragment {
-        let (mut added, mut omitted) = (HashSet::new(), HashSet::new());
-        let mut sections = [Vec::new(), Vec::new()];
-        for document in documents {
-            let mut members = [&document["components"]["schemas"], &document["paths"]]
-                .map(|one| one.as_object().cloned().unwrap_or_default());
-            // Trees that are not shared are converted without a copy.
-            drop(document);
-            for members in &mut members {
-                members.retain(|name, _| match self.known.get(name) {
-                    Some(known) => {
-                        omitted.insert(known.clone());
-                        false
-                    }
-                    None => added.insert(name.clone()),
-                });
-            }
-            self.format.write(members, &mut sections);
+        if !self.is_json() {
+            return [&empty[..], b"", b"", b""].map(Fragment::uncompressed);
         }
-        Fragment { added, omitted, sections: sections.map(|plain| Section::new(&plain)) }
+        let [schemas, paths] =
+            [memchr::memmem::find(&empty, b"{}"), memchr::memmem::rfind(&empty, b"{}")]
+                .map(|start| start.expect("these are its only empty objects") + 1);
+        [&empty[..schemas], &empty[schemas..paths], &empty[paths..], b","]
+            .map(Fragment::uncompressed)
     }
+}
 
-    pub(super) fn finish(self, release: Release) -> Document {
-        let [head, middle, tail, separator] = self.format.frame(release);
-        let mut all = vec![&head];
-        for (index, end) in [&middle, &tail].into_iter().enumerate() {
-            let sections = self.fragments.iter().map(|fragment| &fragment.sections[index]);
-            all.extend(
-                sections
-                    .filter(|one| one.plain_bytes > 0)
-                    .flat_map(|one| [&separator, one])
-                    .skip(1),
-            );
-            all.push(end);
-        }
-        let blocks = all.iter().map(|section| &section.blocks[..]).collect::<Vec<_>>().concat();
-        let plain_bytes = all.iter().map(|section| section.plain_bytes).sum();
-        let (mut plain, mut checksum) = (Vec::with_capacity(plain_bytes), Crc::new());
-        let inflated =
-            Decompress::new(false).decompress_vec(&blocks, &mut plain, FlushDecompress::Sync);
-        assert!(inflated.is_ok() && plain.len() == plain_bytes, "the blocks are our own");
-        checksum.update(&plain);
-        let gzip = [&gzip_parts::HEADER[..], &blocks, &gzip_parts::trailer(&checksum)].concat();
-        Document::with_compressed(plain.into(), gzip.into())
-    }
+/// The fragments of a document, each made when it is reached. Of several schemas or paths with one
+/// name, the document has the first.
+pub(super) fn assemble(
+    sources: Vec<Arc<dyn Source>>,
+    format: Format,
+    release: Release,
+) -> impl Iterator<Item = Arc<Fragment>> + Send {
+    let [head, middle, tail, separator] = format.frame(release);
+    let section = |section| {
+        let (mut known, separator) = (HashSet::new(), separator.clone());
+        let fragments = sources.clone().into_iter().filter_map(move |source| {
+            let fragment = Fragment::after(&known, &*source, section, format);
+            known.extend(&fragment.added);
+            (!fragment.added.is_empty()).then(|| [separator.clone(), fragment])
+        });
+        fragments.flatten().skip(1)
+    };
+    let [schemas, paths] = [Section::Schemas, Section::Paths].map(section);
+    [head].into_iter().chain(schemas).chain([middle]).chain(paths).chain([tail])
 }
 
 #[cfg(test)]
 mod tests {
     use std::io::Read as _;
+    use std::sync::atomic::{AtomicBool, Ordering};
 
-    use mainstay_json::json;
-
+    use super::super::Streamed;
     use super::*;
 
-    /// The document of the `chosen` sources, which share a schema, and those that had to be encoded.
-    fn assemble(
-        format: Format,
-        caches: &[Fragments; 3],
-        chosen: &[usize],
-    ) -> (Document, Vec<usize>) {
-        let (mut assembly, mut encoded) = (Assembly::new(format), Vec::new());
-        for &number in chosen {
-            let source = || {
-                encoded.push(number);
-                let schemas = json!({"shared": {"type": "string"}, format!("own{number}"): {}});
-                let paths = if number == 1 { json!({}) } else { json!({format!("/{number}"): {}}) };
-                json!({"components": {"schemas": schemas}, "paths": paths})
-            };
-            assembly.add(&caches[number], std::iter::once_with(source));
+    /// A source that shares a schema with the others, and notes that it was encoded.
+    struct Numbered(usize, Fragments, AtomicBool);
+
+    impl Source for Numbered {
+        fn fragments(&self) -> &Fragments {
+            &self.1
         }
-        (assembly.finish(Release::DEFAULT), encoded)
+
+        fn members(&self, section: Section, _: Format) -> Map {
+            self.2.store(true, Ordering::Relaxed);
+            mainstay_machinery::object::into_object(match (section, self.0) {
+                (Section::Schemas, number) => {
+                    json!({"shared": {"type": "string"}, format!("own{number}"): {}})
+                }
+                (Section::Paths, 1) => json!({}),
+                (Section::Paths, number) => json!({format!("/{number}"): {}}),
+            })
+        }
     }
 
     #[test]
     fn only_the_sources_that_a_change_affects_are_encoded() {
-        let caches = Default::default();
-        for format in
-            [Format::V2(SwaggerFormat::Json), Format::V2(SwaggerFormat::Protobuf), Format::V3]
-        {
+        let fresh = || [0, 1, 2].map(|n| Arc::new(Numbered(n, Default::default(), false.into())));
+        let (sources, encodings) = (fresh(), [SwaggerFormat::Json, SwaggerFormat::Protobuf]);
+        for format in [encodings.map(Format::V2), encodings.map(Format::V3)].concat() {
             let steps: [(&[usize], &[usize]); 5] = [
                 (&[0, 2], &[0, 2]),
                 (&[0, 1, 2], &[1]),
@@ -217,17 +235,23 @@ mod tests {
                 (&[0, 1, 2], &[1]),
             ];
             for (chosen, expected) in steps {
-                let (document, encoded) = assemble(format, &caches, chosen);
-                assert_eq!(encoded, expected);
-                assert_eq!(document.bytes, assemble(format, &Default::default(), chosen).0.bytes);
-                assert_eq!(memchr::memmem::find_iter(&document.bytes, "shared").count(), 1);
-                let is_json = serde_json::from_slice::<Value>(&document.bytes).is_ok();
-                assert_eq!(is_json, format != Format::V2(SwaggerFormat::Protobuf));
-                let mut inflated = Vec::new();
-                flate2::read::GzDecoder::new(&document.compressed()[..])
-                    .read_to_end(&mut inflated)
-                    .unwrap();
-                assert_eq!(document.bytes, inflated);
+                let bytes = |all: &[Arc<Numbered>; 3], is_compressed| {
+                    let chosen = chosen.iter().map(|n| all[*n].clone() as _).collect();
+                    let document =
+                        Streamed::new("", format, assemble(chosen, format, Release::DEFAULT));
+                    let mut bytes = Vec::new();
+                    document.reader(is_compressed).read_to_end(&mut bytes).unwrap();
+                    bytes
+                };
+                let document = bytes(&sources, false);
+                let encoded = (0..3).filter(|n| sources[*n].2.swap(false, Ordering::Relaxed));
+                assert_eq!(Vec::from_iter(encoded), expected);
+                assert_eq!(document, bytes(&fresh(), false));
+                assert_eq!(memchr::memmem::find_iter(&document, "shared").count(), 1);
+                assert_eq!(serde_json::from_slice::<Value>(&document).is_ok(), format.is_json());
+                let (gzip, mut inflated) = (bytes(&sources, true), Vec::new());
+                flate2::read::GzDecoder::new(&gzip[..]).read_to_end(&mut inflated).unwrap();
+                assert_eq!(document, inflated);
             }
         }
     }

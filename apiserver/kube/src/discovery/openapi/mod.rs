@@ -11,41 +11,47 @@ mod paths;
 #[doc(hidden)]
 pub use crate::compat::discovery_openapi::*;
 mod schemas;
+mod streamed;
 #[cfg(test)]
 mod tests;
 mod v2;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use mainstay_engine::runtime::blocking;
 use mainstay_json::{Map, Value, json};
 use mainstay_machinery::gates::Gates;
+use mainstay_machinery::object::into_object;
 use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::{Resource, RuntimeConfig, Schema};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use self::fragments::{Assembly, Format, Fragments};
+use self::fragments::{Format, Fragment, Section, Source};
 use super::version::KUBERNETES_VERSION;
 use super::{Document, Group, Version, groups};
+use crate::crd::schema::Fragments;
 
 pub use custom::CustomOpenApi;
+pub(crate) use fragments::CACHE;
 pub use gnostic::CONTENT_TYPES as SWAGGER_PROTOBUF_TYPES;
 pub(crate) use gnostic::v3 as protobuf;
+pub(crate) use streamed::Streamed;
 pub use v2::SwaggerFormat;
 
 /// The documents of the built-in types. Each is made at its first use.
 #[derive(Debug)]
 pub struct OpenApi {
-    schema: &'static Schema,
     release: Release,
-    entries: BTreeMap<String, Entry>,
-    fragments: Fragments,
+    entries: BTreeMap<String, Arc<Entry>>,
     swagger: OnceLock<Document>,
     swagger_protobuf: OnceLock<Document>,
 }
 
 #[derive(Debug)]
 struct Entry {
+    schema: &'static Schema,
+    release: Release,
+    fragments: Fragments,
     content: Content,
     hash: String,
     document: OnceLock<Document>,
@@ -109,11 +115,19 @@ impl OpenApi {
 
     fn of_release(release: Release, schema: &'static Schema) -> OpenApi {
         let served = served(schema);
-        let served_text = format!("{release} {served:?}");
+        // Feature gates change the fields.
+        let fields = schema.types().iter().flat_map(|one| one.fields.iter());
+        let fields =
+            fields.fold(0, |seed, field| xxh3_64_with_seed(field.json_name.as_bytes(), seed));
+        let served_text = format!("{release} {fields} {served:?}");
         let mut entries = BTreeMap::new();
         let mut add = |name: String, content: Content| {
             let hash = hash_of(&content, &served_text);
-            entries.insert(name, Entry { content, hash, document: OnceLock::new() });
+            let (fragments, document) = Default::default();
+            entries.insert(
+                name,
+                Arc::new(Entry { schema, release, fragments, content, hash, document }),
+            );
         };
         for (name, operation, tag, type_name) in SINGLE_DOCUMENTS {
             let (path, operation, tag) = (format!("/{name}/"), operation.into(), tag.into());
@@ -134,8 +148,8 @@ impl OpenApi {
                 add(name, Content::GroupVersion { group, version });
             }
         }
-        let (fragments, swagger, swagger_protobuf) = Default::default();
-        OpenApi { schema, release, entries, fragments, swagger, swagger_protobuf }
+        let (swagger, swagger_protobuf) = Default::default();
+        OpenApi { release, entries, swagger, swagger_protobuf }
     }
 
     /// The index: where the document of each path is. `others` are documents that are not of the
@@ -155,16 +169,15 @@ impl OpenApi {
     /// The document of a path such as `api/v1` or `apis/apps/v1`.
     pub fn document(&self, path: &str) -> Option<&Document> {
         let entry = self.entries.get(path.trim_matches('/'))?;
-        Some(entry.document.get_or_init(|| Document::json(&self.make(&entry.content))))
+        Some(entry.document.get_or_init(|| Document::json(&entry.make())))
     }
 
-    /// Builds the document of a path on another thread, unless it exists.
-    pub(crate) async fn build(&'static self, path: &str) {
-        let entry = self.entries.get(path.trim_matches('/'));
-        if entry.is_some_and(|entry| entry.document.get().is_none()) {
-            let path = path.to_owned();
-            blocking(move || self.document(&path).map(Document::compressed)).await;
-        }
+    /// Like [`document`](Self::document), from the cache.
+    pub(crate) fn streamed(&self, path: &str, encoding: SwaggerFormat) -> Option<Streamed> {
+        let entry = self.entries.get(path.trim_matches('/'))?;
+        let own = entry.clone();
+        let whole = move || Fragment::whole(&own.fragments, encoding, || own.make());
+        Some(Streamed::new(&entry.hash, Format::V3(encoding), std::iter::once_with(whole)))
     }
 
     /// The hash of the document at this path.
@@ -178,18 +191,33 @@ impl OpenApi {
             SwaggerFormat::Json => &self.swagger,
             SwaggerFormat::Protobuf => &self.swagger_protobuf,
         };
-        cached.get_or_init(|| self.begin_swagger(format).finish(self.release))
+        cached
+            .get_or_init(|| CustomOpenApi::default().streamed_swagger(self, format).into_document())
+    }
+}
+
+impl Source for Entry {
+    fn fragments(&self) -> &Fragments {
+        &self.fragments
     }
 
-    /// The built-in part of the v2 document.
-    fn begin_swagger(&self, format: SwaggerFormat) -> Assembly {
-        let mut assembly = Assembly::new(Format::V2(format));
-        assembly.add(&self.fragments, self.entries.values().map(|entry| self.make(&entry.content)));
-        assembly
+    fn members(&self, section: Section, _: Format) -> Map {
+        match section {
+            Section::Schemas => self.schemas(&self.paths()),
+            Section::Paths => into_object(self.paths()),
+        }
+    }
+}
+
+impl Entry {
+    fn make(&self) -> Value {
+        let paths = self.paths();
+        let schemas = self.schemas(&paths);
+        document(self.release, paths, schemas)
     }
 
-    fn make(&self, content: &Content) -> Value {
-        match content {
+    fn paths(&self) -> Value {
+        match &self.content {
             Content::Single { path, operation, tag, type_name } => {
                 self.single(path, operation, tag, type_name)
             }
@@ -203,9 +231,7 @@ impl OpenApi {
             name => format!("{META}.{name}"),
         };
         let response_type = self.schema.type_named(&full_name).map(|_| full_name);
-        let paths =
-            json!({path: {"get": paths::plain_get(operation, tag, response_type.as_deref())}});
-        self.with_schemas(paths)
+        json!({path: {"get": paths::plain_get(operation, tag, response_type.as_deref())}})
     }
 
     fn group_version(&self, group: &str, version: &str) -> Value {
@@ -214,13 +240,11 @@ impl OpenApi {
             served.into_iter().filter(|row| row.group == group && row.version == version).collect();
         let type_name = |kind: &_| paths::builtin_type_name(self.schema, kind);
         let paths = paths::of_group_version(&type_name, group, version, &rows);
-        self.with_schemas(Value::Object(paths))
+        Value::Object(paths)
     }
 
-    /// The whole document around its paths.
-    fn with_schemas(&self, paths: Value) -> Value {
-        let names = paths::referenced_types(&paths);
-        document(self.release, paths, schemas::components(self.schema, names))
+    fn schemas(&self, paths: &Value) -> Map {
+        schemas::components(self.schema, paths::referenced_types(paths))
     }
 }
 
@@ -241,7 +265,8 @@ fn hash_of(content: &Content, served: &str) -> String {
 }
 
 fn hash_of_text(text: &str) -> String {
-    let text = format!("{} {KUBERNETES_VERSION} {text}", mainstay_version::VERSION);
+    let commit = mainstay_net::build_info::commit();
+    let text = format!("{} {commit} {KUBERNETES_VERSION} {text}", mainstay_version::VERSION);
     Document::json(&Value::String(text.into())).hash().to_owned()
 }
 

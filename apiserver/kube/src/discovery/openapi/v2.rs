@@ -26,13 +26,18 @@ pub(super) fn frame(release: Release) -> Value {
     })
 }
 
-/// Converts the schemas and the paths of a v3 document.
-pub(super) fn convert([schemas, paths]: [Map; 2]) -> [Map; 2] {
+/// Converts the schemas of a v3 document.
+pub(super) fn definitions(schemas: Map) -> Map {
     let definitions = schemas.into_iter().map(|(name, value)| {
         let value = leaf(&name).unwrap_or_else(|| schema(value));
         (name, value)
     });
-    [definitions.collect(), paths.into_iter().map(|(path, item)| (path, path_item(item))).collect()]
+    definitions.collect()
+}
+
+/// Converts the paths of a v3 document.
+pub(super) fn paths(paths: Map) -> Map {
+    paths.into_iter().map(|(path, item)| (path, path_item(item))).collect()
 }
 
 /// v2 has no `oneOf`.

@@ -2,6 +2,11 @@
 
 mod objects;
 
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use mainstay_engine::runtime::blocking;
+use mainstay_machinery::schema::Resource;
 use mainstay_net::metrics::endpoint::{self, View};
 use mainstay_net::metrics::{Encoder, Prefixes, REGISTRY, process, summary};
 
@@ -37,20 +42,35 @@ async fn page(kube: &Kube) -> Encoder {
     if let Some(signer) = &kube.deployment.signer {
         signer.encode_metrics(&mut encoder);
     }
-    // Custom resources come and go, and their series must not pile up.
-    REGISTRY.remove(["group", "version", "resource"], |[group, version, resource]| {
-        !resource.is_empty() && kube.reader.catalog.find(group, version, resource).is_none()
-    });
     if kube.options.fairness.settings.priorities {
         let reports = kube.fairness.reports().await;
         fairness::histograms::encode_native(&reports, &mut encoder);
         encoder.append(&fairness::metrics::render(&reports));
     }
-    encode(kube.api.features.gates.release().git_version(), &mut encoder);
+    let release = kube.api.features.gates.release();
+    let served =
+        Vec::from_iter(kube.reader.catalog.all().iter().map(|entry| entry.resource.clone()));
+    let mut encoder = blocking(move || {
+        remove_unserved(&served);
+        encode(release.git_version(), &mut encoder);
+        encoder
+    })
+    .await;
     if let Some(auditor) = &kube.options.audit {
         encoder.append(&auditor.render());
     }
     encoder.append(&aggregation::metrics(&kube.remotes()));
     encoder.remove_families(&kube.deployment.disabled_metrics);
     encoder
+}
+
+/// Removes the series of custom resources and versions that are no longer served.
+fn remove_unserved(served: &[Arc<Resource>]) {
+    let resources: HashSet<_> = served.iter().map(|row| [&*row.group, &row.plural]).collect();
+    REGISTRY.remove(["group", "resource"], |own| !own[1].is_empty() && !resources.contains(&own));
+    let versions: HashSet<_> =
+        served.iter().map(|row| [&*row.group, &row.plural, &row.version]).collect();
+    REGISTRY.remove(["group", "resource", "version"], |own| {
+        !own[1].is_empty() && !versions.contains(&own)
+    });
 }

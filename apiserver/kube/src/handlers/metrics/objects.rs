@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use mainstay_engine::runtime::context::ServerLocal;
+use mainstay_engine::runtime::pacer::Pacer;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, MetricType};
 
@@ -39,7 +40,12 @@ pub(super) async fn encode(reader: &ObjectReader, page: &mut Encoder) {
         }
     }
     page.family("apiserver_storage_objects", MetricType::Gauge, "Stored objects by resource.");
-    let sizes = &counts().1;
+    let (catalog, sizes) = (&reader.catalog, &mut counts().1);
+    sizes.retain(|(resource, group), _| {
+        catalog.custom_of(&format!("{resource}.{group}")).is_some()
+            || catalog.preferred(group, resource).is_some()
+    });
+    let sizes = &*sizes;
     for ((resource, group), (count, _)) in sizes {
         page.sample(&[("resource", format!("{resource}.{group}").trim_end_matches('.'))], count);
     }
@@ -55,13 +61,15 @@ pub(super) async fn encode(reader: &ObjectReader, page: &mut Encoder) {
 }
 
 async fn count(reader: &ObjectReader) -> Sizes {
-    let mut sizes = Sizes::new();
+    let (mut sizes, pacer) = (Sizes::new(), Pacer::default());
     for entry in reader.catalog.all().iter().filter(|entry| entry.resource.stored) {
         let name = (entry.resource.plural.to_string(), entry.resource.group.to_string());
         // Events are served in two groups, and some resources in several versions.
         if entry.resource.stored_as.group != name.1 || sizes.contains_key(&name) {
             continue;
         }
+        pacer.pause_if_due().await;
+        let begun_us = timer::monotonic_us();
         let directory = entry.directory("");
         let directory = directory.as_bytes();
         // A resource that cannot be read, for want of its encryption key perhaps, is left out.
@@ -70,6 +78,7 @@ async fn count(reader: &ObjectReader) -> Sizes {
             sizes
                 .insert(name, (page.items.len() + page.remaining, bytes / page.items.len().max(1)));
         }
+        pacer.worked_since(begun_us);
     }
     sizes
 }

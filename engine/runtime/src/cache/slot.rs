@@ -1,0 +1,131 @@
+//! Cached values that are derived from one object, and end with it.
+
+use std::any::Any;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+
+use mainstay_request::{Unmetered, allocation};
+
+use super::{Cache, Size};
+use crate::context::ServerLocal;
+
+type Value = dyn Any + Send + Sync;
+
+/// A value with the slot's hold on it. A user of the value does not keep the hold alive.
+type Entry = Arc<Arc<Value>>;
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Owns the values of [`Slot`]s.
+pub struct SlotCache(Mutex<Cache<Entry>>);
+
+impl SlotCache {
+    pub fn new(name: &'static str, size: Size) -> SlotCache {
+        SlotCache(Cache::with_size(name, size).into())
+    }
+
+    /// Applies each change of the limit, also while nothing is looked up. Never returns.
+    pub async fn follow_limit(self: Arc<Self>) {
+        let allowance = lock(&self.0).allowance().clone();
+        let mut limit_bytes = allowance.limit_bytes();
+        loop {
+            limit_bytes = allowance.changed(limit_bytes).await;
+            let cache = self.clone();
+            crate::blocking(move || lock(&cache.0).follow_limit()).await;
+        }
+    }
+}
+
+/// Like a `OnceLock` whose value a cache may evict.
+#[derive(Debug, Default)]
+pub struct Slot(Mutex<Filling>);
+
+#[derive(Debug, Default)]
+struct Filling {
+    entry: Weak<Arc<Value>>,
+    cache: Weak<SlotCache>,
+}
+
+impl Filling {
+    /// A hash of the entry's address, which is unique while the weak reference exists.
+    fn key(&self) -> u128 {
+        (self.entry.as_ptr().addr() as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15).swap_bytes().into()
+    }
+}
+
+impl Drop for Filling {
+    fn drop(&mut self) {
+        let _unmetered = Unmetered::begin();
+        let _freed_after_the_lock =
+            self.cache.upgrade().map(|cache| lock(&cache.0).remove(self.key()));
+    }
+}
+
+impl Slot {
+    pub fn is_filled(&self) -> bool {
+        lock(&self.0).entry.strong_count() > 0
+    }
+
+    pub fn clear(&self) {
+        let _freed_after_the_lock = std::mem::take(&mut *lock(&self.0));
+    }
+
+    /// The value, whose size is measured when it is made. No lock is held meanwhile, so nobody waits
+    /// for a slow thread, and `make` may be interrupted.
+    pub fn get_or_make<T: Send + Sync + 'static>(
+        &self,
+        cache: &'static ServerLocal<SlotCache>,
+        make: impl FnOnce() -> T,
+    ) -> Arc<T> {
+        let filling = lock(&self.0);
+        let (known, key) = (filling.entry.upgrade(), filling.key());
+        drop(filling);
+        // The lookup only records the use, so a core need not wait for it.
+        cache.with(|cache| {
+            let _unmetered = Unmetered::begin();
+            cache.0.try_lock().ok().and_then(|mut cache| cache.get(key, |_| Some(())))
+        });
+        if let Some(known) = known {
+            return Arc::clone(&*known).downcast().expect("a slot has one type");
+        }
+        let (value, bytes) = allocation::measure(|| Arc::new(make()));
+        allocation::credit(bytes);
+        self.fill(&cache.get(), Arc::new(value.clone()), bytes);
+        value
+    }
+
+    fn fill(&self, cache: &Arc<SlotCache>, entry: Entry, bytes: usize) {
+        let _unmetered = Unmetered::begin();
+        let filling = Filling { entry: Arc::downgrade(&entry), cache: Arc::downgrade(cache) };
+        let mut cache = lock(&cache.0);
+        // A value that the cache refused would be made again for each object of a list.
+        let bytes = bytes.min(cache.allowance().limit_bytes() / 2);
+        cache.insert(filling.key(), entry, bytes);
+        drop(cache);
+        let _freed_after_the_lock = std::mem::replace(&mut *lock(&self.0), filling);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_is_made_once_until_it_is_evicted_and_ends_with_its_slot() {
+        static CACHE: ServerLocal<SlotCache> =
+            ServerLocal::new(|| SlotCache::new("slots", Size::Bytes(105_000)));
+        let get = |slot: &Slot, value: u8| {
+            *slot.get_or_make(&CACHE, || {
+                allocation::charge(10_000);
+                value
+            })
+        };
+        let slots: [Slot; 30] = Default::default();
+        assert!(slots.iter().all(|slot| (get(slot, 1), get(slot, 2)) == (1, 1)));
+        assert_eq!(slots.iter().filter(|slot| slot.is_filled()).count(), 10);
+        assert_eq!(get(slots.iter().find(|slot| !slot.is_filled()).unwrap(), 3), 3);
+        drop(slots);
+        assert_eq!(super::super::usage()["slots"].bytes, 0);
+    }
+}
