@@ -15,7 +15,7 @@ use mainstay_proto::kv::{
 
 use super::convert::KeysOnly;
 use super::errors::from_store;
-use super::{Authorized, alarm, convert, previous_values, validate};
+use super::{Authorized, alarm, convert, response_room, validate};
 use crate::limits::INLINE_ITEMS;
 use crate::metrics;
 use crate::placement::{after_success, by_size};
@@ -82,7 +82,7 @@ async fn single(
     operation: Operation,
 ) -> Result<(i64, OperationResponse), Status> {
     let transaction = Transaction::of(operation);
-    previous_values::check_room(&server.store, &transaction).await?;
+    response_room::check_room(server, &transaction).await?;
     let TransactionResponse { mut responses, revision, .. } =
         server.store.transact(transaction).await.map_err(from_store)?;
     let response = responses.pop().ok_or_else(mismatch)?;
@@ -109,7 +109,9 @@ pub(super) async fn transaction(
     }
     let bytes = [&request.failure, &request.success].map(|branch| put_bytes(branch));
     let transaction = by_size(is_large, move || convert::transaction(request)).await??;
-    previous_values::check_room(&server.store, &transaction).await?;
+    if writes {
+        response_room::check_room(&server, &transaction).await?;
+    }
     let keys_only = KeysOnly::of(&transaction);
     let response = server.store.transact(transaction).await.map_err(from_store)?;
     usage::add(Cost::WrittenBytes, bytes[usize::from(response.succeeded)]);

@@ -33,6 +33,10 @@ pub(super) const INLINE_ITEMS: usize = 8192;
 
 /// Copies of a response on a follower: the leader's message, its records, and their encoding.
 pub(super) const FORWARDED_RESPONSE_COPIES: usize = 3;
+/// Further copies at the gateway: its JSON has base64, and is in a buffer that doubles.
+pub(super) const GATEWAY_RESPONSE_COPIES: usize = 4;
+/// A write may always return this many single keys. kube-apiserver's return one.
+pub(super) const UNCHECKED_RESPONSE_KEYS: usize = 4;
 
 /// The maximum nesting of a response converted to JSON: prost's limit for requests.
 pub(super) const GATEWAY_DEPTH: usize = 100;

@@ -128,7 +128,11 @@ impl Expression {
         let variables =
             Variables::new().with(self.subject.variable(), mainstay_cel::Value::json(subject));
         let mut budget = Budget::new(limits::COST_OF_MATCH_CONDITIONS);
-        let value = self.program.evaluate(&variables, &mut budget);
+        // Authentication and authorization cannot leave their executor, so work without a cost is bounded too.
+        let mut work = budget;
+        let value =
+            mainstay_cel::attempt(&mut work, || self.program.evaluate(&variables, &mut budget));
+        let value = value.unwrap_or(Err(mainstay_cel::EvaluationError::CostExceeded));
         value.and_then(|value| value.to_json()).map_err(|error| error.to_string())
     }
 

@@ -95,6 +95,8 @@ pub(crate) const DISRUPTED_PODS: usize = 2000;
 /// has more than these values, which take about two milliseconds, and more than these bytes.
 pub(crate) const WIDE_VALUES: usize = 8192;
 pub(crate) const WIDE_BYTES: usize = 32 * 1024;
+/// A feed keeps no encoding of an event that is longer than this and twice its stored objects.
+pub(crate) const EVENT_GROWTH_BYTES: usize = 16 * 1024;
 /// A longer body is not tried on a core, since the YAML scanner may read all of it between two steps.
 pub(crate) const INLINE_BODY_BYTES: usize = 128 * 1024;
 /// How often work is repeated on a background executor while others have the memory that it needs.

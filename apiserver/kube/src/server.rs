@@ -222,6 +222,7 @@ impl Kube {
                 .sharing(shared.volume_secrets.clone()),
             policy: shared.policy.share(),
             extensions: Extensions::sharing(&shared.extensions),
+            quota_counts: shared.quota_counts.clone(),
             admission: options.admission.clone(),
             ..Setup::default()
         };

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use crate::admission::extension::SharedExtensions;
+use crate::admission::quota;
 use crate::authn::oidc_keys::KeySets;
 use crate::authz::node::volumes::VolumeSecrets;
 use crate::authz::rbac::Policy;
@@ -28,6 +29,7 @@ pub struct SharedCaches {
     pub(crate) policy: Arc<Policy>,
     pub(crate) volume_secrets: Arc<VolumeSecrets>,
     pub(crate) extensions: Arc<SharedExtensions>,
+    pub(crate) quota_counts: Arc<quota::Counts>,
     pub(crate) informers: Arc<Informers>,
     pub(crate) handover: Arc<handover::Queues>,
     /// Some core has ended its watches for lack of a leader.

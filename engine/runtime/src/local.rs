@@ -41,11 +41,21 @@ impl Flag {
 
 /// Aborts the process if dropped during a panic, so that a half-updated state machine is never used
 /// again.
-pub struct AbortOnPanic;
+pub struct AbortOnPanic {
+    /// A request that unwinds calls the store from its destructors, which does the store no harm.
+    was_unwinding: bool,
+}
+
+impl AbortOnPanic {
+    #[inline]
+    pub fn begin() -> AbortOnPanic {
+        AbortOnPanic { was_unwinding: std::thread::panicking() }
+    }
+}
 
 impl Drop for AbortOnPanic {
     fn drop(&mut self) {
-        if std::thread::panicking() && !simulated::is_entered() {
+        if std::thread::panicking() && !self.was_unwinding && !simulated::is_entered() {
             eprintln!(
                 "the store has panicked, so the process aborts. Start it again, which recovers from \
                  the data directory, and report the message above as a bug"

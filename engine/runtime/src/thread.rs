@@ -205,7 +205,7 @@ pub fn spawn_executor(name: &'static str, first: impl AsyncFnOnce() + Send + 'st
 pub async fn on_a_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     let guarded = move || {
         // A panic could leave the store's state half updated.
-        let _guard = AbortOnPanic;
+        let _guard = AbortOnPanic::begin();
         work()
     };
     let result = run_blocking(guarded).await;

@@ -295,7 +295,7 @@ where
             move |error: std::io::Error| StartError::Executor { core, reason: error.to_string() };
         let run = move || {
             // The other cores cannot continue without this one.
-            let _guard = AbortOnPanic;
+            let _guard = AbortOnPanic::begin();
             // The CPU may have left the process's cpuset. The core then runs unpinned.
             let _pinned = cpu.map(affinity::pin);
             recycling::begin_on_this_thread();

@@ -36,7 +36,7 @@ pub(crate) struct Caller {
     requires_leader: bool,
     /// The request came through the JSON gateway, where a client certificate identifies no user: a
     /// browser would attach it to cross-site requests.
-    gateway: bool,
+    pub(super) gateway: bool,
     /// See [`reserved`].
     restriction: Option<Restriction>,
 }

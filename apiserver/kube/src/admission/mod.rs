@@ -75,7 +75,7 @@ pub struct Admission {
     pub(crate) lister: Rc<dyn Lister>,
     pub(crate) network: Rc<dyn Network>,
     pub(crate) slicer: Rc<TimeSlicer>,
-    pub(crate) quota_counts: quota::Counts,
+    pub(crate) quota_counts: Arc<quota::Counts>,
 }
 
 impl Admission {

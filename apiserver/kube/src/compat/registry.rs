@@ -124,6 +124,7 @@ impl Registry {
                 slicer: Rc::new(self.slices.like()),
             };
             let setup = Setup {
+                quota_counts: Default::default(),
                 options: self.choices,
                 authorizers: self.authorizers.share(),
                 policy: self.policy.share(),

@@ -332,6 +332,7 @@ impl Validator<'_> {
     /// Null is never a member of an enumeration, even of a nullable one that lists it.
     fn enumeration(&mut self, value: &Value, schema: &Value) {
         let allowed = walk::list(schema, "enum");
+        mainstay_request::steps(allowed.len());
         if allowed.is_empty() || (!value.is_null() && allowed.contains(value)) {
             return;
         }

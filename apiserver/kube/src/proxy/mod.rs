@@ -96,7 +96,9 @@ pub async fn serve(
     };
     if info.subresource != "log" {
         let path = if is_proxy { split_path(&info.path).1 } else { "" };
-        kube.admission.admit_connection(&target, user, &call.warnings, &call.query, path).await?;
+        let admitting =
+            kube.admission.admit_connection(&target, user, &call.warnings, &call.query, path);
+        crate::interruption::limited(std::pin::pin!(admitting)).await??;
     }
     let request = ProxyRequest { kube, call, connection, target };
     match info.subresource.as_str() {

@@ -81,8 +81,7 @@ impl SelectableFields {
         entry: &Entry,
         field: &str,
     ) -> Result<Text, ApiError> {
-        let mut known = self.known_fields();
-        if let Some((_, text)) = known.iter().find(|(name, _)| name == field) {
+        if let Some((_, text)) = self.known_fields().iter().find(|(name, _)| name == field) {
             return Ok(text.clone());
         }
         let glanced =
@@ -92,7 +91,7 @@ impl SelectableFields {
             None => entry.kind.field_value(self.object(reader, entry)?, field),
         };
         let text = Text::from(text);
-        known.push((field.into(), text.clone()));
+        self.known_fields().push((field.into(), text.clone()));
         Ok(text)
     }
 

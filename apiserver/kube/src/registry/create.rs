@@ -6,6 +6,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::{metadata, names, object, value};
+use mainstay_net::request::RequestScope;
 use mainstay_request::Section;
 
 use super::GenericRegistry;
@@ -108,8 +109,9 @@ impl GenericRegistry {
         };
         let context = WriteContext { now: context.now, ..server_context() };
         let before = Section::current();
-        let created = Box::pin(self.create(&target, namespace, &context)).await;
-        // A repetition of the write finds the namespace.
+        // A repetition of the write finds the namespace, so this is no part of its journal or its commit.
+        let mut creating = Box::pin(self.create(&target, namespace, &context));
+        let created = RequestScope::current().part().run(creating.as_mut()).await;
         before.replace_current();
         match created {
             Err(error) if error.status().reason != "AlreadyExists" => Err(error),

@@ -72,14 +72,22 @@ pub(crate) struct Setup {
     pub(crate) policy: Policy,
     pub(crate) admission: Arc<admission::Settings>,
     pub(crate) extensions: Extensions,
+    pub(crate) quota_counts: Arc<admission::quota::Counts>,
     pub(crate) validated: ValidatedRevisions,
 }
 
 impl GenericRegistry {
     /// Creates the registry with its authorization, admission and allocator, which all read through `reader`.
     pub(crate) fn new(reader: Rc<ObjectReader>, setup: Setup) -> GenericRegistry {
-        let Setup { options, authorizers, policy, admission: settings, extensions, validated } =
-            setup;
+        let Setup {
+            options,
+            authorizers,
+            policy,
+            admission: settings,
+            extensions,
+            validated,
+            quota_counts,
+        } = setup;
         let authorization = Authorization {
             authorizers,
             policy,
@@ -92,7 +100,7 @@ impl GenericRegistry {
             authorization: Rc::new(authorization),
             lister: reader.clone(),
             network: reader.clone(),
-            quota_counts: Default::default(),
+            quota_counts,
             slicer: reader.slicer.clone(),
         };
         let allocator = Allocator {

@@ -9,6 +9,7 @@ use mainstay_machinery::request::negotiation::{Encoding, Shape};
 use mainstay_machinery::status::ApiError;
 
 use crate::catalog::Entry;
+use crate::limits::EVENT_GROWTH_BYTES;
 use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
 use crate::reader::selection::Selector;
@@ -131,11 +132,12 @@ impl Event {
     }
 
     /// The event's encoding in one format. The first caller's `write` produces it, and other cores
-    /// wait for that, unless the event is wide.
+    /// wait for that, unless the event is wide or the caller is `in_background`.
     pub(super) fn written(
         &self,
         kind: &'static str,
         format: Format,
+        in_background: bool,
         write: impl FnOnce() -> Result<Bytes, ApiError>,
     ) -> Result<Bytes, ApiError> {
         let is_it = |one: &&Written| one.kind == kind && one.format == format;
@@ -144,8 +146,12 @@ impl Event {
         if let Some(bytes) = known(&written) {
             return Ok(bytes);
         }
-        let retained = (!self.is_wide).then_some(written);
+        let retained = (!self.is_wide && !in_background).then_some(written);
         let bytes = write()?;
+        // A feed is bounded by its stored bytes, which defaults can multiply.
+        if bytes.len() > 2 * self.size() + EVENT_GROWTH_BYTES {
+            return Ok(bytes);
+        }
         let mut written = retained.unwrap_or_else(|| self.lock_written());
         Ok(known(&written).unwrap_or_else(|| {
             let _memory = MEMORY.with(|owner| owner.another(bytes.len()));

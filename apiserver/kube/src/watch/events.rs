@@ -119,7 +119,8 @@ impl<'a> EventWriter<'a> {
         let is_shared = !matches!(shape, Shape::Table(_));
         let mut encode = || {
             watch_cache::count(&ENCODINGS, entry, 1);
-            if !is_shared || !entry.serves_as_stored(&object.value) {
+            let has_defaults = entry.custom.as_ref().is_some_and(|custom| custom.has_defaults);
+            if !has_defaults && (!is_shared || !entry.serves_as_stored(&object.value)) {
                 // The event keeps the tree for the other formats.
                 object.object(reader, entry)?;
             }
@@ -132,7 +133,12 @@ impl<'a> EventWriter<'a> {
             self.write(kind, object, encoder, &mut out)?;
             Ok(Bytes::from(out))
         };
-        if is_shared { event.written(kind, (encoding, shape), encode) } else { encode() }.map(Some)
+        if is_shared {
+            event.written(kind, (encoding, shape), reader.core().is_some(), encode)
+        } else {
+            encode()
+        }
+        .map(Some)
     }
 
     /// Writes initial events until `out` has `bytes`.

@@ -373,7 +373,7 @@ fn cores_share_the_transcoding_of_the_events_that_a_watch_will_send() {
     let mut other = std::pin::pin!(preparation.work(&entry, reader));
     while other.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {}
     for event in &preparation.events {
-        let cached = event.written("ADDED", protobuf, || Ok(Bytes::new())).unwrap();
+        let cached = event.written("ADDED", protobuf, false, || Ok(Bytes::new())).unwrap();
         assert_eq!(cached.is_empty(), event.revision % 2 == 1, "{}", event.revision);
     }
 }

@@ -84,6 +84,8 @@ struct Watch {
     shutdown: Shutdown,
     /// It has not looked for changes yet.
     is_new: bool,
+    /// The rest of a batch whose events were too long to send at once.
+    unwritten: Option<Box<Changes>>,
     /// Counts the watch in flow control's estimate of the cost of writes.
     counted: Option<Counted>,
     is_gzipped: bool,
@@ -186,6 +188,7 @@ pub(crate) async fn start(
         outdated,
         shutdown,
         is_new: true,
+        unwritten: None,
         counted: None,
         is_gzipped,
         has_sent: false,
@@ -312,6 +315,10 @@ impl Watch {
             if now_ms >= self.deadline_ms {
                 return Ok(None);
             }
+            if let Some(rest) = self.unwritten.take() {
+                Box::pin(self.write_changes(*rest, &mut out)).await?;
+                continue;
+            }
             let happened = self.wait(now_ms).await;
             self.note_sent_by_group();
             if definition::has_changed(&self.reader.catalog, &self.request.target.entry) {
@@ -323,7 +330,12 @@ impl Watch {
                         (&self.request.target.entry, !self.selection.selects_all());
                     Box::pin(convert_changes(&self.reader, entry, &mut batch.changes, selects))
                         .await?;
+                    watch_cache::count(&CHANGES, entry, batch.changes.len());
                     Box::pin(self.write_changes(batch, &mut out)).await?;
+                    if self.unwritten.is_some() {
+                        // A bookmark would pass the rest.
+                        break;
+                    }
                 }
                 Happened::Changes(Err(error)) => return Err(self.watch_error(error)),
                 Happened::SharedChanges => self.write_shared(&mut out).await?,
@@ -480,19 +492,31 @@ impl Watch {
         batch: Changes,
         out: &mut Vec<Bytes>,
     ) -> Result<(), ApiError> {
-        watch_cache::count(&CHANGES, &self.request.target.entry, batch.changes.len());
         let values = batch.changes.iter().flat_map(|one| [&one.value, &one.previous]).flatten();
         if values.map(Bytes::len).sum::<usize>() >= WATCH_BATCH_BYTES / 2 {
             // A watch that is far behind, and selects nothing, never waits for its client.
             yield_now().await;
         }
-        let mut writer = self.writer();
-        for change in batch.changes {
-            out.extend(writer.event(&Arc::new(Event::new(change))).await?);
+        let (mut writer, mut changes, mut bytes) = (self.writer(), batch.changes.into_iter(), 0);
+        while bytes < 2 * WATCH_BATCH_BYTES
+            && let Some(change) = changes.next()
+        {
+            out.extend(
+                writer
+                    .event(&Arc::new(Event::new(change)))
+                    .await?
+                    .inspect(|event| bytes += event.len()),
+            );
         }
         watch_cache::count(&EVENTS, &self.request.target.entry, out.len());
         self.columns_sent = writer.columns_sent;
-        self.bookmarks.delivered(batch.revision);
+        match changes.len() {
+            0 => self.bookmarks.delivered(batch.revision),
+            _ => {
+                self.unwritten =
+                    Some(Box::new(Changes { revision: batch.revision, changes: changes.collect() }))
+            }
+        }
         Ok(())
     }
 

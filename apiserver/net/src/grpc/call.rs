@@ -222,6 +222,10 @@ pub async fn large_response(
         _ if client_memory::pressure() == Pressure::Over => {
             refuse(&if is_read { too_busy() } else { unknown_outcome() })
         }
+        Err(status) if !is_read => refuse(&Status::new(
+            status.code,
+            format!("the request succeeded, but {}", status.message),
+        )),
         Err(status) => refuse(&status),
         Ok(()) => respond(BoxedBody::with_trailers(encoded.await, Status::ok_trailers())),
     };

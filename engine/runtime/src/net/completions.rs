@@ -151,7 +151,7 @@ impl Sockets {
     /// handles the completions.
     pub(super) fn exchange(&self, ring: &Ring, timeout: Option<Duration>) {
         // Unwinding would free bytes that are being sent.
-        let _guard = AbortOnPanic;
+        let _guard = AbortOnPanic::begin();
         let (waits, events) = (timeout != Some(Duration::ZERO), ring.events());
         let mut sends = self.push_sends(ring, waits);
         match waits {

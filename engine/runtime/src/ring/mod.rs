@@ -193,7 +193,7 @@ impl Ring {
 
     fn enter_with(&self, mut flags: EnterFlags, completions: u32, timeout: Option<Duration>) {
         // Unwinding would free memory that the kernel may still read.
-        let _guard = AbortOnPanic;
+        let _guard = AbortOnPanic::begin();
         #[cfg(test)]
         self.system_calls.update(|calls| calls + 1);
         let mut uring = self.uring.borrow_mut();

@@ -236,7 +236,7 @@ impl CoreState {
 
     /// Runs one step of the replica and applies its output.
     pub(super) fn drive<R>(self: &Rc<Self>, act: impl FnOnce(&mut Replica, &mut Output) -> R) -> R {
-        let _guard = AbortOnPanic;
+        let _guard = AbortOnPanic::begin();
         // A step also does the work of other requests, and what it allocates is the store's.
         let _unmetered = mainstay_request::Unmetered::begin();
         let _store = mainstay_runtime::standby::enter_store();

@@ -38,7 +38,7 @@ impl CoreState {
     }
 
     fn run_read(self: &Rc<Self>, mut read: DirectRead, keys_left: &mut usize) {
-        let _guard = AbortOnPanic;
+        let _guard = AbortOnPanic::begin();
         read.run(keys_left, |core| self.replica.try_borrow(core));
         self.drive(|replica, out| replica.return_read(read, monotonic_ms(), out));
     }
@@ -49,7 +49,7 @@ impl CoreState {
         core: usize,
         read: impl FnOnce(&Replica) -> Option<R>,
     ) -> Option<R> {
-        let _guard = AbortOnPanic;
+        let _guard = AbortOnPanic::begin();
         read(&*self.replica.try_borrow(core)?)
     }
 

@@ -19,7 +19,7 @@ pub(super) struct WatcherTask {
 impl CoreState {
     /// Gives access to the watch hub for cursor operations, which produce no output.
     pub(in crate::runtime) fn with_hub<R>(&self, act: impl FnOnce(&mut WatchHub) -> R) -> R {
-        let _guard = AbortOnPanic;
+        let _guard = AbortOnPanic::begin();
         act(self.replica.borrow_mut().hub())
     }
 

@@ -124,3 +124,19 @@ fn a_write_that_moves_calls_no_webhook_again_and_stores_what_they_saw() {
         pod["spec"]["volumes"][0]["name"]
     );
 }
+
+#[test]
+fn a_repeated_write_does_not_take_the_uid_of_the_namespace_that_it_made() {
+    let server = Server::start(&["--cores=1", "--enable-admission-plugins=NamespaceAutoProvision"]);
+    let mut client = server.api.connect().patiently();
+    // One of these sizes outlasts its slice only after admission.
+    for count in (1000..9000).step_by(400) {
+        let labels: Map<_, _> = wide().into_iter().take(count).collect();
+        let namespace = format!("/api/v1/namespaces/n{count}");
+        let created = client.create(
+            &format!("{namespace}/configmaps"),
+            &json!({"metadata": {"name": "a", "labels": labels}}),
+        );
+        assert_ne!(created["metadata"]["uid"], client.get(&namespace).json()["metadata"]["uid"]);
+    }
+}

@@ -10,6 +10,7 @@ use super::{
     BUDGET_BYTES, MAPS, TABLE, THINGS, any_fields, config_map, define, definition_of_things,
     metric, peak_bytes, start_with_tenants, thing,
 };
+use crate::support::{MERGE, patch, read_events};
 
 const PODS: &str = "/api/v1/namespaces/default/pods";
 
@@ -85,6 +86,13 @@ fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
     let transact = |operations: Vec<Value>| {
         http::post(&server.process.etcd, "/v3/kv/txn", &json!({"success": operations}).to_string())
     };
+    let assert_refused = |operations| {
+        let refused = transact(operations).body;
+        assert!(
+            refused.contains("nothing was") && refused.contains("--max-memory-bytes"),
+            "{refused:.300}"
+        );
+    };
     let put = |key: String| json!({"request_put": {"key": base64(&key)}});
     for batch in 0..16 {
         assert_eq!(
@@ -96,16 +104,97 @@ fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
     let served: Value = serde_json::from_str(&transact(vec![range(0); 10]).body).unwrap();
     assert_eq!(served["responses"][9]["response_range"]["kvs"].as_array().unwrap().len(), 2000);
     for revision in [0, served["header"]["revision"].as_str().unwrap().parse().unwrap()] {
-        let mut operations =
-            vec![json!({"request_txn": {"success": vec![range(revision); 60]}}); 60];
-        operations.push(put("written".to_owned()));
-        let refused = transact(operations).body;
-        assert!(
-            refused.contains("nothing was changed") && refused.contains("--max-memory-bytes"),
-            "{refused:.300}"
-        );
+        let reads = vec![json!({"request_txn": {"success": vec![range(revision); 60]}}); 60];
+        for operations in [reads.clone(), [reads, vec![put("written".to_owned())]].concat()] {
+            assert_refused(operations);
+        }
     }
+    // Few keys can be large, too.
+    let large = json!({"key": base64("large"), "value": base64(&"x".repeat(1_200_000))});
+    assert_eq!(transact(vec![json!({"request_put": large})]).status, 200);
+    let reads = vec![json!({"request_range": {"key": base64("large")}}); 120];
+    assert_refused([reads, vec![put("written".to_owned())]].concat());
     let read = transact(vec![json!({"request_range": {"key": base64("written")}})]);
     assert!(read.status == 200 && !read.body.contains("kvs"), "{}", read.body);
     assert!(peak_bytes(&server) < BUDGET_BYTES);
+}
+
+/// The count is interrupted while it watches the store.
+#[test]
+fn a_long_count_for_a_quota_moves_once() {
+    let server = start_with_tenants();
+    let mut client = server.api.connect().patiently();
+    let (quotas, hard) = ("/api/v1/namespaces/default/resourcequotas", json!({"pods": "1"}));
+    client.create(quotas, &json!({"metadata": {"name": "a"}, "spec": {"hard": hard}}));
+    let status = json!({"status": {"hard": hard, "used": {"pods": "0"}}});
+    assert_eq!(patch(&mut client, &format!("{quotas}/a/status"), MERGE, &status).status, 200);
+    let pod = |name: &str, variables| {
+        let variables =
+            Vec::from_iter((0..variables).map(|number| json!({"name": format!("a{number}")})));
+        json!({"metadata": {"name": name}, "spec": {"containers": [{"name": "a", "image": "a", "env": variables}]}})
+    };
+    client.create(PODS, &pod("a", 200));
+    let moved = || {
+        crate::support::metric(
+            &mut server.api.connect(),
+            "mainstay_background_writes_total",
+            "pods",
+        )
+        .iter()
+        .sum::<usize>()
+    };
+    let moves = [0, 60, 1].map(|changes| {
+        for number in 0..changes {
+            let labels = json!({"metadata": {"labels": {"a": number.to_string()}}});
+            assert_eq!(patch(&mut client, &format!("{PODS}/a"), MERGE, &labels).status, 200);
+        }
+        let before = moved();
+        assert_eq!(client.post(PODS, &pod("b", 1)).status, 403);
+        moved() - before
+    });
+    assert_eq!(moves[1..], [1, 0]);
+}
+
+#[test]
+fn a_watch_sends_events_that_defaults_enlarge_a_few_at_a_time() {
+    let server = start_with_tenants();
+    let mut client = server.api.connect().patiently();
+    let definition = |text: Value| {
+        definition_of_things(
+            &json!({"type": "array", "items": {"type": "object", "properties": {"a": text}}}),
+            &json!({}),
+        )
+    };
+    define(&mut client, &definition(json!({"type": "string"})));
+    let version = client.get(THINGS).json()["metadata"]["resourceVersion"].take();
+    let (mut object, names) = (
+        thing(vec![json!({}); 50].into()),
+        Vec::from_iter((0..200).map(|number| format!("a{number}"))),
+    );
+    for name in &names {
+        object["metadata"]["name"] = name.clone().into();
+        client.create(THINGS, &object);
+    }
+    let longer = definition(json!({"type": "string", "default": "x".repeat(20_000)}));
+    assert_eq!(
+        patch(&mut client, &format!("{}/things.example.com", super::DEFINITIONS), MERGE, &longer)
+            .status,
+        200
+    );
+    client
+        .begin(
+            "GET",
+            &format!("{THINGS}?watch=1&resourceVersion={}", version.as_str().unwrap()),
+            "",
+            0,
+        )
+        .unwrap();
+    let events = read_events(&mut client, 6);
+    assert!(
+        events
+            .iter()
+            .zip(&names)
+            .all(|(event, name)| event["object"]["metadata"]["name"] == **name)
+    );
+    assert!(peak_bytes(&server) < 150 << 20, "{} bytes", peak_bytes(&server));
 }

@@ -3,9 +3,9 @@
 //! Controllers retry for as long as a quota is full, and every refusal needs an exact count. So a count
 //! is kept, and brought up to date from the changes since its revision.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
+use std::sync::{Mutex, PoisonError};
 
 use mainstay_engine::runtime::cache::Cache;
 use mainstay_engine::runtime::timer;
@@ -22,16 +22,17 @@ use crate::limits::{QUOTA_COUNT_BYTES, QUOTA_COUNT_SECONDS};
 use crate::lister::Lister;
 use crate::storage::{Change, Stored};
 
-/// One executor's latest count of each resource for each quota.
+/// The latest count of each resource for each quota. All executors share them, because a long count is
+/// made in the background, and only a core can follow the changes.
 pub(crate) struct Counts {
-    cache: RefCell<Cache<Count>>,
+    cache: Mutex<Cache<Count>>,
     /// Clients do not know it.
     seed: u64,
 }
 
 impl Default for Counts {
     fn default() -> Counts {
-        let cache = RefCell::new(Cache::new("quota_counts", QUOTA_COUNT_BYTES));
+        let cache = Mutex::new(Cache::new("quota_counts", QUOTA_COUNT_BYTES));
         Counts { cache, seed: RandomState::new().hash_one(0) }
     }
 }
@@ -120,7 +121,8 @@ impl Counter<'_> {
         let spec = self.quota.get("spec").map(ToString::to_string).unwrap_or_default();
         let name = [&self.directory, object::uid(self.quota), &spec].concat();
         let key = xxh3_128_with_seed(name.as_bytes(), counts.seed);
-        let known = counts.cache.borrow_mut().get(key, |count| Some(count.clone()));
+        let cache = || counts.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = cache().get(key, |count| Some(count.clone()));
         let updated = match known {
             Some(count) => self.update(count).await?,
             None => None,
@@ -129,7 +131,7 @@ impl Counter<'_> {
             Some(count) => count,
             None => self.list(now).await?,
         };
-        counts.cache.borrow_mut().insert(key, count.clone(), count.bytes());
+        cache().insert(key, count.clone(), count.bytes());
         Ok(count)
     }
 }

@@ -204,7 +204,7 @@ impl Work {
 impl Preparer {
     pub(crate) fn spawn(commands: Sender<Command>, work: Work) -> io::Result<Preparer> {
         let thread = mainstay_runtime::thread::spawn("log-prepare", move || {
-            let _guard = AbortOnPanic;
+            let _guard = AbortOnPanic::begin();
             work.run();
         })?;
         Ok(Preparer { commands, thread: Some(thread) })

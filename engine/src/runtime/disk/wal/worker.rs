@@ -22,7 +22,7 @@ pub(crate) fn spawn(
             let shared = Arc::clone(shared);
             mainstay_runtime::thread::spawn(&format!("log-{number}"), move || {
                 // A panic would leave a write that never completes.
-                let _guard = AbortOnPanic;
+                let _guard = AbortOnPanic::begin();
                 if prefer {
                     // `Log::preferred` reports whether this is permitted.
                     let _ = set_realtime_priority();

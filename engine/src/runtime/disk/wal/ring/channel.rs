@@ -117,7 +117,7 @@ impl Channel {
 
 fn enter(ring: &mut IoUring, completions: usize) {
     // Unwinding would free buffers that the kernel may still read.
-    let _guard = AbortOnPanic;
+    let _guard = AbortOnPanic::begin();
     let has_kernel_thread = ring.params().is_setup_sqpoll();
     for _ in 0..ATTEMPTS {
         let entered = ring.submit_and_wait(completions);

@@ -103,7 +103,7 @@ fn lock(driver: &Mutex<Driver>) -> MutexGuard<'_, Driver> {
 async fn drive(driver: Weak<Mutex<Driver>>) {
     poll_fn(|context| {
         // A panic would leave writes that never complete.
-        let _guard = AbortOnPanic;
+        let _guard = AbortOnPanic::begin();
         let Some(driver) = driver.upgrade() else { return Poll::Ready(()) };
         let mut driver = lock(&driver);
         driver.task = Some(context.waker().clone());

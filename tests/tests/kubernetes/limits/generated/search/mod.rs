@@ -50,9 +50,9 @@ struct Family {
     name: String,
     resource: Option<Resource>,
     /// The best input for each measure, and the first one.
-inputs: [Input; 4],
-/// The latest input whose objects were valid. Only such objects act on each other.
-valid: Input,
+    inputs: [Input; 4],
+    /// The latest input whose objects were valid. Only such objects act on each other.
+    valid: Input,
 }
 
 struct Search {
@@ -89,10 +89,10 @@ impl Search {
     }
 
     fn refused(&self) -> usize {
-[400, 413, 422, 500, 504].iter().filter_map(|status| self.statuses.get(status)).sum()
-}
+        [400, 413, 422, 500, 504].iter().filter_map(|status| self.statuses.get(status)).sum()
+    }
 
-/// Sends a request that may be refused or time out. A streamed response may break off.
+    /// Sends a request that may be refused or time out. A streamed response may break off.
     fn send(&mut self, method: &str, path: &str, lines: &str, body: &Value) -> u16 {
         let path = format!("{path}{}timeout=2s", if path.contains('?') { '&' } else { '?' });
         let body = if body.is_null() { String::new() } else { body.to_string() };
@@ -246,11 +246,12 @@ fn no_input_passes_the_budget_or_holds_an_executor() {
             continue;
         }
         let refused = search.refused();
-input.cost = search.measure(family, &input.documents);
-if search.refused() == refused {
-// The walk starts again from time to time, before its input has no room to grow.
-family.valid = if input.mutations.len() < 8 { &input } else { &family.inputs[3] }.clone();
-}
+        input.cost = search.measure(family, &input.documents);
+        if search.refused() == refused {
+            // The walk starts again from time to time, before its input has no room to grow.
+            family.valid =
+                if input.mutations.len() < 8 { &input } else { &family.inputs[3] }.clone();
+        }
         let name = format!("{} after {:?}", family.name, input.mutations);
         assert!(peak_bytes(&search.server) < BUDGET_BYTES, "the budget is passed by {name}");
         if std::mem::replace(&mut stalls, metric(&search.server, "mainstay_executor_stalls_total"))
