@@ -30,13 +30,16 @@ pub(super) fn script(data_dir: &Path, node: &str) -> Result<String, Failure> {
     ))
 }
 
-/// Replaces the certificates that expire soon, and damaged kubeconfigs. Needs no running server.
+/// Replaces the certificates that expire soon or are not yet valid, and damaged kubeconfigs.
+/// Needs no running server.
 pub(super) fn renew(path: &Path, data_dir: &DataDir, node: &str) -> Result<(), Failure> {
-    let directory = Directory::open(path)?;
+    let (directory, now) = (Directory::open(path)?, OffsetDateTime::now_utc());
     for program in ["kube-controller-manager", "kube-proxy", "kube-scheduler", "kubelet"] {
         let name = format!("{program}.kubeconfig");
         let server = match read(&path.join(&name)) {
-            Some((_, expiry)) if expiry - OffsetDateTime::now_utc() > RENEW_BEFORE_EXPIRY => {
+            Some((_, expiry))
+                if expiry.not_before <= now && expiry.not_after - now > RENEW_BEFORE_EXPIRY =>
+            {
                 continue;
             }
             Some((url, _)) => Server { url, ..data_dir.server()? },
@@ -53,11 +56,11 @@ pub(super) fn renew(path: &Path, data_dir: &DataDir, node: &str) -> Result<(), F
 }
 
 /// A kubeconfig's server, and when its certificate expires.
-fn read(path: &Path) -> Option<(String, OffsetDateTime)> {
+fn read(path: &Path) -> Option<(String, Expiry)> {
     let document = yaml::parse_untyped(&std::fs::read(path).ok()?).ok()?;
     let beside = |name: &str| {
         std::fs::read(path.with_file_name("").join(name)).map_err(|error| error.to_string())
     };
     let endpoint = mainstay_gate::kubeconfig::read(&document, &beside).ok()?;
-    Some((endpoint.url, Expiry::of(&endpoint.certificate).first()?.not_after))
+    Some((endpoint.url, Expiry::of(&endpoint.certificate).into_iter().next()?))
 }

@@ -77,6 +77,7 @@ pub fn overlap(one: &[u8], other: &[u8]) -> bool {
 #[non_exhaustive]
 pub struct Expiry {
     pub subject: String,
+    pub not_before: OffsetDateTime,
     pub not_after: OffsetDateTime,
     /// From when on the operator should act.
     pub warn_from: OffsetDateTime,
@@ -88,10 +89,16 @@ impl Expiry {
         let expiry = |der: &Vec<u8>| {
             let (_, certificate) = X509Certificate::from_der(der).ok()?;
             let not_after = certificate.validity().not_after.to_datetime();
-            let lifetime = not_after - certificate.validity().not_before.to_datetime();
+            let not_before = certificate.validity().not_before.to_datetime();
+            let lifetime = not_after - not_before;
             let margin = if certificate.is_ca() { WARN_BEFORE_FOR_CA } else { WARN_BEFORE };
             let warn_from = not_after.saturating_sub(margin.min(lifetime / WARN_FRACTION));
-            Some(Expiry { subject: certificate.subject().to_string(), not_after, warn_from })
+            Some(Expiry {
+                subject: certificate.subject().to_string(),
+                not_before,
+                not_after,
+                warn_from,
+            })
         };
         certificates(pem).iter().filter_map(expiry).collect()
     }
