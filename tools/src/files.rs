@@ -8,7 +8,7 @@ use aws_lc_rs::digest;
 use mainstay_bbolt::etcd::write::{Chunks, Contents, KeyVersion};
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader::{FileSource, Source};
-use mainstay_location::{Location, Upload};
+use mainstay_location::{Kind, Location, Upload};
 
 use crate::failure::Failure;
 use crate::progress::Progress;
@@ -40,10 +40,17 @@ impl Draft {
                 "standard output is a terminal: redirect it, or give a file",
             ));
         }
-        if !path.is_pipe()
-            && (path.local().is_some_and(Path::exists) || path.is_file().map_err(&failed)?)
-        {
-            return Err(Failure::other(format!("{path} already exists")));
+        match path.kind().map_err(&failed)? {
+            Kind::File if !path.is_pipe() => {
+                return Err(Failure::other(format!("{path} already exists")));
+            }
+            Kind::Folder => {
+                let example = path.join("manual.db");
+                return Err(Failure::other(format!(
+                    "{path} already exists as a folder or prefix: name a file, such as {example}"
+                )));
+            }
+            Kind::File | Kind::Absent => {}
         }
         Ok(Draft {
             path: path.clone(),

@@ -10,6 +10,8 @@ use ureq::{Agent, AsSendBody, Body};
 
 /// How often a request is repeated after a 429, a second apart, as by kubectl.
 const RETRIES: usize = 10;
+/// The largest response, which is the page of metrics of a server with many resources.
+const RESPONSE_BYTES: u64 = 256 << 20;
 /// The timeout of a request to this machine's server.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -27,15 +29,19 @@ pub(crate) fn message_of(response: &Response<Value>) -> String {
 
 impl KubeClient {
     pub(crate) fn new(endpoint: Endpoint) -> Result<KubeClient, String> {
+        KubeClient::through(http_agent::proxy_for(&endpoint.url)?, endpoint)
+    }
+
+    fn through(proxy: Option<ureq::Proxy>, endpoint: Endpoint) -> Result<KubeClient, String> {
         let identity =
             (!endpoint.key.is_empty()).then_some((&endpoint.certificate[..], &endpoint.key[..]));
-        let agent = http_agent::new(endpoint.authorities.as_deref(), identity)?;
+        let agent = http_agent::new(proxy, endpoint.authorities.as_deref(), identity)?;
         Ok(KubeClient { endpoint, agent, is_local: false })
     }
 
     /// A client of this machine's server, which ignores the proxies of the environment.
     pub(crate) fn local(endpoint: Endpoint) -> Result<KubeClient, String> {
-        Ok(KubeClient { is_local: true, ..KubeClient::new(endpoint)? })
+        Ok(KubeClient { is_local: true, ..KubeClient::through(None, endpoint)? })
     }
 
     /// Sends a request with a body of JSON, which for a PATCH is a merge patch.
@@ -45,6 +51,18 @@ impl KubeClient {
         path: &str,
         body: Option<&str>,
     ) -> Result<Response<Value>, ureq::Error> {
+        let parse =
+            |bytes: Vec<u8>| mainstay_json::parser::parse_enclosing(&bytes).unwrap_or_default();
+        Ok(self.send_for_bytes(method, path, body)?.map(parse))
+    }
+
+    /// Like `send`, for a response in any format.
+    pub(crate) fn send_for_bytes(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&str>,
+    ) -> Result<Response<Vec<u8>>, ureq::Error> {
         let content_type = match method {
             Method::PATCH => "application/merge-patch+json",
             _ => "application/json",
@@ -62,10 +80,9 @@ impl KubeClient {
                 None => self.run(request.clone()),
                 Some(body) => self.run(request.clone().map(|()| body)),
             }?;
-            let bytes = response.body_mut().read_to_vec()?;
+            let bytes = response.body_mut().with_config().limit(RESPONSE_BYTES).read_to_vec()?;
             if response.status() != 429 || retries.next().is_none() {
-                let value = mainstay_json::parser::parse_enclosing(&bytes).unwrap_or_default();
-                return Ok(response.map(|_| value));
+                return Ok(response.map(|_| bytes));
             }
             std::thread::sleep(Duration::from_secs(1));
         }
@@ -74,7 +91,7 @@ impl KubeClient {
     fn run(&self, mut request: Request<impl AsSendBody>) -> Result<Response<Body>, ureq::Error> {
         if self.is_local {
             let config = self.agent.configure_request(request);
-            request = config.proxy(None).timeout_global(Some(LOCAL_TIMEOUT)).build();
+            request = config.timeout_global(Some(LOCAL_TIMEOUT)).build();
         }
         self.agent.run(request)
     }

@@ -95,6 +95,13 @@ impl Codec {
         }
     }
 
+    /// The public keys that it encrypts to, sorted.
+    pub fn public_keys(&self) -> Vec<String> {
+        let mut keys: Vec<_> = self.recipients.iter().map(Recipient::to_string).collect();
+        keys.sort_unstable();
+        keys
+    }
+
     /// What the names of its files end with.
     pub fn suffix(&self) -> &'static str {
         match (self.compresses, !self.recipients.is_empty()) {

@@ -31,6 +31,18 @@ pub struct Location {
     /// In a bucket, the key or prefix.
     path: PathBuf,
     codec: Arc<Codec>,
+    /// The URL names a whole bucket or ends in a slash, so it can never be an object's.
+    is_prefix: bool,
+}
+
+/// What a location turns out to name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    /// A file, an object or a pipe.
+    File,
+    /// A folder or a prefix.
+    Folder,
+    Absent,
 }
 
 #[derive(Debug, Clone)]
@@ -52,7 +64,12 @@ pub struct Entry {
 /// A local path, whatever it looks like.
 impl<P: AsRef<Path> + ?Sized> From<&P> for Location {
     fn from(path: &P) -> Location {
-        Location { medium: Medium::Disk, path: path.as_ref().to_owned(), codec: Arc::default() }
+        Location {
+            medium: Medium::Disk,
+            path: path.as_ref().to_owned(),
+            codec: Arc::default(),
+            is_prefix: false,
+        }
     }
 }
 
@@ -94,6 +111,7 @@ impl Location {
                 Ok(Location {
                     medium: Medium::Bucket(Bucket::new(name)?.into()),
                     path: parts.join("/").into(),
+                    is_prefix: parts.is_empty() || prefix.ends_with('/'),
                     ..local
                 })
             }
@@ -132,7 +150,7 @@ impl Location {
     }
 
     pub fn join(&self, name: &str) -> Location {
-        Location { path: self.path.join(name), ..self.clone() }
+        Location { path: self.path.join(name), is_prefix: false, ..self.clone() }
     }
 
     pub fn parent(&self) -> Location {
@@ -157,11 +175,33 @@ impl Location {
         self.path.to_str().expect("a key is made of text")
     }
 
+    /// Finds out what a user's path or URL names. In a bucket, one name may be both an object and a
+    /// prefix. It then means the prefix, and nothing outside of that is requested.
+    pub fn kind(&self) -> io::Result<Kind> {
+        let is_folder = match &self.medium {
+            Medium::Disk => self.path.is_dir(),
+            Medium::Bucket(bucket) => self.is_prefix || bucket.has_below(self.key())?,
+            Medium::Pipe => false,
+        };
+        Ok(match is_folder {
+            true => Kind::Folder,
+            false if self.is_file()? => Kind::File,
+            false => Kind::Absent,
+        })
+    }
+
+    /// The key for reading or writing an object.
+    fn object_key(&self) -> io::Result<&str> {
+        let refusal =
+            || io::Error::new(io::ErrorKind::IsADirectory, "it is a prefix, not an object");
+        (!self.is_prefix).then(|| self.key()).ok_or_else(refusal)
+    }
+
     /// Whether this names a file, and not a folder or nothing.
     pub fn is_file(&self) -> io::Result<bool> {
         match &self.medium {
             Medium::Disk => Ok(self.path.try_exists()? && !self.path.is_dir()),
-            Medium::Bucket(bucket) => bucket.has(self.key()),
+            Medium::Bucket(bucket) => Ok(!self.is_prefix && bucket.has(self.key())?),
             Medium::Pipe => Ok(true),
         }
     }
@@ -190,7 +230,7 @@ impl Location {
     fn open_stored(&self) -> io::Result<Box<dyn Read + Send>> {
         Ok(match &self.medium {
             Medium::Disk => Box::new(File::open(&self.path)?),
-            Medium::Bucket(bucket) => Box::new(bucket.download(self.key())),
+            Medium::Bucket(bucket) => Box::new(bucket.download(self.object_key()?)),
             Medium::Pipe => Box::new(io::stdin()),
         })
     }

@@ -24,3 +24,16 @@ pub(crate) const LIST_PAGES: usize = 10_000;
 
 /// zstd's fastest ordinary level, since a backup shares its CPUs with the server.
 pub(crate) const COMPRESSION_LEVEL: i32 = 1;
+
+/// Temporary credentials are renewed this long before they expire, so that they outlast a request.
+pub(crate) const CREDENTIALS_MARGIN: Duration = REQUEST_TIMEOUT;
+
+/// How long a `credential_process` may run, as in Amazon's SDK for Go, and how often its end is polled.
+pub(crate) const PROCESS_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const PROCESS_POLL: Duration = Duration::from_millis(10);
+
+/// A document with credentials. A session token has a few kilobytes.
+pub(crate) const CREDENTIALS_BYTES: u64 = 1 << 20;
+
+/// How much of a server's error message goes into a log line.
+pub(crate) const REASON_CHARACTERS: usize = 400;

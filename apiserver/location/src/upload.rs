@@ -51,7 +51,7 @@ impl Upload {
                     Draft(draft),
                 )
             }
-            Medium::Bucket(bucket) => Sink::Bucket(bucket.upload(target.key())),
+            Medium::Bucket(bucket) => Sink::Bucket(bucket.upload(target.object_key()?)),
             Medium::Pipe => Sink::Pipe,
         };
         let stages =

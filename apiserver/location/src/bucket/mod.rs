@@ -1,5 +1,6 @@
 //! Requests to an S3 bucket, with retries. No metadata service is asked for credentials.
 
+mod credentials;
 mod settings;
 mod transfer;
 
@@ -15,13 +16,16 @@ use time::format_description::well_known::Rfc3339;
 use self::settings::Settings;
 pub(crate) use self::settings::read_text;
 pub(crate) use self::transfer::Parts;
-use crate::limits::{LIST_PAGES, PART_BYTES, RETRY_PAUSES_MS, SIGNATURE_LIFETIME};
-use crate::{Entry, http_agent};
+use crate::Entry;
+use crate::limits::{
+    LIST_PAGES, PART_BYTES, REASON_CHARACTERS, RETRY_PAUSES_MS, SIGNATURE_LIFETIME,
+};
 
 #[derive(Debug)]
 pub(crate) struct Bucket {
     signer: rusty_s3::Bucket,
     agent: ureq::Agent,
+    credentials: credentials::Provider,
 }
 
 /// Makes the signed URL of a request.
@@ -38,9 +42,7 @@ impl Bucket {
             return Err("s3:// must be followed by the name of a bucket. Its server goes into AWS_ENDPOINT_URL".to_owned());
         }
         let settings = Settings::read()?;
-        let region = settings
-            .get(&["AWS_REGION", "AWS_DEFAULT_REGION"], "region")
-            .unwrap_or("us-east-1".to_owned());
+        let region = settings.region();
         let endpoint = settings.get(&["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"], "endpoint_url");
         let style = match settings.get(&[], "addressing_style").as_deref() {
             Some("virtual") => UrlStyle::VirtualHost,
@@ -50,18 +52,14 @@ impl Bucket {
             }
             _ => UrlStyle::Path,
         };
-        let endpoint =
-            endpoint.unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com")).parse().ok();
+        let endpoint = endpoint.unwrap_or_else(|| settings.default_endpoint("s3")).parse().ok();
         let signer = endpoint.and_then(|endpoint| {
             rusty_s3::Bucket::new(endpoint, style, name.to_owned(), region).ok()
         });
         let signer =
             signer.ok_or("AWS_ENDPOINT_URL must be a URL such as https://s3.example.com")?;
-        let read = |path: String| {
-            std::fs::read(&path).map_err(|error| format!("the CA bundle {path}: {error}"))
-        };
-        let authorities = settings.get(&["AWS_CA_BUNDLE"], "ca_bundle").map(read).transpose()?;
-        Ok(Bucket { signer, agent: http_agent::new(authorities.as_deref(), None)? })
+        let agent = settings.agent(signer.base_url().as_str())?;
+        Ok(Bucket { signer, agent, credentials: Default::default() })
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -72,20 +70,28 @@ impl Bucket {
     fn call(
         &self,
         method: Method,
-        range: Option<String>,
+        header: Option<(&str, &str)>,
         body: &[u8],
         sign: Sign<'_>,
     ) -> io::Result<Response<Vec<u8>>> {
-        let mut pauses = RETRY_PAUSES_MS.into_iter();
+        let (mut pauses, mut has_renewed) = (RETRY_PAUSES_MS.into_iter(), false);
         loop {
-            // Read for each request, so that rotated credentials take effect.
-            let credentials = Settings::read().and_then(|settings| settings.credentials());
-            let credentials = credentials
-                .map_err(|reason| io::Error::new(ErrorKind::PermissionDenied, reason))?;
-            let request = Request::builder().method(&method).uri(sign(Some(&credentials)));
-            let request =
-                range.iter().fold(request, |request, range| request.header("range", range));
-            match (self.attempt(request.body(body).map_err(io::Error::other)?), pauses.next()) {
+            let result = self.credentials.get().and_then(|credentials| {
+                let request = Request::builder().method(&method).uri(sign(Some(&credentials)));
+                let request = header
+                    .into_iter()
+                    .fold(request, |request, (name, value)| request.header(name, value));
+                self.attempt(request.body(body).map_err(|error| (io::Error::other(error), false))?)
+            });
+            match (result, pauses.next()) {
+                // Temporary credentials may have ended before this machine's clock says so.
+                (Err((error, false)), _)
+                    if error.kind() == ErrorKind::PermissionDenied
+                        && !has_renewed
+                        && self.credentials.forget() =>
+                {
+                    has_renewed = true
+                }
                 (Err((_, true)), Some(pause)) => std::thread::sleep(Duration::from_millis(pause)),
                 (result, _) => return result.map_err(|(error, _)| error),
             }
@@ -110,7 +116,7 @@ impl Bucket {
         if is_success || head.status == StatusCode::RANGE_NOT_SATISFIABLE {
             return Ok(Response::from_parts(head, body));
         }
-        let [code, message] = ["Code", "Message"].map(|name| element(&body, name));
+        let (code, reason) = (element(&body, "Code"), reason_of(&body));
         let region = head
             .headers
             .get("x-amz-bucket-region")
@@ -120,13 +126,10 @@ impl Bucket {
         let (kind, may_pass) = match head.status.as_u16() {
             404 if code != "NoSuchBucket" => (ErrorKind::NotFound, false),
             200 | 408 | 429 | 500.. => (ErrorKind::ConnectionAborted, true),
-            _ => (ErrorKind::PermissionDenied, code == "RequestTimeout"),
+            _ => (ErrorKind::PermissionDenied, matches!(&*code, "RequestTimeout" | "BadDigest")),
         };
         Err((
-            io::Error::new(
-                kind,
-                format!("{server} responded {}: {code}: {message}{hint}", head.status),
-            ),
+            io::Error::new(kind, format!("{server} responded {}: {reason}{hint}", head.status)),
             may_pass,
         ))
     }
@@ -150,6 +153,12 @@ impl Bucket {
     /// By a listing, because the refusal of a HEAD has no reason.
     pub(crate) fn has(&self, key: &str) -> io::Result<bool> {
         Ok(self.page(key, None)?.contents.iter().any(|object| object.key == key))
+    }
+
+    /// Whether any object lies below `folder`.
+    pub(crate) fn has_below(&self, folder: &str) -> io::Result<bool> {
+        let page = self.page(&format!("{folder}/"), None)?;
+        Ok(!page.contents.is_empty() || !page.common_prefixes.is_empty())
     }
 
     pub(crate) fn list(&self, folder: &str) -> io::Result<Vec<Entry>> {
@@ -196,9 +205,18 @@ impl Bucket {
     }
 }
 
-/// The text of an element of an error document, fit for a log line.
+/// The text of the first element with this name. Servers differ in the elements around it.
 fn element(document: &[u8], name: &str) -> String {
     let document = String::from_utf8_lossy(document);
-    let text = document.split_once(&format!("<{name}>")).map_or("", |(_, rest)| rest);
-    text.chars().take_while(|one| *one != '<').filter(|one| !one.is_control()).take(300).collect()
+    let rest = document.split_once(&format!("<{name}>")).map_or("", |(_, rest)| rest);
+    let text = rest.split('<').next().unwrap_or_default().trim().to_owned();
+    let entities =
+        [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&amp;", "&")];
+    entities.iter().fold(text, |text, (entity, character)| text.replace(entity, character))
+}
+
+/// The code and the message of an error document, fit for a log line.
+fn reason_of(document: &[u8]) -> String {
+    let text = ["Code", "Message"].map(|name| element(document, name)).join(": ");
+    text.chars().filter(|one| !one.is_control()).take(REASON_CHARACTERS).collect()
 }

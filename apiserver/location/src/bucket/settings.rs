@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 
 use rusty_s3::Credentials;
 
+use super::credentials::Source;
+use crate::http_agent;
+
 /// The variables, and the profile as it was when this was read.
 pub(super) struct Settings {
     variable: fn(&str) -> Option<String>,
@@ -32,13 +35,16 @@ fn section(text: &str, name: &str) -> Vec<(String, String)> {
         if let Some((title, _)) = line.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             is_inside = title.trim().trim_start_matches("profile ").trim() == name;
         } else if let Some((key, value)) = line.split_once('=').filter(|_| is_inside) {
+            let key = key.trim().to_lowercase();
+            if key == "credential_process" {
+                // A command line has its own quoting.
+                found.push((key, value.trim().to_owned()));
+                continue;
+            }
             let value = [" #", " ;"]
                 .iter()
                 .fold(value, |value, comment| value.split(comment).next().unwrap_or(value));
-            found.push((
-                key.trim().to_lowercase(),
-                value.trim().trim_matches(['"', '\'']).to_owned(),
-            ));
+            found.push((key, value.trim().trim_matches(['"', '\'']).to_owned()));
         }
     }
     found
@@ -82,8 +88,26 @@ impl Settings {
         variables.iter().copied().find_map(self.variable).or_else(in_profile)
     }
 
-    /// All parts come from one source.
-    pub(super) fn credentials(&self) -> Result<Credentials, String> {
+    pub(super) fn region(&self) -> String {
+        self.get(&["AWS_REGION", "AWS_DEFAULT_REGION"], "region").unwrap_or("us-east-1".to_owned())
+    }
+
+    /// Amazon's own endpoint of a service.
+    pub(super) fn default_endpoint(&self, service: &str) -> String {
+        format!("https://{service}.{}.amazonaws.com", self.region())
+    }
+
+    /// A client for the URL `server`.
+    pub(super) fn agent(&self, server: &str) -> Result<ureq::Agent, String> {
+        let read = |path: String| {
+            std::fs::read(&path).map_err(|error| format!("the CA bundle {path}: {error}"))
+        };
+        let authorities = self.get(&["AWS_CA_BUNDLE"], "ca_bundle").map(read).transpose()?;
+        http_agent::new(http_agent::proxy_for(server)?, authorities.as_deref(), None)
+    }
+
+    /// The first source that is set, in the order of the AWS command line. Keys are never mixed.
+    pub(super) fn credentials(&self) -> Result<Source, String> {
         let from = |read: &dyn Fn(&str) -> Option<String>| {
             let (id, secret) = (read("AWS_ACCESS_KEY_ID")?, read("AWS_SECRET_ACCESS_KEY")?);
             Some(match read("AWS_SESSION_TOKEN") {
@@ -91,8 +115,21 @@ impl Settings {
                 None => Credentials::new(id, secret),
             })
         };
-        from(&self.variable).or_else(|| from(&|name| self.get(&[], &name.to_lowercase()))).ok_or_else(|| {
-            "there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them into \
+        if let Some(keys) = from(&self.variable) {
+            return Ok(Source::Keys(keys));
+        }
+        if let Some(token_file) =
+            self.get(&["AWS_WEB_IDENTITY_TOKEN_FILE"], "web_identity_token_file")
+        {
+            let role = self.get(&["AWS_ROLE_ARN"], "role_arn");
+            let role =
+                role.ok_or("a web identity token needs AWS_ROLE_ARN, or role_arn in the profile")?;
+            return Ok(Source::WebIdentity { token_file, role });
+        }
+        let keys = from(&|name| self.get(&[], &name.to_lowercase())).map(Source::Keys);
+        keys.or_else(|| self.get(&[], "credential_process").map(Source::Process)).ok_or_else(|| {
+            "there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
+             AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or put keys or a credential_process into \
              the profile (AWS_PROFILE) of ~/.aws/credentials (AWS_SHARED_CREDENTIALS_FILE)".to_owned()
         })
     }
@@ -109,9 +146,12 @@ mod tests {
         let of = |variable| Settings { variable, profile: section(text, "b") };
         let files = of(|name| (name == "AWS_ACCESS_KEY_ID").then(|| "alone".to_owned()));
         assert_eq!(files.get(&["AWS_REGION"], "region").as_deref(), Some("r"));
-        assert_eq!(files.credentials(), Ok(Credentials::new_with_token("id", "a/b+=", "t")));
+        assert_eq!(
+            files.credentials(),
+            Ok(Source::Keys(Credentials::new_with_token("id", "a/b+=", "t")))
+        );
         let variables = of(|name| (name != "AWS_SESSION_TOKEN").then(|| "v".to_owned()));
         assert_eq!(variables.get(&["AWS_REGION"], "region").as_deref(), Some("v"));
-        assert_eq!(variables.credentials(), Ok(Credentials::new("v", "v")));
+        assert_eq!(variables.credentials(), Ok(Source::Keys(Credentials::new("v", "v"))));
     }
 }

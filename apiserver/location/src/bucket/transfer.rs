@@ -3,11 +3,13 @@
 use std::io::{self, Cursor, ErrorKind, Read};
 use std::sync::Arc;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use http::{Method, Response, StatusCode};
-use rusty_s3::S3Action as _;
-use rusty_s3::actions::CreateMultipartUpload;
+use md5::{Digest as _, Md5};
+use rusty_s3::S3Action;
 
-use super::Bucket;
+use super::{Bucket, element};
 use crate::limits::{PART_BYTES, PARTS, SIGNATURE_LIFETIME};
 
 /// An upload. It becomes a multipart one when it outgrows a part, and is aborted if it is dropped.
@@ -53,6 +55,18 @@ fn header<'a>(response: &'a Response<Vec<u8>>, name: &str) -> io::Result<&'a str
     value.ok_or_else(|| io::Error::other(format!("the response has no {name} header")))
 }
 
+/// A bucket with Object Lock refuses an upload without this header.
+const CHECKSUM: &str = "content-md5";
+
+fn checksum(body: &[u8]) -> String {
+    STANDARD.encode(Md5::digest(body))
+}
+
+fn sign_with<'a>(mut upload: impl S3Action<'a>, checksum: &'a str) -> String {
+    upload.headers_mut().insert(CHECKSUM, checksum);
+    upload.sign(SIGNATURE_LIFETIME).into()
+}
+
 impl Parts {
     pub(crate) fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.part.len() == PART_BYTES && !bytes.is_empty() {
@@ -71,17 +85,17 @@ impl Parts {
                 let begun = bucket.call(Method::POST, None, &[], &|own| {
                     bucket.signer.create_multipart_upload(own, key).sign(SIGNATURE_LIFETIME).into()
                 })?;
-                let begun =
-                    CreateMultipartUpload::parse_response(&String::from_utf8_lossy(begun.body()));
-                id.insert(begun.map_err(io::Error::other)?.upload_id().to_owned())
+                let given = Some(element(begun.body(), "UploadId")).filter(|id| !id.is_empty());
+                id.insert(given.ok_or_else(|| io::Error::other("the response has no UploadId"))?)
             }
         };
         let number = u16::try_from(tags.len() + 1)
             .ok()
             .filter(|number| *number <= PARTS)
             .ok_or(ErrorKind::FileTooLarge)?;
-        let sent = bucket.call(Method::PUT, None, part, &|own| {
-            bucket.signer.upload_part(own, key, number, id).sign(SIGNATURE_LIFETIME).into()
+        let sum = checksum(part);
+        let sent = bucket.call(Method::PUT, Some((CHECKSUM, &sum)), part, &|own| {
+            sign_with(bucket.signer.upload_part(own, key, number, id), &sum)
         })?;
         tags.push(header(&sent, "etag")?.to_owned());
         part.clear();
@@ -95,9 +109,10 @@ impl Parts {
         }
         let (Parts { bucket, key, part, id, tags }, signer) = (&self, &self.bucket.signer);
         let Some(id) = id else {
+            let sum = checksum(part);
             return bucket
-                .call(Method::PUT, None, part, &|own| {
-                    signer.put_object(own, key).sign(SIGNATURE_LIFETIME).into()
+                .call(Method::PUT, Some((CHECKSUM, &sum)), part, &|own| {
+                    sign_with(signer.put_object(own, key), &sum)
                 })
                 .map(drop);
         };
@@ -130,7 +145,7 @@ impl Read for Download {
         if let Some(start) = next.filter(|_| part.position() == part.get_ref().len() as u64) {
             *part = Cursor::default();
             let range = format!("bytes={start}-{}", start + PART_BYTES - 1);
-            let response = bucket.call(Method::GET, Some(range), &[], &|own| {
+            let response = bucket.call(Method::GET, Some(("range", &range)), &[], &|own| {
                 bucket.signer.get_object(own, key).sign(SIGNATURE_LIFETIME).into()
             })?;
             let end = start + response.body().len();

@@ -38,6 +38,8 @@ use futures_util::future::{Either, select};
 use http::{HeaderValue, Request, Response, StatusCode, header};
 use mainstay_runtime::{spawn_local, timer};
 use pool::{Lease, Pool, Sharing};
+#[doc(hidden)]
+pub use proxy::proxy_url;
 pub use response_body::ResponseBody;
 use sender::{SendError, Sender};
 pub use tls::TlsOptions;

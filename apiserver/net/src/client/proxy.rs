@@ -48,12 +48,22 @@ pub(super) struct Proxies {
 }
 
 pub(super) static FROM_ENVIRONMENT: LazyLock<Proxies> = LazyLock::new(|| {
-    let read = |name: &str| {
-        let values = [name.to_owned(), name.to_lowercase()].map(std::env::var);
-        values.into_iter().flatten().find(|value| !value.is_empty()).unwrap_or_default()
-    };
-    Proxies::new(&read("HTTP_PROXY"), &read("HTTPS_PROXY"), &read("NO_PROXY"))
+    Proxies::new(&variable("HTTP_PROXY"), &variable("HTTPS_PROXY"), &variable("NO_PROXY"))
 });
+
+fn variable(name: &str) -> String {
+    let values = [name.to_owned(), name.to_lowercase()].map(std::env::var);
+    values.into_iter().flatten().find(|value| !value.is_empty()).unwrap_or_default()
+}
+
+/// The URL of the environment's proxy for `server`, for clients other than this module's.
+pub fn proxy_url(server: &Uri) -> Result<Option<String>, Failure> {
+    let is_tls = server.scheme_str() == Some("https");
+    let (name, port) = if is_tls { ("HTTPS_PROXY", 443) } else { ("HTTP_PROXY", 80) };
+    let host = server.host().unwrap_or_default().trim_matches(['[', ']']);
+    let proxy = FROM_ENVIRONMENT.select(is_tls, host, server.port_u16().unwrap_or(port), None)?;
+    Ok(proxy.map(|_| variable(name)))
+}
 
 impl Proxies {
     fn new(http: &str, https: &str, no_proxy: &str) -> Proxies {
