@@ -36,6 +36,9 @@ fn values_that_cannot_work_are_named() {
     let directory = Directory::new();
     for (values, expected) in [
         ("members=2", "members"),
+        ("image.digest=latest", "digest"),
+        ("serviceAccount.annotations.a=b", "needs serviceAccount.create"),
+        (r"podLabels.app\.kubernetes\.io/name=a", "podLabels cannot set"),
         ("replicas=1", "replicas"),
         ("resources.limits.memory=null", "memory"),
         ("backup.url=/backups", "url"),
@@ -102,4 +105,55 @@ fn an_upgrade_keeps_the_certificates_the_members_and_the_data() {
     assert!(helm(path, "upgrade", "members=1").unwrap_err().contains("cannot change from 3"));
     let moved = helm(path, "upgrade", "persistence.directory=other");
     assert!(moved.unwrap_err().contains("run on persistence.directory=data"));
+}
+
+#[test]
+fn a_restore_replaces_lost_claims_and_can_be_repeated() {
+    if !has("helm") {
+        return;
+    }
+    let directory = Directory::new();
+    let path = directory.path();
+    let _server = Mainstay::serve(path, &["--cores=1"]);
+    let api = ApiServer::new(path);
+    let list = |group: &str, plural: &str| {
+        api.get(&format!("/{group}/namespaces/default/{plural}")).json()["items"]
+            .as_array()
+            .unwrap()
+            .clone()
+    };
+    let digest = format!("sha256:{}", "a".repeat(64));
+    let values = format!(
+        "members=5,stopped=true,backup.url=s3://a/b,backup.archive=true,serviceAccount.create=true,podLabels.a=b,image.digest={digest}"
+    );
+    helm(path, "install", &values).unwrap();
+    let mut previous = Value::Null;
+    for (more, last_flag) in [
+        ("", "--to-revision=latest"),
+        ("", "--to-revision=latest"),
+        (",restore.extraArgs={--to-revision=7}", "--to-revision=7"),
+        (",restore.from=s3://a/b/one.db", "--mark-compacted"),
+    ] {
+        helm(path, "upgrade", &format!("{values},restore.enabled=true{more}")).unwrap();
+        let jobs = list("apis/batch/v1", "jobs");
+        assert_eq!(jobs.len(), 5);
+        assert_ne!(std::mem::replace(&mut previous, jobs[0]["metadata"]["uid"].clone()), previous);
+        let command = &jobs[0]["spec"]["template"]["spec"]["containers"][0]["command"];
+        assert_eq!(command.as_array().unwrap().last().unwrap(), last_flag);
+        assert!(command.to_string().matches("--to-").count() <= 1, "{command}");
+        for owner in [&jobs[0], &list("apis/apps/v1", "statefulsets")[0]] {
+            let pod = &owner["spec"]["template"];
+            assert_eq!(
+                [&pod["metadata"]["labels"]["a"], &pod["spec"]["serviceAccountName"]],
+                ["b", "etcd"]
+            );
+            assert_eq!(
+                pod["spec"]["containers"][0]["image"],
+                format!("localhost/mainstay@{digest}")
+            );
+        }
+    }
+    helm(path, "upgrade", &values).unwrap();
+    let claims = list("api/v1", "persistentvolumeclaims");
+    assert_eq!(claims.iter().filter(|it| it["metadata"]["deletionTimestamp"].is_null()).count(), 5);
 }

@@ -1,4 +1,4 @@
-# 1 or 3. It cannot be changed after the installation.
+# 1, 3 or 5. It cannot be changed after the installation.
 members: 3
 # Run no pods, and keep the volumes.
 stopped: false
@@ -9,6 +9,8 @@ image:
   repository: localhost/mainstay
   # The chart's version by default.
   tag: ""
+  # sha256:..., which takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
   # Names of Secrets.
   pullSecrets: []
@@ -42,6 +44,13 @@ tls:
   serverSecret: ""
   peerSecret: ""
 
+# The account of the members and of a restore. Its annotations can give them a role for the bucket.
+serviceAccount:
+  create: false
+  # The release's name if it is created, and otherwise the namespace's default.
+  name: ""
+  annotations: {}
+
 service:
   type: ClusterIP
   annotations: {}
@@ -61,9 +70,9 @@ backup:
   encryptTo: []
 
 restore:
-  # Restore the newest backup into persistence.directory. The members must be stopped.
+  # Restore the latest state into persistence.directory. The members must be stopped.
   enabled: false
-  # Another backup or location, in the bucket or below /backups on the claim.
+  # Another backup or location, in the bucket or below /backups on the claim. End a location with a slash.
   from: ""
   # A Secret with the private age key as backup.key.
   identitySecret: ""
@@ -86,6 +95,8 @@ tolerations: []
 topologySpreadConstraints: []
 priorityClassName: ""
 podAnnotations: {}
+# Also for the pods of a restore.
+podLabels: {}
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

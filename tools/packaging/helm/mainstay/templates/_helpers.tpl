@@ -42,9 +42,27 @@ metadata:
 {{ if .Values.backup.existingClaim }}/backups/{{ .Release.Name }}{{ else }}{{ .Values.backup.url | default "" | replace "$" "$$" }}{{ end }}
 {{- end }}
 
+{{/* Empty for the namespace's default. The values of an earlier chart have no serviceAccount. */}}
+{{- define "mainstay.serviceAccount" -}}
+{{ with .Values.serviceAccount }}{{ if .name }}{{ .name }}{{ else if .create }}{{ $.Release.Name }}{{ end }}{{ end }}
+{{- end }}
+
+{{/* The spec of a member's volume claim. */}}
+{{- define "mainstay.claim" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.persistence.storageClass }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests: {storage: {{ quote .Values.persistence.size }}}
+{{- end }}
+
 {{/* What the pods of members and of restores share. It ends within the volumes. */}}
 {{- define "mainstay.pod" -}}
 automountServiceAccountToken: false
+{{- with include "mainstay.serviceAccount" . }}
+serviceAccountName: {{ quote . }}
+{{- end }}
 # A Service named etcd would set ETCD_* variables, which are flags.
 enableServiceLinks: false
 securityContext: {{ toJson .Values.podSecurityContext }}
@@ -71,7 +89,9 @@ volumes:
 
 {{/* What their containers share. It ends within the mounts. */}}
 {{- define "mainstay.container" -}}
-image: {{ print .Values.image.repository ":" (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- $version := print ":" (.Values.image.tag | default .Chart.AppVersion) }}
+{{- with .Values.image.digest }}{{ $version = print "@" . }}{{ end -}}
+image: {{ print .Values.image.repository $version | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 resources: {{ toJson .Values.resources }}
 terminationMessagePolicy: FallbackToLogsOnError

@@ -18,6 +18,14 @@
 {{- if and .Values.restore.enabled (not .Values.stopped) }}
 {{- fail "restore.enabled needs stopped=true" }}
 {{- end }}
+{{- range $name, $_ := .Values.podLabels }}
+{{- if hasKey (include "mainstay.labels" $ | fromYaml) $name }}
+{{- fail (printf "podLabels cannot set %s, which is the chart's own" $name) }}
+{{- end }}
+{{- end }}
+{{- if and (.Values.serviceAccount).annotations (not .Values.serviceAccount.create) }}
+{{- fail "serviceAccount.annotations needs serviceAccount.create" }}
+{{- end }}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- $members := dig "metadata" "annotations" "mainstay/members" "" . }}
 {{- if and $members (ne (int $members) (int $.Values.members)) }}

@@ -1,13 +1,40 @@
 {{- if .Values.restore.enabled }}
+{{- /* A Job neither changes nor runs again, so each attempt has its own. */}}
+{{- $attempt := print .Release.Revision (toJson .Values) | sha256sum | trunc 6 }}
+{{- $from := .Values.restore.from | default "" }}
+{{- $isLocation := or (not $from) (hasSuffix "/" $from) (and .Values.backup.archive (not (ext $from))) }}
+{{- $hasTarget := regexMatch "(^| )--to-(time|revision)" (.Values.restore.extraArgs | default list | join " ") }}
 {{- range $number := until (int .Values.members) }}
 {{- $member := printf "%s-%d" $.Release.Name $number }}
+{{- if not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (print "data-" $member)) }}
+---
+# A stopped StatefulSet does not replace a lost claim. This one must outlast the restore.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: data-{{ $member }}
+  namespace: {{ quote $.Release.Namespace }}
+  labels:
+    {{- include "mainstay.selector" $ | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false
+spec:
+  {{- include "mainstay.claim" $ | nindent 2 }}
+{{- end }}
 ---
 apiVersion: batch/v1
 kind: Job
-{{ include "mainstay.metadata" (list $ (printf "-restore-%d" $number)) }}
+metadata:
+  name: {{ trunc 46 $.Release.Name }}-restore-{{ $number }}-{{ $attempt }}
+  namespace: {{ quote $.Release.Namespace }}
+  labels:
+    {{- include "mainstay.labels" $ | nindent 4 }}
 spec:
   backoffLimit: 0
   template:
+    metadata:
+      labels: {{ merge (dict "mainstay/restore" $.Release.Name) ($.Values.podLabels | default dict) | toJson }}
     spec:
       restartPolicy: Never
       {{- include "mainstay.pod" $ | nindent 6 }}
@@ -28,7 +55,7 @@ spec:
           command:
             - mainstayctl
             - restore
-            - {{ $.Values.restore.from | default "" | replace "$" "$$" | default (include "mainstay.backupLocation" $) | quote }}
+            - {{ $from | replace "$" "$$" | default (include "mainstay.backupLocation" $) | quote }}
             - --data-dir=/var/lib/mainstay/{{ $.Values.persistence.directory }}
             - --name={{ $member }}
             - --initial-advertise-peer-urls=https://{{ $member }}.{{ include "mainstay.domain" $ }}:2380
@@ -36,6 +63,9 @@ spec:
             - --initial-cluster-token={{ $.Values.persistence.directory }}
             - --bump-revision=1000000000
             - --mark-compacted
+            {{- if and $isLocation (not $hasTarget) }}
+            - --to-revision=latest
+            {{- end }}
             {{- if $.Values.restore.identitySecret }}
             - --identity=/etc/mainstay/identity/backup.key
             {{- end }}

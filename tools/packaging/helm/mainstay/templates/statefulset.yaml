@@ -18,6 +18,9 @@ spec:
     metadata:
       labels:
         {{- include "mainstay.labels" . | nindent 8 }}
+        {{- range $name, $value := .Values.podLabels }}
+        {{ quote $name }}: {{ quote $value }}
+        {{- end }}
       {{- with .Values.podAnnotations }}
       annotations: {{ toJson . }}
       {{- end }}
@@ -124,9 +127,4 @@ spec:
       metadata:
         name: data
       spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.persistence.storageClass }}
-        storageClassName: {{ quote . }}
-        {{- end }}
-        resources:
-          requests: {storage: {{ quote .Values.persistence.size }}}
+        {{- include "mainstay.claim" . | nindent 8 }}
