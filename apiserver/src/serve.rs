@@ -250,6 +250,10 @@ fn run(
         join_port,
         retention,
         backups,
+        recorded_settings: kubernetes
+            .filter(|_| flags.join.is_enabled())
+            .map(join::settings::chosen)
+            .map(mainstay_join::recorded::encode),
         tracer,
         corruption: corruption::Checks::new(flags.corruption.checks(&flags.feature_gates)),
         kubernetes_bounds: flags.bounds.of_kubernetes(),

@@ -8,9 +8,9 @@ use mainstay_engine::cluster::Initial;
 use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
 use mainstay_engine::runtime::disk::offline;
 use mainstay_etcd::membership;
-use mainstay_location::Location;
+use mainstay_location::{Kind, Location};
 
-use crate::archive::{Copies, SourceFlags, Target, TargetFlags};
+use crate::archive::{Catalog, SourceFlags, Target, TargetFlags, format_time};
 use crate::failure::Failure;
 use crate::import::{self, Database, LoadOptions, Reading};
 use crate::keys::KeySource;
@@ -81,13 +81,19 @@ impl Restore {
         let default_dir = || PathBuf::from(format!("{}.etcd", self.name));
         let data_dir = self.data_dir.clone().unwrap_or_else(default_dir);
         let staging = Staging::begin(&data_dir)?.with_keys(&self.keys)?;
-        let (database, parent, mut seen_revision) = self.database(&staging)?;
-        if self.bump_revision > 0 {
-            seen_revision = seen_revision.max(self.keys.last_revision());
-        }
+        let (database, parent, catalog) = self.database(&staging)?;
+        let seen_revision = match self.bump_revision {
+            0 => 0,
+            _ => {
+                catalog.as_ref().map_or(0, Catalog::highest_revision).max(self.keys.last_revision())
+            }
+        };
         let options =
             LoadOptions { without_auth: false, bump_revision: self.bump_revision, seen_revision };
         let loaded = import::load(&database, &staging, options)?;
+        let source = self.source.decryption.location(&self.file)?.parent();
+        let source = catalog.map_or(source, |catalog| catalog.inventory.location);
+        loaded.settings.leave_for_init(&staging.data(), &source)?;
         let member = staging.data().join("member");
         lineage::write(&member, Lineage { origin: Origin::Restored, parent })
             .map_err(Failure::file("writing to", &member))?;
@@ -110,44 +116,52 @@ impl Restore {
         Ok(())
     }
 
-    /// The data to restore, its history, and the highest revision at its location.
-    fn database(&self, staging: &Staging) -> Result<(Database, Option<u64>, i64), Failure> {
+    /// The data to restore, its history, and what else its location has.
+    fn database(
+        &self,
+        staging: &Staging,
+    ) -> Result<(Database, Option<u64>, Option<Catalog>), Failure> {
         let reading =
             Reading { skip_hash_check: self.skip_hash_check, scratch: Some(staging.folder()) };
         let file = self.source.decryption.location(&self.file)?;
         let is_one = match file.local() {
             Some(path) => !path.is_dir() || path.join("member").is_dir(),
-            None => file.is_file().map_err(Failure::at("reading", &file))?,
+            None => file.kind().map_err(Failure::at("reading", &file))? == Kind::File,
         };
         if is_one && self.target.given().is_none() {
             // The file need not lie among backups, nor its folder be readable.
-            let beside = Copies::read(&file.parent(), |_| false).ok();
-            let backup = beside.as_ref().and_then(|copies| copies.inventory.named(file.name()));
-            let highest = beside
-                .as_ref()
-                .filter(|_| backup.is_some())
-                .map_or(0, |copies| copies.highest_revision);
-            return Ok((
-                Database::of_backup(&file, reading)?,
-                backup.and_then(|one| one.history()),
-                highest,
-            ));
+            let beside = Catalog::read(&file.parent()).ok();
+            let backup = beside.as_ref().and_then(|it| it.inventory.named(file.name())).cloned();
+            let history = backup.as_ref().and_then(|backup| backup.history);
+            if let Some((backup, id)) = backup.zip(history) {
+                if !self.source.admits(id) {
+                    return Err(Failure::other(format!(
+                        "{file} is of history {id:016x}, which --history does not name"
+                    )));
+                }
+                println!(
+                    "{file} was taken at {}, in history {id:016x}",
+                    format_time(backup.time * 1000)
+                );
+            }
+            return Ok((Database::of_backup(&file, reading)?, history, history.and(beside)));
         }
-        let copies = self.source.read(&self.file)?;
-        if self.target.given().is_none() && !copies.spans.is_empty() {
+        let catalog = self.source.catalog(&self.file)?;
+        let copies = self.source.choose(&catalog)?;
+        if self.target.given().is_none() && copies.has_archive() {
             return Err(Failure::other(format!(
                 "{file} holds a WAL archive: give --to-time or --to-revision, or one backup file"
             )));
         }
-        let (state, keys, history) =
-            self.target.given().unwrap_or(Target::Latest).rebuild(&copies, reading)?;
+        let rebuilt = self.target.given().unwrap_or(Target::Latest).rebuild(&copies, reading)?;
+        println!("{rebuilt}");
         let scratch = Location::from(&staging.scratch());
-        crate::export::save(state, &keys, &scratch)?;
+        crate::export::save(rebuilt.state, &rebuilt.keys, &scratch)?;
         // It has just been read back.
         Ok((
             Database::of_backup(&scratch, Reading { skip_hash_check: true, ..reading })?,
-            history,
-            copies.highest_revision,
+            Some(copies.history),
+            Some(catalog),
         ))
     }
 

@@ -94,6 +94,11 @@ impl State {
         self.leases.apply(&Control::LeaseCheckpoint { remaining: vec![(id, remaining)] }, 0);
     }
 
+    /// A key's record, unless it is deleted.
+    pub(crate) fn get(&self, key: &[u8]) -> Option<&Record> {
+        self.records.get(key).map(|ByKey(record)| record).filter(|record| !record.is_tombstone())
+    }
+
     /// The live records, in no particular order.
     pub(crate) fn into_records(self) -> impl Iterator<Item = Record> {
         self.records.into_iter().map(|ByKey(record)| record).filter(|record| !record.is_tombstone())

@@ -187,8 +187,12 @@ pub(super) const ARCHIVE_START: Duration = Duration::from_secs(10);
 pub(super) const ARCHIVE_BACKUP_SPACING: Duration = Duration::from_secs(1);
 pub(super) const ARCHIVE_BACKUP_SPACING_FACTOR: u32 = 4;
 
-/// An archive without backups that was not written for this long belongs to no running member.
-pub(super) const ARCHIVE_ABANDONED: Duration = Duration::from_secs(3_600);
+/// How often a member lists the location for the backups of others: this many times in an interval, and
+/// at least once in `BACKUP_RETRY`.
+pub(super) const BACKUP_LOOKS: u32 = 4;
+
+/// How often a member reads the ID of its history, which another member may have changed.
+pub(super) const HISTORY_CHECK: Duration = Duration::from_secs(1);
 
 const _: () = assert!(SNAPSHOT_MESSAGE_BYTES < 4 << 20);
 

@@ -90,7 +90,7 @@ fn pinned_route(address: SocketAddr, token: &Token) -> Result<Route, String> {
     });
     let offered = offered.map_err(|reason| {
         format!(
-            "{reason}. Name a running member and its join port, which is {DEFAULT_PORT} by default"
+            "{reason}. Name a running member and its join port, which is {DEFAULT_PORT} by default, and open TCP port {} in its firewall", address.port()
         )
     })?;
     let pinned = token.pinned(&offered).ok_or(

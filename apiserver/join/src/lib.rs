@@ -4,10 +4,14 @@
 #[doc(hidden)]
 pub mod admission;
 #[doc(hidden)]
+pub mod admitted;
+#[doc(hidden)]
 pub mod client;
 #[doc(hidden)]
 pub mod limits;
 #[doc(hidden)]
 pub mod protocol;
+#[doc(hidden)]
+pub mod recorded;
 #[doc(hidden)]
 pub mod token;

@@ -22,3 +22,9 @@ pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The pause between attempts to join or to be promoted.
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Attempts to record a name while others join, or to remove a member that did not get its name.
+pub const NAME_ATTEMPTS: usize = 40;
+
+/// The peer URLs of one member that are tested. Each test may take seconds.
+pub const PROBED_URLS: usize = 4;

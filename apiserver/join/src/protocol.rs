@@ -14,6 +14,10 @@ pub const AUTHORITY: &str = "/v1/ca";
 pub const DEFAULTS: &str = "/v1/defaults";
 /// Checks a [`Candidate`], and changes nothing.
 pub const CHECK: &str = "/v1/check";
+/// Connects to a [`Candidate`]'s peer URLs, and returns the member's own, for the opposite test.
+pub const REACH: &str = "/v1/reach";
+/// The refusal of a path that the member's release lacks.
+pub const UNKNOWN_REQUEST: &str = "this member does not know that request";
 /// Adds a [`Candidate`] as a learner, unless it is a member, and returns an [`Admission`].
 pub const MEMBERS: &str = "/v1/members";
 

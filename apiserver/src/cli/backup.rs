@@ -69,6 +69,7 @@ impl BackupFlags {
             interval: self.backup_interval,
             retention: self.backup_retention.into(),
             keys_of: self.backup_include_keys.then(|| data_dir.to_owned()),
+            settings: String::new(),
         }))
     }
 }

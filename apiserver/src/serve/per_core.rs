@@ -41,6 +41,8 @@ pub(super) struct CoreConfig {
     pub(super) join_port: Option<JoinPort>,
     pub(super) retention: Option<Retention>,
     pub(super) backups: Option<Backups>,
+    /// What a rebuild from a backup needs, for a member of a cluster with tokens.
+    pub(super) recorded_settings: Option<String>,
     /// Of the etcd API.
     pub(super) tracer: Option<Arc<Tracer>>,
     pub(super) corruption: corruption::Checks,
@@ -61,6 +63,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     if core.number == 0 {
         start_etcd_background(&core, &config);
         mainstay_etcd::backup::settle_forced(&core.store).await;
+        runtime::spawn_local(mainstay_etcd::backup::follow_history(core.store.clone()));
     }
     let Some(made) = config.plan.prepared(&core, &config.banner).await else { return };
     // A backup may include the keys, which a new member has only now.
@@ -276,17 +279,25 @@ pub(super) fn kubernetes_handler(
     move |request, connection| in_a_box(|| kube.clone().handle(request, connection))
 }
 
-/// Starts scheduled backups and their WAL archive on core 0, as far as the flags ask for them.
+/// Records the settings, and starts scheduled backups and their WAL archive on core 0, as far as the
+/// flags ask for them.
 fn start_backups(core: &Core, config: &CoreConfig) -> Option<Archiver> {
-    let (backups, flags) = (config.backups.clone()?, &config.plan.flags);
+    let (backups, settings, flags) =
+        (config.backups.clone(), config.recorded_settings.clone(), &config.plan.flags);
     let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
-    let archiver = flags.archive.backup_archive.then(|| {
+    let archiver = backups.as_ref().filter(|_| flags.archive.backup_archive).map(|backups| {
         let store_dirs = flags.storage.wal_dir.iter().chain([&flags.data_dir]).cloned().collect();
         Archiver::start(store.clone(), backups.location.clone(), store_dirs)
     });
     let (link, options) = (archiver.as_ref().map(Archiver::link), config.options.clone());
     runtime::spawn_local(async move {
-        backups.run(link.as_ref(), &store, &options, &shutdown).await;
+        if let Some(settings) = &settings {
+            super::join::settings::record(&store, settings).await;
+        }
+        if let Some(backups) = backups {
+            let backups = Backups { settings: settings.unwrap_or_default(), ..backups };
+            backups.run(link.as_ref(), &store, &options, &shutdown).await;
+        }
     });
     archiver
 }

@@ -1,8 +1,6 @@
 //! `restore --to-time` and `--to-revision`: applies an archive to a backup, in memory, and writes
 //! the result as another backup, which is then restored like any other.
 
-use std::cmp::Reverse;
-use std::collections::BTreeSet;
 use std::fmt;
 
 use clap::Args;
@@ -11,20 +9,17 @@ use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Revision;
 use mainstay_engine::effect::{Batch, Item};
 use mainstay_engine::log::replay::LogPosition;
-use mainstay_etcd::archive::{Archive, Base, Block, Reader};
+use mainstay_etcd::archive::Base;
 use mainstay_etcd::backup::Backup;
 use mainstay_location::Location;
 
-use super::histories::{Copies, history_of};
+use super::clocks::{Position, position_at};
+use super::log::{Log, describe_gap};
 use super::times::parse_time;
-use super::{Span, format_time, read_backup};
+use super::{Copies, format_time, read_backup};
 use crate::failure::Failure;
 use crate::import::Reading;
 use crate::state::State;
-
-/// How long before `--to-time` a change that is left out may have been committed. That is a tenth
-/// of a second on a healthy member, and an election's time at a change of leader.
-const TIME_TOLERANCE_MS: i64 = 5_000;
 
 #[derive(Args)]
 #[group(multiple = false)]
@@ -69,184 +64,260 @@ impl TargetFlags {
     }
 }
 
-/// A state with its key files and its history.
-type Rebuilt = (State, Keys, Option<u64>);
+/// The store at one point of a history. It displays where it came from.
+pub(crate) struct Rebuilt {
+    pub(crate) state: State,
+    pub(crate) keys: Keys,
+    history: u64,
+    backup: Location,
+    uses_archive: bool,
+    /// When the state was current, by some member's clock.
+    time_ms: i64,
+}
+
+impl fmt::Display for Rebuilt {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            formatter,
+            "{} {} revision {}, as of {}, in history {:016x}",
+            self.backup,
+            if self.uses_archive { "and the archive give" } else { "gives" },
+            self.state.reached.revision,
+            format_time(self.time_ms),
+            self.history
+        )
+    }
+}
 
 impl Target {
     /// Builds the state in memory.
     pub(crate) fn rebuild(self, copies: &Copies, reading: Reading<'_>) -> Result<Rebuilt, Failure> {
-        let mut spans = self.spans(copies)?;
-        if self == Target::Latest {
-            let archived =
-                spans.iter().map(|span| span.end.map_or(Revision::MAX, |end| end.revision)).max();
-            let is_later = |backup: &&Backup| {
-                archived.is_none() || backup.record.map(|record| record.revision) > archived
-            };
-            let later: Vec<_> = copies.inventory.backups.iter().filter(is_later).rev().collect();
-            if let Some(rebuilt) = newest_readable(copies, &later, reading)? {
-                return Ok(rebuilt);
-            }
-            // An archive that ends earlier must not stand in for an unusable one.
-            spans.truncate(1);
+        let mut search = Search { target: self, copies, reading, inaccessible: None };
+        for error in copies.spans.iter().flat_map(|span| &span.unreadable_bases) {
+            eprintln!("warning: {error}");
         }
-        let (archives, mut failures) = (copies.archives()?, Vec::new());
-        for span in spans.into_iter().filter(|span| self.is_covered_by(span)) {
-            let replayed = self.load(span, reading).and_then(|(backup, mut replay, keys)| {
-                replay.run(&span.archive)?;
-                let (revision, time) = (replay.state.reached.revision, format_time(replay.time_ms));
-                println!("{backup} and the archive give revision {revision}, as of {time}");
-                Ok((replay.state, keys, span.history))
-            });
-            match replayed {
-                Err(failure) => failures.push(failure),
-                rebuilt => return rebuilt,
-            }
-        }
-        let missing = || {
-            Failure::other(format!("{self} is not in the archive, which has:{}", listed(archives)))
-        };
-        Err(failures.into_iter().next().unwrap_or_else(missing))
-    }
-
-    fn is_in(self, span: &Span) -> bool {
-        let Some((first, end)) = span.range() else { return false };
         match self {
-            Target::Time(time_ms) => (first.time_ms..=end.complete_ms).contains(&time_ms),
-            Target::Revision(revision) => (first.revision..=end.revision).contains(&revision),
-            Target::Latest => true,
+            Target::Latest => search.latest(),
+            Target::Revision(revision) => search.at((revision, None)),
+            Target::Time(time_ms) => {
+                copies.require_archive()?;
+                let position = position_at(copies, time_ms).map_err(|reason| {
+                    Failure::other(format!("cannot restore to {self}: {reason}"))
+                })?;
+                let position = position.ok_or_else(|| search.outside(""))?;
+                Ok(Rebuilt { time_ms, ..search.at(position)? })
+            }
         }
     }
+}
 
-    /// Whether the backup alone has the target, which may then be beyond the archive's end.
-    fn is_at(self, base: &Base) -> bool {
-        [Target::Revision(base.revision), Target::Time(base.time_ms)].contains(&self)
-    }
+/// Looks for a backup from which the target can be reached.
+struct Search<'a> {
+    target: Target,
+    copies: &'a Copies,
+    reading: Reading<'a>,
+    /// The revision and the error of the newest backup that may be intact, but needs a key or a permission.
+    inaccessible: Option<(Revision, Failure)>,
+}
 
-    fn is_covered_by(self, span: &Span) -> bool {
-        self.is_in(span) || span.bases.iter().any(|(_, base)| self.is_at(base))
-    }
-
-    /// The archives to restore from, the best first. Fails unless they are of one history.
-    fn spans(self, copies: &Copies) -> Result<Vec<&Span>, Failure> {
-        let is_candidate = |span: &&Span| self == Target::Latest || self.is_covered_by(span);
-        let mut found: Vec<&Span> = copies.spans.iter().filter(is_candidate).collect();
-        let mut histories: BTreeSet<u64> = found.iter().filter_map(|span| span.history).collect();
-        if self == Target::Latest {
-            histories.extend(
-                copies
-                    .inventory
-                    .backups
-                    .iter()
-                    // One of an earlier release has no history of its own if an archive goes on from it.
-                    .filter(|one| one.record.is_some() || !copies.is_continued(one))
-                    .map(history_of),
-            );
-        }
-        let differ = |left: &Span, right: &Span| {
-            let (left, right) = (&left.archive, &right.archive);
-            let is_repeated = left.member_id == right.member_id && left.number != right.number;
-            left.cluster_id != right.cluster_id || (is_repeated && self != Target::Latest)
+impl Search<'_> {
+    fn latest(&mut self) -> Result<Rebuilt, Failure> {
+        let copies = self.copies;
+        let replayed =
+            copies.bases.iter().rev().find_map(|(file, base)| self.replay(file, base, None));
+        let (mut best, mut stopped) = match replayed.transpose() {
+            Ok(rebuilt) => (rebuilt, None),
+            Err(failure) => (None, Some(failure)),
         };
-        if histories.len() > 1
-            || found.iter().any(|left| found.iter().any(|right| differ(left, right)))
+        // A backup alone must not stand in for an archive that went further.
+        let is_damaged = copies.spans.iter().any(|span| span.end_error.is_some());
+        let needed = match &best {
+            Some(rebuilt) => rebuilt.state.reached.revision + 1,
+            None => copies.end().map_or(0, |end| end.revision + Revision::from(is_damaged)),
+        };
+        let mut later: Vec<_> = copies
+            .standalone
+            .iter()
+            .filter(|one| one.record.is_none_or(|it| it.revision >= needed))
+            .collect();
+        later.sort_by_key(|backup| backup.record.map(|record| record.revision));
+        // The revision of a backup without a record is known only once it is read.
+        for group in later.chunk_by(|left, right| left.record.is_some() == right.record.is_some()) {
+            let loaded = group.iter().rev().find_map(|backup| self.load_standalone(backup));
+            let loaded = loaded.filter(|rebuilt| rebuilt.state.reached.revision >= needed);
+            best =
+                best.into_iter().chain(loaded).max_by_key(|rebuilt| rebuilt.state.reached.revision);
+        }
+        let reached = best.as_ref().map_or(0, |rebuilt| rebuilt.state.reached.revision);
+        if let Some((_, failure)) =
+            self.inaccessible.take().filter(|(revision, _)| *revision > reached)
         {
-            return Err(Failure::other(format!(
-                "backups or archives of different histories have {self}. Choose one with --history, or \
-                 give one archive instead of the backup directory:{}{}",
-                copies.describe(&histories),
-                listed(found)
-            )));
+            return Err(failure);
         }
-        found.sort_by_key(|span| Reverse(span.end.map_or(i64::MAX, |end| end.complete_ms)));
-        match self {
-            Target::Time(time_ms) if found.len() > 1 => {
-                found.sort_by_cached_key(|span| Reverse(span.complete_until(time_ms)))
+        let best = best.ok_or_else(|| stopped.take().unwrap_or_else(|| self.no_backup()))?;
+        let known = copies.backed_up_revision();
+        if known > reached {
+            let reason = format!("the backup of revision {known} is missing or damaged");
+            if copies.has_archive() {
+                return Err(
+                    self.stopped(&best, format!("{reason}, and the archive ends before it"))
+                );
             }
-            // One without a backup is of no use while another has all of its revisions.
-            Target::Latest => {
-                let usable =
-                    found.iter().filter_map(|span| span.range()).map(|(_, end)| end.revision).max();
-                found.retain(|span| {
-                    !span.bases.is_empty() || span.end.is_none_or(|end| Some(end.revision) > usable)
+            eprintln!("warning: {reason}, so an older one is used");
+        }
+        Ok(best)
+    }
+
+    fn at(&mut self, position @ (revision, index): Position) -> Result<Rebuilt, Failure> {
+        let copies = self.copies;
+        // One that ended at the position or later may have later leases and users, and is the second choice.
+        let has_ended = |base: &Base| {
+            index.map_or(base.end_revision < revision, |index| base.end_index <= index)
+        };
+        let preceding = copies.bases.iter().filter(|(_, base)| base.revision <= revision);
+        let (ended, others): (Vec<_>, Vec<_>) = preceding.partition(|(_, base)| has_ended(base));
+        let is_inside = !(ended.is_empty() && others.is_empty());
+        let newest =
+            ended.iter().rev().find_map(|(file, base)| self.replay(file, base, Some(position)));
+        let others =
+            others.iter().filter_map(|(file, base)| self.replay(file, base, Some(position)));
+        let mut stopped = None;
+        for replayed in newest.into_iter().chain(others) {
+            match replayed {
+                Ok(rebuilt) => return Ok(rebuilt),
+                Err(failure) => stopped = Some(failure),
+            }
+        }
+        let mut exact = copies
+            .standalone
+            .iter()
+            .filter(|one| one.record.is_some_and(|it| it.revision == revision));
+        if let Some(rebuilt) = exact.find_map(|backup| self.load_standalone(backup)) {
+            return Ok(rebuilt);
+        }
+        if let Some(failure) = self.inaccessible.take().map(|(_, failure)| failure).or(stopped) {
+            return Err(failure);
+        }
+        copies.require_archive()?;
+        Err(if is_inside || copies.bases.is_empty() { self.no_backup() } else { self.outside("") })
+    }
+
+    fn load_standalone(&mut self, backup: &Backup) -> Option<Rebuilt> {
+        let revision = backup.record.map_or(Revision::MAX, |record| record.revision);
+        self.load(&self.copies.location.join(&backup.name), None, revision, backup.time * 1000)
+    }
+
+    fn load(
+        &mut self,
+        file: &Location,
+        base: Option<&Base>,
+        revision: Revision,
+        time_ms: i64,
+    ) -> Option<Rebuilt> {
+        match load_backup(file, base, self.reading) {
+            Ok((state, keys)) => {
+                let (history, backup) = (self.copies.history, file.clone());
+                return Some(Rebuilt {
+                    state,
+                    keys,
+                    history,
+                    backup,
+                    uses_archive: false,
+                    time_ms,
                 });
             }
-            _ => {}
+            Err(error) if !error.is_inaccessible() => {
+                eprintln!("warning: {error}. Looking for an older backup")
+            }
+            Err(_) if self.inaccessible.as_ref().is_some_and(|(newest, _)| *newest >= revision) => {
+            }
+            Err(error) => self.inaccessible = Some((revision, error)),
         }
-        Ok(found)
+        None
     }
 
-    /// Loads the newest readable backup from before the target.
-    fn load<'a>(
-        self,
-        span: &'a Span,
-        reading: Reading<'_>,
-    ) -> Result<(&'a Location, Replay, Keys), Failure> {
-        let is_in_archive = self.is_in(span);
-        let precedes = |base: &Base| match self {
-            _ if !is_in_archive => self.is_at(base),
-            Target::Time(time_ms) => base.time_ms <= time_ms,
-            Target::Revision(revision) => base.revision <= revision,
-            Target::Latest => true,
+    /// Takes a backup to a position, or to the end of the log. Returns `None` if it is unreadable.
+    fn replay(
+        &mut self,
+        file: &Location,
+        base: &Base,
+        to: Option<Position>,
+    ) -> Option<Result<Rebuilt, Failure>> {
+        let mut rebuilt = self.load(file, Some(base), base.revision, base.time_ms)?;
+        Some(self.apply_log(&mut rebuilt, base, to).map(|()| rebuilt))
+    }
+
+    /// Entries are applied from where the backup began. Its keys need only the later revisions, and
+    /// leases and documents give the same result when they are applied again.
+    fn apply_log(
+        &self,
+        rebuilt: &mut Rebuilt,
+        base: &Base,
+        to: Option<Position>,
+    ) -> Result<(), Failure> {
+        let is_reached = |state: &State| match to {
+            Some((_, Some(index))) => state.reached.index >= index,
+            Some((revision, None)) => state.reached.revision >= revision,
+            None => false,
         };
-        let mut bases: Vec<_> = span.bases.iter().filter(|(_, base)| precedes(base)).collect();
-        if let Target::Revision(revision) = self {
-            // One that ended at the revision or later may have later leases and users.
-            bases.sort_by_key(|(_, base)| match base.end_revision < revision {
-                true => base.time_ms,
-                false => -base.time_ms,
-            });
-        }
-        span.unreadable_bases.iter().for_each(|error| eprintln!("warning: {error}"));
-        for (path, base) in bases.into_iter().rev() {
-            match load_backup(path, Some(base), reading) {
-                Ok((state, keys)) => {
-                    let (base, time_ms) = (*base, base.time_ms);
-                    let replay = Replay { target: self, base, state, time_ms, has_started: false };
-                    return Ok((path, replay, keys));
+        let mut log =
+            Log::new(self.copies, Some(base), to.and_then(|(_, index)| index).unwrap_or(u64::MAX));
+        while !is_reached(&rebuilt.state) {
+            let revision = rebuilt.state.reached.revision;
+            let block = match log.next() {
+                Ok(Some(block)) => block,
+                Ok(None) if to.is_none() => break,
+                Ok(None) => return Err(self.outside("")),
+                Err(errors) => {
+                    let stopped = self.stopped(rebuilt, describe_gap(revision, None, &errors));
+                    let is_between_archives = errors.is_empty() && to.is_some();
+                    return Err(if is_between_archives {
+                        self.outside(&format!("\n{stopped}"))
+                    } else {
+                        stopped
+                    });
                 }
-                Err(error) if error.is_inaccessible() => return Err(error),
-                Err(error) => eprintln!("warning: {error}. Looking for an older backup"),
-            }
-        }
-        Err(Failure::other(format!("no readable backup precedes {self}")))
-    }
-}
-
-/// One line for each archive, and for each error at its ends.
-fn listed<'a>(spans: impl IntoIterator<Item = &'a Span>) -> String {
-    let lines = |span: &Span| {
-        let errors = span.unreadable_bases.iter().chain(&span.end_error);
-        errors.fold(format!("\n  {span}"), |text, error| format!("{text}\n    {error}"))
-    };
-    spans.into_iter().map(lines).collect()
-}
-
-/// The first of `backups` that is not damaged.
-fn newest_readable(
-    copies: &Copies,
-    backups: &[&Backup],
-    reading: Reading<'_>,
-) -> Result<Option<Rebuilt>, Failure> {
-    for backup in backups {
-        let file = copies.inventory.location.join(&backup.name);
-        match load_backup(&file, None, reading) {
-            Ok((state, keys)) => {
-                println!(
-                    "{file} gives revision {}, as of {}",
-                    state.reached.revision,
-                    format_time(backup.time * 1000)
+            };
+            for mut batch in block.batches {
+                if let Some((revision, None)) = to {
+                    cut_at(revision, &mut batch).map_err(|reason| self.stopped(rebuilt, reason))?;
+                }
+                batch.items.retain(
+                    |item| !matches!(item, Item::Effect(it) if it.revision <= base.revision),
                 );
-                return Ok(Some((state, keys, Some(history_of(backup)))));
+                batch.revision_after = batch.revision_after.max(base.revision);
+                rebuilt.state.apply(&batch);
+                (rebuilt.uses_archive, rebuilt.time_ms) = (true, block.latest_ms);
+                if is_reached(&rebuilt.state) {
+                    break;
+                }
             }
-            Err(error) if error.is_inaccessible() => return Err(error),
-            Err(error) => eprintln!("warning: {error}. Looking for an older backup"),
         }
+        Ok(())
     }
-    match copies.spans.is_empty() {
-        true => {
-            Err(Failure::other(format!("{} has no readable backup", copies.inventory.location)))
-        }
-        false => Ok(None),
+
+    fn stopped(&self, rebuilt: &Rebuilt, reason: impl fmt::Display) -> Failure {
+        Failure::other(format!(
+            "cannot restore to {}: {reason}. The last state before that is --to-revision {}",
+            self.target, rebuilt.state.reached.revision
+        ))
+    }
+
+    fn outside(&self, more: &str) -> Failure {
+        Failure::other(format!(
+            "{} is not in the archive, which has:\n  {}{more}",
+            self.target,
+            self.copies.describe()
+        ))
+    }
+
+    fn no_backup(&self) -> Failure {
+        Failure::other(format!(
+            "{} has no readable backup that leads to {}: {}",
+            self.copies.location,
+            self.target,
+            self.copies.describe()
+        ))
     }
 }
 
@@ -272,123 +343,16 @@ fn load_backup(
     Ok((state, keys))
 }
 
-/// A backup's state on its way to the target.
-///
-/// Entries are applied from where the backup began. Its keys need only the later revisions, and
-/// leases and documents give the same result when they are applied again.
-struct Replay {
-    target: Target,
-    base: Base,
-    state: State,
-    /// When the state was current.
-    time_ms: i64,
-    /// Whether the first entry after the start of the backup has been found.
-    has_started: bool,
-}
-
-impl Replay {
-    fn run(&mut self, archive: &Archive) -> Result<(), Failure> {
-        if self.target.is_at(&self.base) {
-            return Ok(());
-        }
-        let mut reader = Reader::new(archive, self.base.start_index).map_err(Failure::other)?;
-        let mut is_past_time = false;
-        while let Some(block) = reader.next_block().map_err(|error| self.stopped(error))? {
-            self.check_start(&block, archive)?;
-            if let Target::Time(time_ms) = self.target {
-                is_past_time |= block.latest_ms > time_ms && block.end.index > self.base.end_index;
-                if is_past_time && self.check_left_out(&block, time_ms)? {
-                    return Ok(());
-                }
-            }
-            if !is_past_time && self.apply(block)? {
-                return Ok(());
-            }
-        }
-        let end = reader.position().unwrap_or_default();
-        match self.target {
-            Target::Latest if end.revision >= self.base.revision => Ok(()),
-            Target::Time(time_ms) if end.complete_ms >= time_ms => Ok(()),
-            _ => Err(self.stopped(format!("{} ends at revision {}", archive.path, end.revision))),
-        }
+/// Ends a batch before the first change after `revision`.
+fn cut_at(revision: Revision, batch: &mut Batch) -> Result<(), &'static str> {
+    if batch.revision_after <= revision {
+        return Ok(());
     }
-
-    /// Fails if a block passes the start of the backup without continuing from there.
-    fn check_start(&mut self, block: &Block, archive: &Archive) -> Result<(), Failure> {
-        let Base { start_index, start_revision, .. } = self.base;
-        if self.has_started || block.end.index <= start_index {
-            return Ok(());
-        }
-        let first = block.batches.iter().find(|batch| batch.index == start_index + 1);
-        self.has_started = first.is_some_and(|first| first.revision_before == start_revision);
-        if self.has_started {
-            return Ok(());
-        }
-        Err(self.stopped(format!(
-            "{} has a gap: the WAL entries after revision {start_revision}, where the backup began, \
-             are missing",
-            archive.path
-        )))
+    if !batch.effects().any(|effect| effect.revision == revision) {
+        return Err("the store skipped that revision after a crash");
     }
-
-    /// Applies a block as far as the target allows. Returns whether that is reached.
-    fn apply(&mut self, block: Block) -> Result<bool, Failure> {
-        let start_index = self.base.start_index;
-        for mut batch in block.batches.into_iter().filter(|batch| batch.index > start_index) {
-            let is_last = self.cut_at_target(&mut batch)?;
-            batch.items.retain(|item| match item {
-                Item::Effect(effect) => effect.revision > self.base.revision,
-                Item::Control(_) | Item::Deletion(_) => true,
-            });
-            batch.revision_after = batch.revision_after.max(self.base.revision);
-            self.state.apply(&batch);
-            self.time_ms = self.time_ms.max(block.latest_ms);
-            if is_last {
-                return Ok(true);
-            }
-        }
-        Ok(matches!(self.target, Target::Time(time_ms) if block.end.complete_ms >= time_ms))
-    }
-
-    /// Ends a batch before the first change after the target revision. Returns whether it has that
-    /// revision.
-    fn cut_at_target(&self, batch: &mut Batch) -> Result<bool, Failure> {
-        let Target::Revision(revision) = self.target else { return Ok(false) };
-        if batch.revision_after <= revision {
-            return Ok(batch.revision_after == revision);
-        }
-        if !batch.effects().any(|effect| effect.revision == revision) {
-            return Err(self.stopped("the store skipped that revision after a crash"));
-        }
-        let is_later = |item: &Item| matches!(item, Item::Effect(it) if it.revision > revision);
-        batch.items.truncate(batch.items.iter().position(is_later).unwrap_or(usize::MAX));
-        batch.revision_after = revision;
-        Ok(true)
-    }
-
-    /// Fails if a block that is left out may have changes from well before `time_ms`. Returns whether
-    /// no later one can.
-    fn check_left_out(&self, block: &Block, time_ms: i64) -> Result<bool, Failure> {
-        if block.earliest_ms + TIME_TOLERANCE_MS >= time_ms {
-            return Ok(true);
-        }
-        if block.end.revision <= self.state.reached.revision {
-            return Ok(false);
-        }
-        Err(self.stopped(format!(
-            "revisions {} to {} were committed between {} and {}, while this member was stopped, \
-             cut off or not archiving. Give one of those times, or another member's archive",
-            self.state.reached.revision + 1,
-            block.end.revision,
-            format_time(block.earliest_ms),
-            format_time(block.latest_ms)
-        )))
-    }
-
-    fn stopped(&self, reason: impl fmt::Display) -> Failure {
-        Failure::other(format!(
-            "cannot restore to {}: {reason}. The last state before that is --to-revision {}",
-            self.target, self.state.reached.revision
-        ))
-    }
+    let is_later = |item: &Item| matches!(item, Item::Effect(it) if it.revision > revision);
+    batch.items.truncate(batch.items.iter().position(is_later).unwrap_or(usize::MAX));
+    batch.revision_after = revision;
+    Ok(())
 }

@@ -1,84 +1,66 @@
-//! Finds archives, and what each of them can restore.
+//! One member's archive, and how far it reaches.
 
 use std::fmt;
 
-use mainstay_etcd::archive::{Archive, ArchiveError, Base, Point, Reader};
+use mainstay_etcd::archive::{Archive, ArchiveError, Base, Listing, Point, Reader};
 use mainstay_etcd::backup::Inventory;
 use mainstay_location::Location;
 
 use super::format_time;
 use crate::failure::Failure;
 
-/// An archive with its ends and its backups. What lies between the ends has not been read.
-pub(crate) struct Span {
-    pub(crate) archive: Archive,
-    /// That of its newest entries. `None` if it continues no backup.
-    pub(crate) history: Option<u64>,
-    /// Oldest first.
-    pub(crate) bases: Vec<(Location, Base)>,
+/// An archive with its end and its member's backups. What lies before the end has not been read.
+pub(super) struct Span {
+    pub(super) listing: Listing,
+    pub(super) bases: Vec<(Location, Base)>,
     pub(super) unreadable_bases: Vec<ArchiveError>,
-    pub(super) start: Option<Point>,
-    pub(crate) end: Option<Point>,
+    pub(super) end: Option<Point>,
     /// What prevents reading beyond `end`.
     pub(super) end_error: Option<ArchiveError>,
+    /// The last entry that was written to it, readable or not.
+    pub(super) last_index: u64,
 }
 
 impl Span {
-    pub(super) fn of(archive: Archive, inventory: &Inventory) -> Result<Span, Failure> {
+    pub(super) fn of(archive: &Archive, inventory: &Inventory) -> Result<Span, Failure> {
+        let listing = archive.listing().map_err(Failure::at("reading", &archive.path))?;
         let (mut bases, mut unreadable_bases) = (Vec::new(), Vec::new());
-        for (backup, base) in archive.bases().map_err(Failure::at("reading", &archive.path))? {
+        for (backup, base) in listing.bases(inventory) {
             match base {
                 Ok(base) => bases.push((backup, base)),
                 Err(error) => unreadable_bases.push(error),
             }
         }
-        bases.sort_by_key(|(_, base)| (base.start_index, base.time_ms));
-        // Another history's archive may be encrypted to a key that is not at hand.
-        let start = Reader::start_of(&archive).unwrap_or_default();
-        let (end, end_error) = Reader::end_of(&archive);
-        let of_backup = bases
-            .iter()
-            .rev()
-            .find_map(|(file, _)| inventory.named(file.name()))
-            .map(super::histories::history_of);
-        let recorded = archive.history().map_err(Failure::at("reading", &archive.path))?;
-        let history = of_backup.map(|of_backup| recorded.unwrap_or(of_backup));
-        Ok(Span { archive, history, bases, unreadable_bases, start, end, end_error })
-    }
-
-    /// The time up to which a restore to `time_ms` has every change. It is earlier if the member was away.
-    pub(super) fn complete_until(&self, time_ms: i64) -> Option<i64> {
-        let (_, base) = self.bases.iter().rfind(|(_, base)| base.time_ms <= time_ms)?;
-        let mut reader = Reader::new(&self.archive, base.start_index).ok()?;
-        while let Some(block) = reader.next_block().ok()? {
-            if block.latest_ms > time_ms && !block.batches.is_empty() {
-                return Some(block.earliest_ms.min(time_ms));
+        let (end, end_error) = listing.end();
+        let last_index = match end_error {
+            None => end.map_or(0, |end| end.index),
+            Some(ArchiveError::Damaged { .. }) => {
+                Reader::index_beyond_damage(&listing).unwrap_or(u64::MAX)
             }
-        }
-        Some(time_ms)
+            Some(_) => u64::MAX,
+        };
+        Ok(Span { listing, bases, unreadable_bases, end, end_error, last_index })
     }
 
-    /// The first and the last point that a restore can reach.
-    pub(super) fn range(&self) -> Option<(&Base, Point)> {
-        Some((&self.bases.first()?.1, self.end?))
+    /// Whether the entry after `index` lies between its ends.
+    pub(super) fn continues(&self, index: u64) -> bool {
+        self.listing.starts().next().is_some_and(|start| (start..self.last_index).contains(&index))
     }
 }
 
 impl fmt::Display for Span {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}: ", self.archive.path)?;
-        match self.range() {
-            Some((first, end)) => write!(
+        write!(formatter, "{}: ", self.listing.archive.path)?;
+        match self.end {
+            Some(end) => write!(
                 formatter,
-                "revisions {} to {}, {} to {}, {} backup(s)",
-                first.revision,
-                end.revision.max(first.revision),
-                format_time(first.time_ms),
-                format_time(end.complete_ms.max(first.time_ms)),
-                self.bases.len()
-            ),
-            None if self.end.is_none() => formatter.write_str("no readable segment"),
-            None => formatter.write_str("none of its backups is in the directory above it"),
+                "up to revision {} and {}",
+                end.revision,
+                format_time(end.complete_ms)
+            )?,
+            None => formatter.write_str("no readable segment")?,
         }
+        let mut errors = self.unreadable_bases.iter().chain(&self.end_error);
+        errors.try_for_each(|error| write!(formatter, "\n    {error}"))
     }
 }

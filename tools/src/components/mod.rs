@@ -73,15 +73,17 @@ pub(crate) fn parse_node_name(text: &str) -> Result<String, String> {
 }
 
 pub(crate) fn parse_ranges(text: &str) -> Result<String, String> {
-    let is_range = |range: &str| {
-        range.split_once('/').is_some_and(|(address, length)| {
-            address.parse::<std::net::IpAddr>().is_ok() && length.parse::<u8>().is_ok()
-        })
-    };
-    match text.split(',').all(is_range) {
+    match text.split(',').all(|range| parse_range(range).is_some()) {
         true => Ok(text.to_owned()),
         false => Err("must be a range such as 10.244.0.0/16".to_owned()),
     }
+}
+
+/// The address and the length of one range.
+pub(crate) fn parse_range(text: &str) -> Option<(std::net::IpAddr, u32)> {
+    let (address, length) = text.split_once('/').filter(|(_, length)| !length.starts_with('+'))?;
+    let (address, length): (std::net::IpAddr, u32) = (address.parse().ok()?, length.parse().ok()?);
+    (length <= if address.is_ipv4() { 32 } else { 128 }).then_some((address, length))
 }
 
 fn strings<const N: usize>(texts: [&str; N]) -> Vec<String> {

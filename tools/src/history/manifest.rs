@@ -144,10 +144,27 @@ pub(crate) fn make_applicable(object: &mut Object) {
     match (object::text(object, "apiVersion"), object::text(object, "kind")) {
         ("batch/v1", "Job") if !has_own_selector => {
             remove(object, &["spec"], &["selector"]);
+            // A Job without labels gets those of its template again, with the new uid.
+            if object::at(object, &["metadata", "labels"])
+                == object::at(object, &["spec", "template", "metadata", "labels"])
+            {
+                remove(object, &["metadata"], &["labels"]);
+            }
             remove(object, &["metadata", "labels"], &JOB_UID_LABELS);
             remove(object, &["spec", "template", "metadata", "labels"], &JOB_UID_LABELS);
         }
-        ("v1", "Pod") => remove(object, &["spec"], &["ephemeralContainers"]),
+        ("v1", "Pod") => {
+            // Admission derives the last three from classes that may have changed, and refuses other values.
+            remove(
+                object,
+                &["spec"],
+                &["ephemeralContainers", "overhead", "preemptionPolicy", "priority"],
+            );
+            let spec = object::map_mut(object, "spec");
+            for field in ["affinity", "topologySpreadConstraints"] {
+                spec.get_mut(field).into_iter().for_each(unmerge_label_keys);
+            }
+        }
         // The token names the old uids. The token controller issues a new one.
         ("v1", "Secret")
             if object::text(object, "type") == "kubernetes.io/service-account-token" =>
@@ -164,6 +181,35 @@ pub(crate) fn make_applicable(object: &mut Object) {
         }
         _ => {}
     }
+}
+
+/// Removes the requirements that the server has added to selectors for `matchLabelKeys` and
+/// `mismatchLabelKeys`, since it adds them again. The schema of a pod bounds the recursion.
+fn unmerge_label_keys(value: &mut Value) {
+    if let Some(elements) = value.as_array_mut() {
+        return elements.iter_mut().for_each(unmerge_label_keys);
+    }
+    let Some(term) = value.as_object_mut() else { return };
+    for (field, operator) in [("matchLabelKeys", "In"), ("mismatchLabelKeys", "NotIn")] {
+        let keys = object::list_at(term, &[field]).to_vec();
+        let selector = term.get_mut("labelSelector").and_then(Value::as_object_mut);
+        let Some(requirements) =
+            selector.and_then(|it| it.get_mut("matchExpressions")?.as_array_mut())
+        else {
+            continue;
+        };
+        for key in keys {
+            let is_merged = |it: &Value| {
+                it["key"] == key
+                    && it["operator"] == operator
+                    && it["values"].as_array().is_some_and(|values| values.len() == 1)
+            };
+            if let Some(position) = requirements.iter().rposition(is_merged) {
+                requirements.remove(position);
+            }
+        }
+    }
+    term.values_mut().for_each(unmerge_label_keys);
 }
 
 /// Removes fields of the map at `path`, and maps on the path that this leaves empty.

@@ -84,7 +84,12 @@ impl History {
         };
         let mut versions = Versions::new(&subject, prints_one.then_some(self.revision));
         let searched = match (&self.backup_dir, &self.endpoints) {
-            (Some(directory), _) => versions.add_archives(self.source.read(directory)?.archives()?),
+            (Some(directory), _) => {
+                let copies = self.source.choose(&self.source.catalog(directory)?)?;
+                versions.add_archives(&copies)?;
+                eprintln!("{copies}");
+                "the archive".to_owned()
+            }
             (None, Some(endpoint)) => server::read(endpoint, &self.access, &mut versions)?,
             (None, None) => return Err(Failure::other("give --backup-dir or --endpoints")),
         };
@@ -109,7 +114,6 @@ impl History {
     }
 
     fn list(&self, versions: &Versions<'_>, out: &mut dyn Write) -> io::Result<()> {
-        let mut cluster_id = versions.list.first().map(|version| version.origin.cluster_id);
         if self.output == Output::Text {
             writeln!(out, "{:<12} {:<24} {:<9} {:>8}  KEY", "REVISION", "TIME", "CHANGE", "BYTES")?;
         }
@@ -131,9 +135,6 @@ impl History {
                 });
                 writeln!(out, "{line}")?;
                 continue;
-            }
-            if cluster_id.replace(version.origin.cluster_id) != Some(version.origin.cluster_id) {
-                writeln!(out, "in cluster {cluster}:")?;
             }
             let time = time.as_deref().unwrap_or("-");
             writeln!(out, "{revision:<12} {time:<24} {change:<9} {bytes:>8}  {key}")?;

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, HashSet};
 
 use bytes::Bytes;
-use mainstay_engine::log::frame::payload_crc;
 use mainstay_engine::{Record, Revision};
 
 use super::subject::Subject;
-use crate::archive::{Problem, Span, read_backup, scan};
+use crate::archive::{Copies, Problem, read_backup, scan};
 use crate::failure::Failure;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -22,11 +21,7 @@ pub(super) enum Change {
 /// Where a version was found.
 #[derive(Clone, Copy)]
 pub(super) struct Origin {
-    /// Counts the archives, oldest first.
-    pub(super) number: usize,
     pub(super) cluster_id: u64,
-    /// A store that starts empty may have the cluster ID of the one before it.
-    pub(super) history: Option<u64>,
     pub(super) time_ms: Option<i64>,
 }
 
@@ -39,19 +34,16 @@ pub(super) struct Version {
     pub(super) bytes: usize,
 }
 
-/// A cluster, a history and a key.
-type CandidateKey = (u64, Option<u64>, Bytes);
-
 pub(super) struct Versions<'a> {
     pub(super) subject: &'a Subject,
     /// Present if a version will be printed, and then its revision if one was given.
     wanted: Option<Option<Revision>>,
     pub(super) list: Vec<Version>,
     pub(super) problems: Vec<Problem>,
-    /// The versions that may be printed, by cluster and key. Only they keep their values.
-    candidates: BTreeMap<CandidateKey, Vec<(usize, Record)>>,
-    /// Several members may have archived a version.
-    seen: HashSet<(u64, Revision, Bytes, u32)>,
+    /// The version of each key that may be printed. Only these keep their values.
+    candidates: BTreeMap<Bytes, Record>,
+    /// A version may be in the archive and in several backups.
+    seen: HashSet<(Revision, Bytes)>,
 }
 
 impl Versions<'_> {
@@ -60,32 +52,38 @@ impl Versions<'_> {
         Versions { subject, wanted, list, problems, candidates, seen }
     }
 
-    /// Adds what archives and their oldest backups have. Returns a description of those.
-    pub(super) fn add_archives(&mut self, spans: &[Span]) -> String {
-        let origin = |number: usize, time_ms| Origin {
-            number,
-            cluster_id: spans[number].archive.cluster_id,
-            history: spans[number].history,
-            time_ms: Some(time_ms),
-        };
-        self.problems = scan(spans, |number, block| {
+    /// Adds what a history's log and its oldest backup have.
+    pub(super) fn add_archives(&mut self, copies: &Copies) -> Result<(), Failure> {
+        let cluster_id = copies.require_archive()?;
+        let origin = |time_ms| Origin { cluster_id, time_ms: Some(time_ms) };
+        self.problems = scan(copies, copies.bases.first().map(|(_, base)| base), None, |block| {
             let effects = block.batches.iter().flat_map(|batch| batch.effects());
             for change in effects.flat_map(|effect| &effect.changes) {
-                self.add_change(origin(number, block.latest_ms), &change.record);
+                self.add_change(origin(block.latest_ms), &change.record);
             }
         });
-        for (number, span) in spans.iter().enumerate() {
-            for (path, base) in &span.bases {
-                let visit = |record| self.add_existing(origin(number, base.time_ms), &record);
+        if copies.bases.is_empty() {
+            self.problems.push(Problem::new(0, "no backup leads into the archive"));
+        }
+        let mut covered = copies.end().map_or(0, |end| end.revision);
+        for (number, (path, base)) in copies.bases.iter().enumerate() {
+            // After a gap, damage or its end, a backup may have versions that the archive lacks.
+            if number == 0 || !self.problems.is_empty() || base.revision > covered {
+                let visit = |record| self.add_existing(origin(base.time_ms), &record);
                 match read_backup(path, Some(base), Default::default(), visit) {
-                    // After a gap or damage, a later backup may have versions that the archive lacks.
-                    Ok(_) if self.problems.is_empty() => break,
-                    Ok(_) => {}
-                    Err(error) => self.problems.push(Problem::new(span, 0, error)),
+                    Ok(_) => covered = covered.max(base.revision),
+                    Err(error) => self.problems.push(Problem::new(0, error)),
                 }
             }
         }
-        spans.iter().fold("the archive:".to_owned(), |text, span| format!("{text}\n  {span}"))
+        let known = copies.backed_up_revision();
+        if known > covered {
+            let text = format!(
+                "the archive ends at revision {covered}, and a backup had revision {known}"
+            );
+            self.problems.push(Problem::new(known, text));
+        }
+        Ok(())
     }
 
     pub(super) fn add_existing(&mut self, origin: Origin, record: &Record) {
@@ -106,36 +104,26 @@ impl Versions<'_> {
             return;
         }
         let (key, revision) = (Bytes::copy_from_slice(record.key()), record.mod_revision());
-        let content = payload_crc(record.value()) ^ u32::from(record.is_tombstone());
-        if !self.seen.insert((origin.cluster_id, revision, key.clone(), content)) {
+        if !self.seen.insert((revision, key.clone())) {
             return;
         }
         let is_wanted = self.wanted.is_some_and(|wanted| wanted.is_none_or(|it| it == revision));
-        if is_wanted && change != Change::Deleted {
-            let known = self
-                .candidates
-                .entry((origin.cluster_id, origin.history, key.clone()))
-                .or_default();
-            known.push((origin.number, record.clone()));
-            if self.wanted == Some(None) {
-                known.sort_by_key(|(number, record)| (*number, record.mod_revision()));
-                known.drain(..known.len() - 1);
-            }
+        let is_newest =
+            self.candidates.get(&key).is_none_or(|known| known.mod_revision() < revision);
+        if is_wanted && is_newest && change != Change::Deleted {
+            self.candidates.insert(key.clone(), record.clone());
         }
         self.list.push(Version { origin, revision, change, key, bytes: record.value().len() });
     }
 
     /// Puts the oldest first.
     pub(super) fn sort(&mut self) {
-        self.list.sort_by_key(|version| (version.origin.number, version.revision));
+        self.list.sort_by_key(|version| version.revision);
     }
 
     /// The version at `revision`, or else the last one that has a value.
     pub(super) fn chosen(&self, revision: Option<Revision>) -> Result<&Record, Failure> {
-        let candidates = self.candidates.iter().flat_map(|((cluster_id, ..), records)| {
-            records.iter().map(|(_, record)| (*cluster_id, record))
-        });
-        match (&candidates.collect::<Vec<_>>()[..], revision) {
+        match (&self.candidates.values().collect::<Vec<_>>()[..], revision) {
             ([], None) => Err(Failure::other("only the deletion is known, and no earlier version")),
             ([], Some(revision)) => {
                 let is_earlier =
@@ -148,10 +136,10 @@ impl Versions<'_> {
                     "revision {revision} is not a version with a value. {hint}"
                 )))
             }
-            ([(_, record)], Some(_)) => Ok(record),
-            ([(cluster_id, record)], None) => {
+            ([record], Some(_)) => Ok(record),
+            ([record], None) => {
                 let revision = record.mod_revision();
-                let hides = |it: &&Problem| it.cluster_id == *cluster_id && it.after >= revision;
+                let hides = |it: &&Problem| it.until > revision;
                 match self.problems.iter().find(hides) {
                     Some(problem) => Err(Failure::other(format!(
                         "the last version is unknown: {}. The last one that is known is --revision \
@@ -162,8 +150,7 @@ impl Versions<'_> {
                 }
             }
             (several, _) => Err(Failure::other(format!(
-                "{} versions match, of different keys or histories. Give one key or name, \
-                 --revision, --history, or one archive as --backup-dir",
+                "{} versions match, of different keys. Give one key or name, or --revision",
                 several.len()
             ))),
         }

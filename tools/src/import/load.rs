@@ -15,6 +15,7 @@ use mainstay_engine::{Record, limits};
 use super::source::Database;
 use crate::failure::Failure;
 use crate::progress::Progress;
+use crate::setup::RecordedSettings;
 use crate::staging::Staging;
 
 /// Bytes that the changes of one revision may take: what one frame of the log holds, with room
@@ -38,6 +39,7 @@ pub(crate) struct Loaded {
     pub(super) time: Duration,
     /// Warnings for the operator.
     pub(super) notes: Vec<String>,
+    pub(crate) settings: RecordedSettings,
 }
 
 /// How the loaded data differs from the database's.
@@ -101,6 +103,7 @@ pub(crate) fn load(
             transaction.write(&mut builder)?;
             progress.show((total_pages - versions.pages_left()) * page_bytes, loaded.bytes);
         }
+        loaded.settings.observe(&version.kv.key, &version.kv.value);
         staging.observe(&version.kv.key, &version.kv.value);
         transaction.add(version)?;
     }

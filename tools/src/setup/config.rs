@@ -25,6 +25,11 @@ impl Config {
         &self.text
     }
 
+    /// Whether the key is there, even without a value.
+    pub(super) fn has(&self, key: &str) -> bool {
+        self.values.contains_key(key)
+    }
+
     pub(super) fn get(&self, key: &str) -> Option<String> {
         let value = self.values.get(key).filter(|value| !value.is_null() && *value != "")?;
         Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned))

@@ -2,10 +2,13 @@
 
 use std::fs;
 use std::io::Write as _;
+use std::net::IpAddr;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, fchown};
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 
+use mainstay_join::protocol::Settings;
+use mainstay_join::recorded::BACKUP;
 use mainstay_join::token::Token;
 use mainstay_net::atomic_file;
 use tempfile::NamedTempFile;
@@ -16,7 +19,8 @@ use crate::credentials::DataDir;
 use crate::failure::Failure;
 use crate::link::{on_path, server_program};
 
-const CONFIG_FILE: &str = "/etc/mainstay/mainstay.yaml";
+pub(super) const CONFIG_FILE: &str = "/etc/mainstay/mainstay.yaml";
+const ENVIRONMENT_FILE: &str = "/etc/mainstay/environment";
 const WORKING_DIRECTORY: &str = "/var/lib/mainstay";
 const NODE_DIRECTORY: &str = "/var/lib/mainstay-node";
 const SERVER: &str = "mainstay.service";
@@ -82,6 +86,28 @@ impl Machine {
         }
     }
 
+    /// Takes those of a cluster's settings that this machine lacks, and returns their names. A machine
+    /// that names a `backup-dir` of its own, even an empty one, takes none of the backup settings.
+    pub(super) fn adopt(&mut self, mut settings: Settings) -> Result<Vec<String>, Failure> {
+        let has_own_backups = self.config.has("backup-dir")
+            && self.config.get("backup-dir").as_ref() != settings.get("backup-dir");
+        settings.retain(|name, value| {
+            !(value.is_empty()
+                || self.config.get(name).is_some()
+                || has_own_backups && BACKUP.contains(&name.as_str()))
+        });
+        settings.iter().try_for_each(|(name, value)| self.set(name, Some(value)))?;
+        if let Some(bucket) = settings
+            .get("backup-dir")
+            .filter(|it| it.contains("://") && !Path::new(ENVIRONMENT_FILE).exists())
+        {
+            eprintln!(
+                "warning: backups to {bucket:?} need the bucket's AWS_* variables in {ENVIRONMENT_FILE}, and then a restart of the service"
+            );
+        }
+        Ok(settings.into_keys().collect())
+    }
+
     pub(super) fn save(&mut self) -> Result<(), Failure> {
         let path = fs::canonicalize(CONFIG_FILE)
             .map_err(Failure::file("resolving", CONFIG_FILE.as_ref()))?;
@@ -90,7 +116,8 @@ impl Machine {
     }
 
     /// Asks the server program whether it accepts the configuration, and would be admitted with it.
-    pub(super) fn check(&self, token: Option<&Token>) -> Result<(), Failure> {
+    /// Returns the address that the member would have.
+    pub(super) fn check(&self, token: Option<&Token>) -> Result<Option<IpAddr>, Failure> {
         let temporary = |text: &str| {
             let file = NamedTempFile::new()
                 .and_then(|mut file| file.write_all(text.as_bytes()).map(|()| file));
@@ -102,10 +129,14 @@ impl Machine {
             .set("join-token-file", token.as_ref().and_then(|file| file.path().to_str()))
             .map_err(invalid)?;
         let (file, server) = (temporary(config.text())?, server_program(None)?);
-        let status =
-            Command::new(&server).args(["check-join", "--config-file"]).arg(file.path()).status();
-        match status.map_err(Failure::file("running", &server))?.success() {
-            true => Ok(()),
+        let output = Command::new(&server)
+            .args(["check-join", "--config-file"])
+            .arg(file.path())
+            .stderr(Stdio::inherit())
+            .output();
+        let output = output.map_err(Failure::file("running", &server))?;
+        match output.status.success() {
+            true => Ok(String::from_utf8_lossy(&output.stdout).trim().parse().ok()),
             false => Err(Failure::other(format!(
                 "nothing was changed. This machine's settings are in {CONFIG_FILE}"
             ))),
@@ -145,10 +176,11 @@ impl Machine {
         &self,
         name: String,
         pod_cidr: Option<&str>,
+        is_rebuilt: bool,
     ) -> Result<String, Failure> {
         let data_dir = DataDir { data_dir: self.data_dir.clone() };
         let api = Api::connect(&data_dir)?;
-        let pod_cidr = super::pod_range::agree(&api, pod_cidr)?;
+        let pod_cidr = super::pod_range::agree(&api, pod_cidr, is_rebuilt)?;
         components::write(NODE_DIRECTORY.as_ref(), &data_dir, &api, &name, pod_cidr)?;
         systemctl(&["enable", NODE])?;
         systemctl(&["restart", NODE])?;

@@ -4,17 +4,19 @@
 mod config;
 mod machine;
 mod pod_range;
+mod rebuild;
 
 use std::net::IpAddr;
 use std::path::PathBuf;
 
 use clap::Args;
-use machine::Machine;
+use machine::{CONFIG_FILE, Machine};
 use mainstay_join::client::{Cluster, parse_address};
 use mainstay_join::limits::TOKEN_TTL;
 use mainstay_join::protocol::{self, Settings};
 use mainstay_join::token::{Token, check_member};
 use mainstay_net::pki::members::MemberAuthority;
+pub(crate) use rebuild::RecordedSettings;
 
 use crate::components::{node_name, parse_node_name, parse_ranges};
 use crate::failure::Failure;
@@ -87,31 +89,44 @@ fn set_origin(machine: &mut Machine, address: Option<&str>) -> Result<(), Failur
 impl Init {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let mut machine = Machine::inspect()?;
+        if let Some(address) = machine.config.get("join").filter(|_| !machine.has_data()) {
+            return Err(Failure::other(format!(
+                "this machine was a member of the cluster at {address} and has no data, so `init` would start a \
+         second cluster. To return, run `mainstayctl join` with a running member's address and token. If all \
+         members are lost, restore a backup first. For a new, empty cluster, remove `join` from {CONFIG_FILE}"
+            )));
+        }
         let name = self.identity.configure(&mut machine)?;
         if !self.tls_san.is_empty() {
             machine.set("tls-san", Some(&self.tls_san.join(",")))?;
         }
         if let Some(range) = &self.service_cluster_ip_range {
             machine.set("service-cluster-ip-range", Some(range))?;
-        } else if !machine.has_data() {
-            let is_v6 = machine
-                .config
-                .get("advertise-address")
-                .is_some_and(|address| address.contains(':'));
-            machine.set_default(
-                "service-cluster-ip-range",
-                if is_v6 { SERVICE_RANGE_V6 } else { SERVICE_RANGE },
-            )?;
         }
         let authority = MemberAuthority::read(&machine.data_dir).map_err(Failure::other)?;
         let is_member = machine.has_data() && authority.is_some();
+        let is_rebuilt = rebuild::is_restored(&machine);
+        rebuild::adopt(&mut machine, is_member)?;
         if !is_member || machine.config.get("join").is_none() {
             set_origin(&mut machine, None)?;
-            machine.check(None)?;
+            let address = machine.check(None)?;
+            if !machine.has_data() {
+                let is_v6 = address.is_some_and(|address| address.is_ipv6());
+                machine.set_default(
+                    "service-cluster-ip-range",
+                    if is_v6 { SERVICE_RANGE_V6 } else { SERVICE_RANGE },
+                )?;
+            }
+            if let Some(pods) = &self.pod_cidr {
+                let services = machine.config.get("service-cluster-ip-range").unwrap_or_default();
+                pod_range::check(pods, &services, address)
+                    .map_err(|reason| Failure::other(format!("--pod-cidr={pods} {reason}")))?;
+            }
         }
         machine.set_token(None)?;
         machine.start_server(is_member)?;
-        let host = machine.start_node(name, self.pod_cidr.as_deref())?;
+        rebuild::finish(&machine);
+        let host = machine.start_node(name, self.pod_cidr.as_deref(), is_rebuilt)?;
         let address =
             machine.config.get("join-port").map_or(host.clone(), |port| format!("{host}:{port}"));
         // After the loss of its disk, this member must ask for a token and not start a second cluster.
@@ -141,17 +156,15 @@ impl Join {
             check_member(&machine.data_dir, Some(&token)).map_err(Failure::Other)?;
         } else {
             let cluster = Cluster::connect(&self.address, &token).map_err(Failure::Other)?;
-            for (key, value) in
-                cluster.call::<Settings>(protocol::DEFAULTS, &()).map_err(Failure::Other)?
-            {
-                machine.set_default(&key, &value)?;
-            }
+            machine.adopt(
+                cluster.call::<Settings>(protocol::DEFAULTS, &()).map_err(Failure::Other)?,
+            )?;
             machine.check(Some(&token))?;
             machine.set_token(Some(&token))?;
         }
         machine.start_server(is_member)?;
         machine.set_token(None)?;
         machine.save()?;
-        machine.start_node(name, None).map(drop)
+        machine.start_node(name, None, false).map(drop)
     }
 }

@@ -5,6 +5,8 @@ use std::collections::HashMap;
 use std::path::Path;
 
 use http::Method;
+use mainstay_engine::Revision;
+use mainstay_etcd::backup::HISTORY_METRIC;
 use mainstay_gate::kubeconfig;
 use mainstay_json::Value;
 use mainstay_machinery::codec::yaml;
@@ -27,7 +29,7 @@ pub(super) enum Error {
 
 pub(super) struct Api {
     client: KubeClient,
-    /// The resources of each group version.
+    /// The documents of discovery, by path.
     discovery: RefCell<HashMap<String, Value>>,
 }
 
@@ -68,40 +70,80 @@ impl Api {
         }
     }
 
+    /// The history of the cluster's store, or 0 if none has begun. `None` if the server does not tell.
+    pub(super) fn history(&self) -> Result<Option<u64>, Error> {
+        let response = self.client.send_for_bytes(Method::GET, "/metrics", None)?;
+        if !matches!(response.status().as_u16(), 200 | 403 | 404) {
+            return Err(Error::Other(format!(
+                "the server responds to /metrics with {}",
+                response.status()
+            )));
+        }
+        let page = String::from_utf8_lossy(response.body());
+        let id = page.lines().find_map(|line| line.strip_prefix(HISTORY_METRIC)?.split('"').nth(1));
+        Ok(id.and_then(|id| u64::from_str_radix(id, 16).ok()))
+    }
+
+    /// The present revision of the cluster's store.
+    pub(super) fn revision(&self) -> Result<Revision, Error> {
+        let listed = self.send(Method::GET, "/api/v1/namespaces?limit=1", &Value::Null)?;
+        text(&listed["metadata"]["resourceVersion"])
+            .parse()
+            .map_err(|_| Error::Other("a list has no resourceVersion".to_owned()))
+    }
+
+    fn discover(&self, path: String) -> Result<Value, Error> {
+        // An owner reference may name anything.
+        if !path.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"./-".contains(&byte)) {
+            return Ok(Value::Null);
+        }
+        let mut known = self.discovery.borrow_mut();
+        if !known.contains_key(&path) {
+            known.insert(path.clone(), self.get(&path)?.unwrap_or_default());
+        }
+        Ok(known[&path].clone())
+    }
+
+    /// The `apiVersion` in which a kind is served, preferably the given one, and its row of discovery.
+    pub(super) fn served(
+        &self,
+        (api_version, kind): (&str, &str),
+    ) -> Result<(String, Value), Error> {
+        let group =
+            api_version.split_once('/').map(|(group, _)| self.discover(format!("/apis/{group}")));
+        let group = group.transpose()?.unwrap_or_default();
+        let others = list(&group["versions"]).map(|version| text(&version["groupVersion"]));
+        for version in [api_version].into_iter().chain(others) {
+            if let Some(row) = self.row((version, kind), None)? {
+                return Ok((version.to_owned(), row));
+            }
+        }
+        Err(Error::NotServed(format!("{kind} of {api_version}")))
+    }
+
     /// The row of discovery for a kind's resource, or for one of its subresources.
     fn row(
         &self,
         (api_version, kind): (&str, &str),
         subresource: Option<&str>,
     ) -> Result<Option<Value>, Error> {
-        let mut known = self.discovery.borrow_mut();
-        if !known.contains_key(api_version) {
-            known.insert(
-                api_version.to_owned(),
-                self.get(&root_of(api_version))?.unwrap_or_default(),
-            );
-        }
-        Ok(list(&known[api_version]["resources"])
+        Ok(list(&self.discover(root_of(api_version))?["resources"])
             .find(|row| row["kind"] == kind && text(&row["name"]).split('/').nth(1) == subresource)
             .cloned())
     }
 
     pub(super) fn has_status(&self, kind: (&str, &str)) -> Result<bool, Error> {
-        Ok(self.row(kind, Some("status"))?.is_some())
+        Ok(self.row((&self.served(kind)?.0, kind.1), Some("status"))?.is_some())
     }
 
-    /// The path of an object, or without a name that of its collection.
+    /// The path of an object in its served version, or without a name that of its collection.
     pub(super) fn path(
         &self,
         kind: (&str, &str),
         namespace: &str,
         name: &str,
     ) -> Result<String, Error> {
-        // An owner reference may name anything.
-        let is_plain =
-            kind.0.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"./-".contains(&byte));
-        let row = if is_plain { self.row(kind, None)? } else { None };
-        let row = row.ok_or_else(|| Error::NotServed(format!("{} of {}", kind.1, kind.0)))?;
+        let (api_version, row) = self.served(kind)?;
         let scope = if row["namespaced"] == true {
             format!("/namespaces/{namespace}")
         } else {
@@ -116,7 +158,7 @@ impl Api {
         };
         let path = format!(
             "{}{scope}/{}/{}",
-            root_of(kind.0),
+            root_of(&api_version),
             text(&row["name"]),
             name.bytes().map(escape).collect::<String>()
         );

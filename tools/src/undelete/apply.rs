@@ -4,6 +4,8 @@ use http::Method;
 use mainstay_json::{Value, json};
 
 use super::api::{Api, Error};
+use super::convert::served_form;
+use super::losses::losses;
 use super::plan::{Item, text};
 use crate::failure::Failure;
 use crate::history::manifest::remove;
@@ -52,6 +54,7 @@ pub(super) fn run(api: &Api, namespace: Item, items: &[Item], is_dry: bool) -> R
     }
     match failures {
         0 => Ok(()),
+        _ if is_dry => Err(Failure::other(format!("{failures} object(s) cannot be restored now"))),
         _ => Err(Failure::other(format!(
             "{failures} object(s) were not fully restored. Remove the causes, and run the command again"
         ))),
@@ -67,11 +70,16 @@ impl Run<'_> {
     fn create(&self, item: &Item) -> Result<Option<Value>, Error> {
         let path = self.path(item)?;
         let current = match self.api.get(&path)? {
-            None if self.is_dry => {
-                println!("{item} would be created");
-                return Ok(None);
+            None => {
+                let losses = losses(self.api, item)?;
+                losses.iter().for_each(|loss| eprintln!("warning: {item} {loss}"));
+                if self.is_dry {
+                    served_form(self.api, item)?;
+                    println!("{item} would be created");
+                    return Ok(None);
+                }
+                self.post(item)?
             }
-            None => self.post(item)?,
             Some(current) => current,
         };
         let metadata = &current["metadata"];
@@ -85,24 +93,22 @@ impl Run<'_> {
         // Without a status subresource, a custom object has its status already.
         let has_status = item.is_finished_job() || !item.new["status"].is_null();
         if has_status && self.api.has_status(item.kind())? {
-            let patch = json!({"metadata": {"uid": metadata["uid"]}, "status": item.old["status"]});
+            let source = if item.is_finished_job() {
+                item.old.clone()
+            } else {
+                served_form(self.api, item)?.0
+            };
+            let patch = json!({"metadata": {"uid": metadata["uid"]}, "status": source["status"]});
             self.api.send(Method::PATCH, &format!("{path}/status"), &patch)?;
         }
         println!("{item} created");
-        if let (("v1", "PersistentVolumeClaim"), Some(volume)) =
-            (item.kind(), item.new["spec"]["volumeName"].as_str())
-        {
-            eprintln!(
-                "warning: {item} is bound again once you remove spec.claimRef.uid from the volume {volume:?}, if that was retained"
-            );
-        }
         Ok(Some(metadata["uid"].clone()))
     }
 
     /// Returns the new object, or the one that a controller has made meanwhile.
     fn post(&self, item: &Item) -> Result<Value, Error> {
-        let (collection, mut new) =
-            (self.api.path(item.kind(), self.namespace, "")?, item.new.clone());
+        let (mut new, query) = served_form(self.api, item)?;
+        let collection = self.api.path(item.kind(), self.namespace, "")? + query;
         new["metadata"]["annotations"][UNFINISHED] = item.uid().into();
         match self.api.send(Method::POST, &collection, &new) {
             Err(error @ Error::Refused(409, _)) => self.api.get(&self.path(item)?)?.ok_or(error),
@@ -149,6 +155,8 @@ impl Run<'_> {
                 (Some(found), _) => {
                     let mut owner = owner.clone();
                     owner["uid"] = found["metadata"]["uid"].clone();
+                    // The garbage collector cannot follow a version that is not served.
+                    owner["apiVersion"] = found["apiVersion"].clone();
                     owners.push(owner);
                 }
                 (None, Some(planned)) => {

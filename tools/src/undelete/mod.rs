@@ -1,10 +1,14 @@
 //! `mainstayctl undelete`: brings a namespace's objects back through the Kubernetes API.
 //!
-//! `plan` chooses and orders the objects, `apply` creates and links them, and `api` is the client.
+//! `source` finds the history and the state, `plan` chooses and orders the objects, `convert` gives them a
+//! served version, `apply` creates and links them, `losses` says what will differ, and `api` is the client.
 
 mod api;
 mod apply;
+mod convert;
+mod losses;
 mod plan;
+mod source;
 
 use std::path::PathBuf;
 
@@ -12,7 +16,7 @@ use clap::Args;
 use mainstay_engine::Record;
 use mainstay_machinery::object;
 
-use crate::archive::{self, Copies, SourceFlags, Target, TargetFlags};
+use crate::archive::{SourceFlags, TargetFlags};
 use crate::failure::Failure;
 use crate::history::manifest::object_of;
 
@@ -27,7 +31,7 @@ pub(crate) struct Undelete {
     /// Kubeconfig of an administrator of the running cluster
     #[arg(long, value_name = "FILE", env = "KUBECONFIG")]
     kubeconfig: PathBuf,
-    /// Only print what would be created
+    /// Only print what would be created, and what cannot come back as it was
     #[arg(long)]
     dry_run: bool,
     /// The server's file of this name, if objects are encrypted at rest
@@ -42,11 +46,11 @@ pub(crate) struct Undelete {
 impl Undelete {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let (api, name) = (api::Api::new(&self.kubeconfig)?, self.namespace.as_str());
-        let copies = self.source.read(&self.backup_dir)?;
-        let target = self.target.given().map_or_else(|| self.before_deletion(&copies), Ok)?;
-        let (state, ..) = target.rebuild(&copies, Default::default())?;
+        let rebuilt = self.state(&api)?;
+        println!("{rebuilt}");
+        let revision = rebuilt.state.reached.revision;
         let (mut namespace, mut objects, own_key) = (None, Vec::new(), self.key());
-        for record in state.into_records() {
+        for record in rebuilt.state.into_records() {
             let key = record.key();
             if key == own_key.as_bytes() {
                 namespace = Some(self.decode(&record)?);
@@ -60,7 +64,7 @@ impl Undelete {
         }
         let Some(namespace) = namespace.filter(|one| !object::is_being_deleted(one)) else {
             return Err(Failure::other(format!(
-                "at {target} the namespace {name:?} did not exist, or was already being deleted"
+                "at revision {revision} the namespace {name:?} did not exist, or was already being deleted"
             )));
         };
         apply::run(&api, plan::Item::of(namespace), &plan::items(objects), self.dry_run)
@@ -72,36 +76,5 @@ impl Undelete {
 
     fn decode(&self, record: &Record) -> Result<object::Object, Failure> {
         object_of(record, self.encryption_provider_config.as_deref())
-    }
-
-    /// The revision before the namespace was last marked as terminating.
-    fn before_deletion(&self, copies: &Copies) -> Result<Target, Failure> {
-        let (key, mut versions) = (self.key(), Vec::new());
-        let problems = archive::scan(copies.archives()?, |_, block| {
-            let changes = block
-                .batches
-                .iter()
-                .flat_map(|batch| batch.effects())
-                .flat_map(|effect| &effect.changes);
-            versions.extend(
-                changes
-                    .map(|change| &change.record)
-                    .filter(|one| one.key() == key.as_bytes() && !one.is_tombstone())
-                    .cloned(),
-            );
-        });
-        problems.iter().for_each(|problem| eprintln!("warning: {}", problem.text));
-        versions.sort_by_key(|record| {
-            (std::cmp::Reverse(record.create_revision()), record.mod_revision())
-        });
-        for record in versions {
-            if object::is_being_deleted(&self.decode(&record)?) {
-                return Ok(Target::Revision(record.mod_revision() - 1));
-            }
-        }
-        Err(Failure::other(format!(
-            "the archive has no deletion of the namespace {:?}. Give --to-time to bring back what it had then",
-            self.namespace
-        )))
     }
 }

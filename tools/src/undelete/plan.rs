@@ -40,8 +40,11 @@ impl Item {
         let mut new = old.clone();
         make_applicable(&mut new);
         let mut item = Item { old: Value::Object(old), new: Value::Null };
-        if item.kind() == ("v1", "Pod") {
-            // Its node may be gone or full.
+        let names_node = |manager: &Value| !manager["fieldsV1"]["f:spec"]["f:nodeName"].is_null();
+        if item.kind() == ("v1", "Pod")
+            && !list(&item.old["metadata"]["managedFields"]).any(names_node)
+        {
+            // The scheduler has chosen the node, which may be gone or full. A binding has no field manager.
             remove(&mut new, &["spec"], &["nodeName"]);
         }
         if item.is_finished_job() {
@@ -78,6 +81,7 @@ impl Item {
     /// Why it does not come back.
     pub(super) fn omission(&self) -> Option<&'static str> {
         let is_owned_by = |kind: &str| self.owners().any(|owner| owner["kind"] == kind);
+        let is_controlled = self.owners().any(|owner| owner["controller"] == true);
         match self.kind() {
             _ if !self.old["metadata"]["deletionTimestamp"].is_null() => {
                 Some("it was being deleted")
@@ -87,9 +91,15 @@ impl Item {
             {
                 Some("it had finished")
             }
-            ("v1", "Pod") if is_owned_by("Job") || is_owned_by("Node") => {
+            ("v1", "Pod") if is_controlled || is_owned_by("Job") || is_owned_by("Node") => {
                 Some("its owner makes it")
             }
+            (_, "ResourceClaim" | "PersistentVolumeClaim")
+                if is_controlled && is_owned_by("Pod") =>
+            {
+                Some("it ended with its pod, and a new pod gets its own")
+            }
+            (_, "PodCertificateRequest") => Some("the kubelet makes it"),
             (_, "EndpointSlice") if is_owned_by("Service") || is_owned_by("Endpoints") => {
                 Some("its owner makes it")
             }

@@ -63,6 +63,10 @@ impl Marks {
 #[derive(Debug, Default)]
 pub(super) struct Exchange {
     pub(super) marks: Marks,
+    /// The history to archive under, once the store is known to continue its backups.
+    pub(super) history: Option<u64>,
+    /// A history whose archive has other entries than this store, which must therefore leave it.
+    pub(super) diverged_from: Option<u64>,
     /// The one that is being written.
     pub(super) archive: Option<Archive>,
     /// That archive continues no backup.
@@ -177,6 +181,28 @@ pub(crate) struct PendingBase {
 }
 
 impl BackupLink {
+    pub(crate) fn set_history(&self, id: u64) {
+        let mut exchange = self.shared.lock();
+        if exchange.history.replace(id) != Some(id) {
+            (exchange.archive, exchange.needs_backup) = (None, false);
+        }
+    }
+
+    /// The current history, if its archive shows that the store is an older copy.
+    pub(crate) fn diverged_from(&self) -> Option<u64> {
+        let exchange = self.shared.lock();
+        exchange.diverged_from.filter(|id| exchange.history == Some(*id))
+    }
+
+    pub(crate) fn has_archive(&self) -> bool {
+        self.shared.lock().archive.is_some()
+    }
+
+    /// Called when another member has taken a backup.
+    pub(crate) fn begin_segment(&self) {
+        self.shared.lock().needs_segment = true;
+    }
+
     /// Whether the archive is of no use until the next backup.
     pub(crate) fn needs_backup(&self) -> bool {
         self.shared.lock().needs_backup
@@ -209,14 +235,6 @@ impl BackupLink {
 }
 
 impl PendingBase {
-    /// Blocks. Called before the backup appears, so that the archive never passes for an earlier history's.
-    pub(crate) fn record_history(&self, id: u64) {
-        if let Err(error) = self.archive.set_history(id) {
-            tracing::error!(%error, "the WAL archive {} cannot record its history", self.archive.path);
-            metrics::archive().failures.add(1);
-        }
-    }
-
     /// Blocks, and returns whether it succeeded. A failure is the archive's, and leaves the backup valid.
     pub(crate) fn record(self, backup: &Location) -> bool {
         let added = self.archive.add_base(backup, &self.base);

@@ -1,21 +1,20 @@
-//! The files of an archive, and their retention.
+//! The files of an archive.
 //!
-//! An archive is the folder `archive-CLUSTER-MEMBER-NUMBER` at the backup location. A segment is named
-//! `INDEX.wal` after the entry that precedes it, and a base file after its backup. The file `history`
-//! names the history that the archive ends in.
+//! An archive is the folder `archive-CLUSTER-HISTORY-MEMBER-NUMBER` at the backup location. A segment is
+//! named `INDEX.wal` after the entry that precedes it, and a base file after its backup. Before layout 3,
+//! the folder's name had no history, and the file `history` may name the one that it ends in.
 //!
 //! A segment in a bucket, or one that is compressed or encrypted, is *sealed*: it is written once. Its
 //! name goes on with its end, `INDEX-INDEX-TERM-REVISION-CRC-TIME.wal2`, since the server may be unable
 //! to read it. For the same reason base files, which have only positions, are never encrypted.
 
-use std::collections::HashMap;
 use std::io;
-use std::time::SystemTime;
 
-use mainstay_location::{Entry, Location, without_suffix};
+use mainstay_location::{Location, without_suffix};
 
 use super::ArchiveError;
 use super::format::{Base, Point};
+use crate::backup::{Backup, Inventory};
 use crate::limits;
 
 const SEGMENT: &str = ".wal";
@@ -29,6 +28,8 @@ const HISTORY: &str = "history";
 pub struct Archive {
     pub path: Location,
     pub cluster_id: u64,
+    /// `None` before layout 3.
+    pub history: Option<u64>,
     pub member_id: u64,
     /// Counts the member's archives from 1.
     pub number: u64,
@@ -40,44 +41,56 @@ pub(super) struct SegmentFile {
     pub(super) after_index: u64,
     /// Known if it is sealed.
     pub(super) end: Option<Point>,
-    modified: Option<SystemTime>,
+}
+
+/// The files that an archive had when it was listed.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Listing {
+    pub archive: Archive,
+    /// In order.
+    pub(super) segments: Vec<SegmentFile>,
+    /// Segments with the same start as one that reaches further.
+    pub(super) superseded: Vec<SegmentFile>,
+    pub(super) base_files: Vec<Location>,
+    has_history_file: bool,
 }
 
 impl Archive {
     /// The archive at `path`, if that is named like one.
     pub fn at(path: &Location) -> Option<Archive> {
         let ids = path.name().strip_prefix("archive-")?;
-        let [cluster, member, number] = ids.split('-').collect::<Vec<_>>()[..] else { return None };
+        let (cluster, history, member, number) = match ids.split('-').collect::<Vec<_>>()[..] {
+            [cluster, member, number] => (cluster, None, member, number),
+            [cluster, history, member, number] => {
+                (cluster, Some(u64::from_str_radix(history, 16).ok()?), member, number)
+            }
+            _ => return None,
+        };
         Some(Archive {
             path: path.clone(),
             cluster_id: u64::from_str_radix(cluster, 16).ok()?,
+            history,
             member_id: u64::from_str_radix(member, 16).ok()?,
             number: number.parse().ok()?,
         })
     }
 
-    /// The archives at a backup location, by cluster, member and number.
-    pub fn list(location: &Location) -> io::Result<Vec<Archive>> {
-        let folders = location.list()?.into_iter().filter(|entry| entry.is_folder);
-        let mut archives: Vec<_> =
-            folders.filter_map(|entry| Archive::at(&location.join(&entry.name))).collect();
-        archives.sort_by_key(|archive| (archive.cluster_id, archive.member_id, archive.number));
-        Ok(archives)
-    }
-
     pub(super) fn create(
         location: &Location,
         (cluster_id, member_id): (u64, u64),
+        history: u64,
         number: u64,
     ) -> io::Result<Archive> {
-        let path = location.join(&format!("archive-{cluster_id:016x}-{member_id:016x}-{number}"));
+        let path = location
+            .join(&format!("archive-{cluster_id:016x}-{history:016x}-{member_id:016x}-{number}"));
         path.create_folder()?;
-        Ok(Archive { path, cluster_id, member_id, number })
+        Ok(Archive { path, cluster_id, history: Some(history), member_id, number })
     }
 
-    fn segment_file(&self, Entry { name, modified, .. }: Entry) -> Option<SegmentFile> {
+    fn segment_file(&self, name: &str) -> Option<SegmentFile> {
         let stem =
-            name.strip_suffix(SEGMENT).or_else(|| without_suffix(&name).strip_suffix(SEALED))?;
+            name.strip_suffix(SEGMENT).or_else(|| without_suffix(name).strip_suffix(SEALED))?;
         let numbers: Option<Vec<_>> =
             stem.split('-').map(|hex| u64::from_str_radix(hex, 16).ok()).collect();
         let (after_index, end) = match numbers?[..] {
@@ -94,30 +107,48 @@ impl Archive {
             ),
             _ => return None,
         };
-        Some(SegmentFile { path: self.path.join(&name), after_index, end, modified })
+        Some(SegmentFile { path: self.path.join(name), after_index, end })
     }
 
-    /// In order. Of those with one start, the one that reaches furthest is first.
-    fn segment_files(&self) -> io::Result<Vec<SegmentFile>> {
-        let mut files: Vec<_> =
-            self.path.list()?.into_iter().filter_map(|entry| self.segment_file(entry)).collect();
+    /// The archives of one history. Those that are named after another are not listed.
+    pub fn of_history(inventory: &Inventory, history: u64) -> io::Result<Vec<Listing>> {
+        let mut found = Vec::new();
+        for archive in
+            inventory.archives.iter().filter(|it| it.history.is_none_or(|id| id == history))
+        {
+            let listing = archive.listing()?;
+            if listing.history(inventory)? == Some(history) {
+                found.push(listing);
+            }
+        }
+        Ok(found)
+    }
+
+    pub fn listing(&self) -> io::Result<Listing> {
+        let entries = match self.path.list() {
+            // Another member has just deleted it.
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            listed => listed?,
+        };
+        let names = || entries.iter().map(|entry| entry.name.as_str());
+        let mut files: Vec<_> = names().filter_map(|name| self.segment_file(name)).collect();
         files.sort_by_key(|file| {
             (file.after_index, std::cmp::Reverse(file.end.map(|end| (end.index, end.complete_ms))))
         });
-        Ok(files)
-    }
-
-    /// The segments in order.
-    pub(super) fn segments(&self) -> io::Result<Vec<SegmentFile>> {
-        let mut segments = self.segment_files()?;
-        segments.dedup_by_key(|segment| segment.after_index);
-        Ok(segments)
-    }
-
-    /// The highest revision that it is known to have, or 0. This needs no key.
-    pub fn last_revision(&self) -> i64 {
-        let named = self.segments().ok().and_then(|mut segments| segments.pop()?.end);
-        named.or_else(|| super::Reader::end_of(self).0).map_or(0, |end| end.revision)
+        let mut previous = None;
+        let (segments, superseded) = files
+            .into_iter()
+            .partition(|file| previous.replace(file.after_index) != Some(file.after_index));
+        Ok(Listing {
+            archive: self.clone(),
+            segments,
+            superseded,
+            base_files: names()
+                .filter(|name| name.ends_with(BASE))
+                .map(|name| self.path.join(name))
+                .collect(),
+            has_history_file: names().any(|name| name == HISTORY),
+        })
     }
 
     pub(super) fn segment_path(&self, after_index: u64) -> Location {
@@ -130,76 +161,76 @@ impl Archive {
         self.path.join(&format!("{after_index:016x}-{index:x}-{term:x}-{revision:x}-{entry_crc:x}-{complete_ms:x}{SEALED}{suffix}"))
     }
 
-    /// The base files, each with its backup if that still exists.
-    fn base_files(&self) -> io::Result<Vec<(Location, Option<Location>)>> {
-        // A backup is written before its base file, and therefore listed after it.
-        let (own, location) = (self.path.list()?, self.path.parent());
-        let backups: HashMap<_, _> = location
-            .list()?
-            .into_iter()
-            .filter_map(|entry| Some((base_name(&entry.name)?, location.join(&entry.name))))
-            .collect();
-        let bases = own.into_iter().filter(|entry| entry.name.ends_with(BASE));
-        Ok(bases
-            .map(|entry| (self.path.join(&entry.name), backups.get(&entry.name).cloned()))
-            .collect())
-    }
-
-    /// The backups that this archive continues and that still exist, in no particular order.
-    pub fn bases(&self) -> io::Result<Vec<(Location, Result<Base, ArchiveError>)>> {
-        let read = |path: &Location| {
-            let bytes = path.read(limits::DESCRIPTION_BYTES).map_err(ArchiveError::file(path))?;
-            Base::decode(&bytes).map_err(ArchiveError::at(path, 0))
-        };
-        Ok(self
-            .base_files()?
-            .into_iter()
-            .filter_map(|(base, backup)| Some((backup?, read(&base))))
-            .collect())
-    }
-
     pub(super) fn add_base(&self, backup: &Location, base: &Base) -> io::Result<()> {
         let name = base_name(backup.name()).ok_or(io::ErrorKind::InvalidFilename)?;
         self.path.join(&name).plain().write("base.part", &base.encode())
     }
+}
 
-    /// The history that its newest entries belong to, unless an earlier release wrote it. Its backups do
-    /// not tell: it goes on through a forced new cluster, and other members delete its newer ones.
-    #[doc(hidden)]
-    pub fn history(&self) -> io::Result<Option<u64>> {
-        match self.path.join(HISTORY).plain().read(limits::DESCRIPTION_BYTES) {
-            Ok(text) => Ok(u64::from_str_radix(String::from_utf8_lossy(&text).trim(), 16).ok()),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
+impl Listing {
+    /// The history of its newest entries. `None` for an archive of an earlier layout without a backup.
+    pub fn history(&self, inventory: &Inventory) -> io::Result<Option<u64>> {
+        if self.archive.history.is_some() {
+            return Ok(self.archive.history);
         }
+        // Such an archive went on through a forced new cluster, so its backups may be of the parent.
+        if self.has_history_file {
+            match self.archive.path.join(HISTORY).read(limits::DESCRIPTION_BYTES) {
+                Ok(text) => {
+                    if let Ok(id) = u64::from_str_radix(String::from_utf8_lossy(&text).trim(), 16) {
+                        return Ok(Some(id));
+                    }
+                }
+                // An old archive in cold storage must not block the other histories.
+                Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {}
+                Err(error) => return Err(error),
+            }
+        }
+        let newest = self
+            .backups(inventory)
+            .max_by_key(|(_, backup)| (backup.history.is_some(), backup.time));
+        Ok(newest.map(|(_, backup)| backup.history.unwrap_or(backup.cluster_id)))
     }
 
-    pub(super) fn set_history(&self, id: u64) -> io::Result<()> {
-        self.path.join(HISTORY).plain().write("history.part", format!("{id:016x}\n").as_bytes())
+    /// The base files whose backups exist, with those.
+    pub fn backups<'a>(
+        &'a self,
+        inventory: &'a Inventory,
+    ) -> impl Iterator<Item = (&'a Location, &'a Backup)> {
+        inventory.backups.iter().filter_map(|backup| {
+            let name = base_name(&backup.name)?;
+            let found = self.base_files.binary_search_by(|file| file.name().cmp(&name)).ok()?;
+            Some((&self.base_files[found], backup))
+        })
     }
 
-    /// Whether no member has written to it for a long time.
-    fn is_abandoned(&self) -> io::Result<bool> {
-        let of_folder = || self.path.local()?.metadata().ok()?.modified().ok();
-        let modified = self.segments()?.pop().map_or_else(of_folder, |newest| newest.modified);
-        Ok(modified
-            .and_then(|time| time.elapsed().ok())
-            .is_some_and(|idle| idle > limits::ARCHIVE_ABANDONED))
+    /// Reads where those backups lie in the log.
+    pub fn bases(&self, inventory: &Inventory) -> Vec<(Location, Result<Base, ArchiveError>)> {
+        let read = |path: &Location| {
+            let bytes = path.read(limits::DESCRIPTION_BYTES).map_err(ArchiveError::file(path))?;
+            Base::decode(&bytes).map_err(ArchiveError::at(path, 0))
+        };
+        self.backups(inventory)
+            .map(|(file, backup)| (inventory.location.join(&backup.name), read(file)))
+            .collect()
     }
 
-    /// Deletes the base files of deleted backups, and the segments that end by `needed_after`.
-    fn trim(&self, needed_after: u64) -> io::Result<()> {
-        self.base_files()?
-            .iter()
-            .filter(|(_, backup)| backup.is_none())
-            .try_for_each(|(base, _)| base.remove())?;
-        let files = self.segment_files()?;
-        let first_needed =
-            files.iter().map(|file| file.after_index).rfind(|after| *after <= needed_after);
-        files
-            .iter()
-            .take_while(|file| Some(file.after_index) < first_needed)
-            .try_for_each(|file| file.path.remove())
+    /// The index before each segment, in order.
+    pub fn starts(&self) -> impl Iterator<Item = u64> {
+        self.segments.iter().map(|file| file.after_index)
+    }
+
+    /// The ends that the names of sealed segments give.
+    pub fn named_ends(&self) -> impl Iterator<Item = Point> {
+        self.segments.iter().chain(&self.superseded).filter_map(|file| file.end)
+    }
+
+    /// Where it ends, and the error that prevents reading further. This needs no key.
+    pub fn end(&self) -> (Option<Point>, Option<ArchiveError>) {
+        match self.segments.last().and_then(|file| file.end) {
+            Some(named) => (Some(named), None),
+            None => super::Reader::end_of(self),
+        }
     }
 }
 
@@ -210,29 +241,4 @@ fn base_name(backup: &str) -> Option<String> {
 /// Whether new segments at this location are sealed.
 pub(super) fn seals(location: &Location) -> bool {
     location.local().is_none() || !location.codec().suffix().is_empty()
-}
-
-/// Deletes what continues none of a cluster's remaining backups. Other members may share the
-/// location, and trim their own archives.
-pub(crate) fn prune(location: &Location, (cluster_id, member_id): (u64, u64)) -> io::Result<()> {
-    let mut archives = Archive::list(location)?;
-    archives.retain(|archive| archive.cluster_id == cluster_id);
-    let newest = archives
-        .iter()
-        .rfind(|archive| archive.member_id == member_id)
-        .map(|archive| archive.number);
-    for archive in &archives {
-        let is_own = archive.member_id == member_id;
-        let bases = archive.bases()?;
-        // A backup whose base file is unreadable may need any segment.
-        let starts = bases.iter().map(|(_, base)| base.as_ref().map_or(0, |base| base.start_index));
-        match starts.min() {
-            Some(start) if is_own => archive.trim(start)?,
-            None if (is_own && Some(archive.number) != newest) || archive.is_abandoned()? => {
-                archive.path.remove_folder()?
-            }
-            _ => {}
-        }
-    }
-    Ok(())
 }

@@ -74,6 +74,15 @@ impl Point {
         Point { complete_ms: other.complete_ms, ..self } == other
     }
 
+    /// Whether the two have different entries at one index, and so cannot be of one log.
+    pub fn contradicts(self, other: Point) -> bool {
+        // The checksum is 0 for an entry that came with a snapshot.
+        let has_sums = self.entry_crc != 0 && other.entry_crc != 0;
+        self.index == other.index
+            && ((self.term, self.revision) != (other.term, other.revision)
+                || (has_sums && self.entry_crc != other.entry_crc))
+    }
+
     fn put(&self, out: &mut Vec<u8>) {
         out.put_u64_le(self.index);
         out.put_u64_le(self.term);
@@ -208,6 +217,16 @@ impl BlockHeader {
             false => Err(damaged("a block's entries do not end where its header says")),
         }
     }
+}
+
+/// An index that a damaged segment had reached, by its last intact block header.
+pub(super) fn last_index_in(segment: &[u8]) -> Option<u64> {
+    let mut headers = segment.windows(BLOCK_HEADER_BYTES).enumerate().rev();
+    let (offset, header) =
+        headers.find_map(|(offset, bytes)| Some((offset, BlockHeader::decode(bytes).ok()?.0)))?;
+    let end = offset + BLOCK_HEADER_BYTES + header.payload_length as usize;
+    let has_more_entries = segment.len() > end + BLOCK_HEADER_BYTES;
+    Some(header.end.index.saturating_add(has_more_entries.into()))
 }
 
 /// Appends a block of `entries`, which end at `end`. Returns the checksum of its header.

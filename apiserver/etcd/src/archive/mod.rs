@@ -3,13 +3,14 @@
 //! An archive is a directory of segments that continue each other, and of one base file for each
 //! backup that they continue. After a gap, a new archive starts with a new backup.
 //!
-//! `format` has the bytes, `directory` the file names and the retention, and `reader` reads. In a
+//! `format` has the bytes, `directory` the file names, `reader` reads and `retention` deletes. In a
 //! server, `archiver` notes when entries are committed, and `writer` copies them on its own thread.
 
 mod archiver;
 mod directory;
 mod format;
 mod reader;
+mod retention;
 #[cfg(test)]
 mod tests;
 mod writer;
@@ -17,12 +18,12 @@ mod writer;
 use std::io;
 
 pub use archiver::{Archiver, BackupLink};
-pub use directory::Archive;
-pub(crate) use directory::prune;
+pub use directory::{Archive, Listing};
 pub use format::{Base, Point};
 use mainstay_engine::Revision;
 use mainstay_location::Location;
 pub use reader::{Block, Reader};
+pub(crate) use retention::prune;
 
 /// Why part of an archive cannot be read.
 #[derive(Debug, thiserror::Error)]

@@ -14,8 +14,9 @@ use mainstay_location::Location;
 use super::directory::SegmentFile;
 use super::format::{
     BLOCK_HEADER_BYTES, BlockHeader, Point, SEGMENT_HEADER_BYTES, SegmentHeader, damaged,
+    last_index_in,
 };
-use super::{Archive, ArchiveError};
+use super::{ArchiveError, Listing};
 use crate::limits;
 
 /// Entries that were committed between two times.
@@ -53,38 +54,59 @@ struct Segment {
 
 impl Reader {
     /// Starts at the segment that has the entry after `index`, or else at the first.
-    pub fn new(archive: &Archive, index: u64) -> Result<Reader, ArchiveError> {
-        let mut segments = archive.segments().map_err(ArchiveError::file(&archive.path))?;
-        segments
-            .drain(..segments.partition_point(|file| file.after_index <= index).saturating_sub(1));
-        let (cluster_id, segments) = (archive.cluster_id, segments.into());
-        Ok(Reader {
-            cluster_id,
-            segments,
+    pub fn new(listing: &Listing, index: u64) -> Reader {
+        Reader::between(listing, index, u64::MAX)
+    }
+
+    /// Like `new`, and opens no segment that has only entries after `last`.
+    pub fn between(listing: &Listing, index: u64, last: u64) -> Reader {
+        let first =
+            listing.segments.partition_point(|file| file.after_index <= index).saturating_sub(1);
+        Reader {
+            cluster_id: listing.archive.cluster_id,
+            segments: listing.segments[first..]
+                .iter()
+                .take_while(|file| file.after_index < last)
+                .cloned()
+                .collect(),
             opening: VecDeque::new(),
             segment: None,
             position: None,
             has_failed: false,
-        })
+        }
     }
 
-    /// Where the first readable segment starts.
-    pub fn start_of(archive: &Archive) -> Result<Option<Point>, ArchiveError> {
-        let segments = Reader::new(archive, 0)?.segments;
-        let mut opened = segments.into_iter().map(|name| Segment::open(name, archive.cluster_id));
-        let first =
-            opened.find(|opened| opened.as_ref().err().is_none_or(ArchiveError::is_inaccessible));
-        Ok(first.transpose()?.map(|(_, start)| start))
+    /// Where the first segment starts, if that is readable.
+    pub fn start_of(listing: &Listing) -> Option<Point> {
+        Some(Segment::open(listing.segments.first()?.clone(), listing.archive.cluster_id).ok()?.1)
+    }
+
+    /// The index before the last segment that ends by `time_ms` on its member's clock.
+    pub fn index_before(listing: &Listing, time_ms: i64) -> Option<u64> {
+        let end_of = |number: usize| {
+            let next = || {
+                Segment::open(listing.segments.get(number + 1)?.clone(), listing.archive.cluster_id)
+                    .ok()
+            };
+            listing.segments[number].end.or_else(|| Some(next()?.1))
+        };
+        let found = (0..listing.segments.len())
+            .rfind(|number| end_of(*number).is_some_and(|end| end.complete_ms <= time_ms))?;
+        Some(listing.segments[found].after_index)
+    }
+
+    /// An index that the archive had reached before its last segment was damaged. `None` if it is unknown.
+    pub fn index_beyond_damage(listing: &Listing) -> Option<u64> {
+        let last = listing.segments.last()?;
+        let bytes = last.path.read(2 * limits::ARCHIVE_SEGMENT_BYTES).ok()?;
+        Some(last_index_in(&bytes).unwrap_or(last.after_index.saturating_add(1)))
     }
 
     /// Where the newest readable segment ends, and the error that ends it, if any.
-    pub fn end_of(archive: &Archive) -> (Option<Point>, Option<ArchiveError>) {
+    pub(super) fn end_of(listing: &Listing) -> (Option<Point>, Option<ArchiveError>) {
         let (mut index, mut newest_error) = (u64::MAX, None);
         loop {
-            let mut reader = match Reader::new(archive, index) {
-                Ok(reader) => reader,
-                Err(error) => return (None, Some(error)),
-            };
+            let mut reader = Reader::new(listing, index);
             let first = reader.segments.front().map(|file| file.after_index);
             let error =
                 std::iter::from_fn(|| reader.next_block().transpose()).find_map(Result::err);

@@ -27,13 +27,15 @@ impl Directory {
         Directory(tempfile::tempdir().unwrap())
     }
 
+    /// The archive's history has the cluster's ID.
     fn archive(&self, ids: (u64, u64), number: u64) -> Tail {
-        let archive = Archive::create(&self.0.path().into(), ids, number).unwrap();
+        let archive = Archive::create(&self.0.path().into(), ids, ids.0, number).unwrap();
         Tail { archive, end: Point::after(&put(0), 0), segment: None, sealed: None }
     }
 
     /// Adds a backup that began at `index`.
-    fn backup(&self, tail: &Tail, name: &str, index: u64) -> PathBuf {
+    fn backup(&self, tail: &Tail, index: u64) -> PathBuf {
+        let name = format!("mainstay-c1-20300131T09300{index}Z.db");
         let (path, revision) = (self.0.path().join(name), index as i64 + 1);
         fs::write(&path, "").unwrap();
         let base = Base {
@@ -89,7 +91,8 @@ fn add_segment(tail: &mut Tail, last: u64) -> PathBuf {
 
 /// The indexes that are readable, and the errors between them.
 fn read(archive: &Archive) -> (Vec<u64>, Vec<ArchiveError>) {
-    let (mut reader, mut indexes, mut errors) = (Reader::new(archive, 0).unwrap(), vec![], vec![]);
+    let (mut reader, mut indexes, mut errors) =
+        (Reader::new(&archive.listing().unwrap(), 0), vec![], vec![]);
     while let Some(block) = reader.next_block().transpose() {
         match block {
             Ok(block) => {
@@ -113,7 +116,7 @@ fn entries_get_the_times_of_their_marks() {
     let mut idle = marks(4);
     idle.last_mut().unwrap().complete_ms = 9_000;
     tail.append(&[], &idle).unwrap();
-    let mut reader = Reader::new(&tail.archive, 0).unwrap();
+    let mut reader = Reader::new(&tail.archive.listing().unwrap(), 0);
     let blocks: Vec<_> = std::iter::from_fn(|| reader.next_block().unwrap())
         .map(|it| (it.batches.len(), it.earliest_ms, it.latest_ms, it.end.complete_ms))
         .collect();
@@ -183,7 +186,7 @@ fn an_unfinished_write_is_the_end_until_a_new_segment_continues() {
     let intact = fs::read(&path).unwrap();
     for lost in [1, BLOCK_HEADER_BYTES] {
         fs::write(&path, &intact[..intact.len() - lost]).unwrap();
-        let (end, error) = Reader::end_of(&tail.archive);
+        let (end, error) = tail.archive.listing().unwrap().end();
         assert_eq!((end.unwrap().index, error.is_none()), (2, true));
         tail.end = end.unwrap();
     }
@@ -202,7 +205,7 @@ fn a_later_format_is_named() {
     let mut tail = directory.archive(IDS, 1);
     let [_, path] = [2, 4].map(|last| add_segment(&mut tail, last));
     fs::write(path, b"MSTYARCH\x02\0\0\0").unwrap();
-    let (end, error) = Reader::end_of(&tail.archive);
+    let (end, error) = tail.archive.listing().unwrap().end();
     assert_eq!(end.unwrap().index, 2);
     assert!(matches!(error, Some(ArchiveError::Format { number: 2, .. })), "{error:?}");
 }
@@ -215,7 +218,7 @@ fn of_the_documents_only_users_and_roles_are_archived() {
     let retained = vec![named(document::NAME), Control::LeaseGrant { id: 7, ttl: 60 }];
     let all = [vec![named(b"authority")], retained.clone()].concat();
     tail.append(&[entry(1, all)], &marks(1)).unwrap();
-    let block = Reader::new(&tail.archive, 0).unwrap().next_block().unwrap().unwrap();
+    let block = Reader::new(&tail.archive.listing().unwrap(), 0).next_block().unwrap().unwrap();
     assert_eq!(block.batches, [entry(1, retained).batch().unwrap()]);
 }
 
@@ -226,15 +229,15 @@ fn retention_keeps_what_the_remaining_backups_need() {
     let others = [(IDS.0, 0xa2), (0xc2, IDS.1)].map(|ids| directory.archive(ids, 1));
     add_segment(&mut old, 2);
     let segments = [2, 4, 6].map(|last| add_segment(&mut own, last));
-    let backups = [(&old, "a.db", 0), (&own, "b.db", 1), (&own, "c.db", 3), (&own, "d.db", 4)]
-        .map(|(tail, name, index)| directory.backup(tail, name, index));
+    let backups = [(&old, 0), (&others[0], 1), (&own, 3), (&own, 4)]
+        .map(|(tail, index)| directory.backup(tail, index));
     let expected =
         [[true, true, true], [false, true, true], [false, false, true], [false, false, true]];
-    prune(&directory.0.path().into(), IDS).unwrap();
+    prune(&directory.0.path().into(), IDS.0, IDS.1, &[IDS.1, 0xa2]).unwrap();
     assert!(old.archive.path.list().is_ok());
     for (backup, expected) in backups.iter().zip(expected) {
         fs::remove_file(backup).unwrap();
-        prune(&directory.0.path().into(), IDS).unwrap();
+        prune(&directory.0.path().into(), IDS.0, IDS.1, &[IDS.1, 0xa2]).unwrap();
         assert_eq!(segments.each_ref().map(|path| path.exists()), expected, "{backup:?}");
     }
     assert!(

@@ -19,7 +19,8 @@ use mainstay_net::metrics::process::available_bytes;
 use super::archiver::{Mark, Shared, now_ms};
 use super::directory::{SegmentFile, seals};
 use super::format::{Point, SegmentHeader, Window, put_block};
-use super::{Archive, ArchiveError, Reader};
+use super::{Archive, ArchiveError, Listing, Reader};
+use crate::backup::Inventory;
 use crate::{limits, metrics};
 
 const DRAFT: &str = "wal.part";
@@ -59,6 +60,8 @@ pub(super) enum Stop {
     Failed(io::Error),
     /// It never will be, for this reason.
     Gap(String),
+    /// It has entries that the store lacks, for this reason.
+    Diverged(String),
 }
 
 impl From<io::Error> for Stop {
@@ -84,14 +87,17 @@ impl Writer {
             let mut exchange = self.shared.pause(pause);
             let marks: Vec<Mark> = exchange.marks.0.iter().copied().collect();
             let is_last = exchange.is_stopping;
+            let history = exchange.history.filter(|id| exchange.diverged_from != Some(*id));
             if let (true, Some(tail)) =
                 (std::mem::take(&mut exchange.needs_segment), &mut self.tail)
             {
                 tail.segment = None;
             }
             drop(exchange);
-            if let Some(newest) = marks.last() {
-                let error = self.advance(&marks, newest, is_last).err().map(|it| it.to_string());
+            pause = limits::ARCHIVE_SAMPLE;
+            if let Some((history, newest)) = history.zip(marks.last()) {
+                let error =
+                    self.advance(history, &marks, newest, is_last).err().map(|it| it.to_string());
                 let directory = &self.backup_dir;
                 match &error {
                     _ if error == logged => {}
@@ -111,17 +117,30 @@ impl Writer {
     }
 
     /// Archives the entries up to `newest`, the last of `marks`.
-    fn advance(&mut self, marks: &[Mark], newest: &Mark, is_last: bool) -> io::Result<()> {
+    fn advance(
+        &mut self,
+        history: u64,
+        marks: &[Mark],
+        newest: &Mark,
+        is_last: bool,
+    ) -> io::Result<()> {
+        self.tail.take_if(|tail| tail.archive.history != Some(history));
         let has_news = self.tail.as_ref().is_none_or(|tail| tail.end.index < newest.end.index);
         if has_news {
             self.wait_for(newest.end)?;
         }
-        let result = self.resume(newest).and_then(|()| self.append(marks, newest, is_last));
+        let result =
+            self.resume(history, newest).and_then(|()| self.append(marks, newest, is_last));
         match result {
             Ok(()) => Ok(()),
             Err(Stop::Failed(error)) => Err(error),
+            Err(Stop::Diverged(reason)) => {
+                self.shared.lock().diverged_from = Some(history);
+                tracing::error!("{reason}");
+                Ok(())
+            }
             Err(Stop::Gap(reason)) => {
-                let path = self.begin(newest)?;
+                let path = self.begin(history, newest)?;
                 metrics::archive().gap_seconds.set(seconds(now_ms()));
                 tracing::error!(
                     "the WAL archive has a gap: {reason}. {} starts at revision {}, with a new \
@@ -161,54 +180,69 @@ impl Writer {
         }
     }
 
-    fn newest_archive(&self) -> io::Result<Option<Archive>> {
-        let is_own = |archive: &Archive| (archive.cluster_id, archive.member_id) == self.ids;
-        Ok(Archive::list(&self.backup_dir)?.into_iter().rfind(is_own))
+    fn is_own(&self, archive: &Archive) -> bool {
+        (archive.cluster_id, archive.member_id) == self.ids
+    }
+
+    /// Creates this member's next archive, which starts at `end`. Returns its path.
+    fn create(&mut self, history: u64, end: Point) -> io::Result<Location> {
+        let archives = Inventory::read(&self.backup_dir)?.archives;
+        let number = archives.iter().rfind(|it| self.is_own(it)).map_or(0, |it| it.number) + 1;
+        let archive = Archive::create(&self.backup_dir, self.ids, history, number)?;
+        let path = archive.path.clone();
+        self.adopt(Tail { archive, end, segment: None, sealed: None }, true);
+        Ok(path)
     }
 
     /// Finds the end of the archive, at the start and when its files were removed or replaced.
-    fn resume(&mut self, newest: &Mark) -> Result<(), Stop> {
+    fn resume(&mut self, history: u64, newest: &Mark) -> Result<(), Stop> {
         if self.tail.as_ref().map_or(Ok(false), Tail::is_in_place)? {
             return Ok(());
         }
-        let Some(archive) = self.newest_archive()? else {
+        let inventory = Inventory::read(&self.backup_dir)?;
+        let listings = Archive::of_history(&inventory, history)?;
+        let Some(own) = listings.iter().rfind(|listing| self.is_own(&listing.archive)) else {
             return match &self.tail {
                 Some(tail) => Err(Stop::Gap(format!("{} was deleted", tail.archive.path))),
-                None => Ok(self.begin(newest).map(drop)?),
+                None => Ok(self.begin(history, newest).map(drop)?),
             };
         };
-        let end = intact_end(&archive)?;
+        let (archive, end) = (own.archive.clone(), intact_end(own)?);
         let is_continued = end.index <= newest.end.index
-            && Point::after(&self.read(end.index, end.index)?[0], 0).is_same_entry(end);
+            && !Point::after(&self.read(end.index, end.index)?[0], 0).contradicts(end);
         if !is_continued {
             let (path, revision) = (&archive.path, end.revision);
-            return Err(Stop::Gap(format!(
+            return Err(Stop::Diverged(format!(
                 "the store does not continue {path}, which ends at revision {revision}"
             )));
         }
-        let needs_backup = !archive.bases()?.iter().any(|(_, base)| base.is_ok());
+        // A folder has one layout and one kind of segment.
+        if archive.history.is_none() || own.named_ends().next().is_some() != seals(&archive.path) {
+            return Ok(self.create(history, end).map(drop)?);
+        }
+        let mut bases = listings.iter().flat_map(|listing| listing.bases(&inventory));
+        let needs_backup = !bases
+            .any(|(_, base)| base.is_ok_and(|base| own.starts().next() <= Some(base.start_index)));
         self.adopt(Tail { archive, end, segment: None, sealed: None }, needs_backup);
         Ok(())
     }
 
     /// Starts a new archive at `newest`. Returns its path.
-    fn begin(&mut self, newest: &Mark) -> io::Result<Location> {
+    fn begin(&mut self, history: u64, newest: &Mark) -> io::Result<Location> {
         let (LogPosition { index, term, revision }, complete_ms) = (newest.end, newest.complete_ms);
         let end = match self.read(index, index) {
             Ok(entries) => Point::after(&entries[0], complete_ms),
             // It came with a snapshot from another member.
             Err(_) => Point { index, term, revision, entry_crc: 0, complete_ms },
         };
-        let number = self.newest_archive()?.map_or(0, |archive| archive.number) + 1;
-        let archive = Archive::create(&self.backup_dir, self.ids, number)?;
-        let path = archive.path.clone();
-        self.adopt(Tail { archive, end, segment: None, sealed: None }, true);
-        Ok(path)
+        self.create(history, end)
     }
 
     fn adopt(&mut self, tail: Tail, needs_backup: bool) {
         let mut exchange = self.shared.lock();
-        (exchange.archive, exchange.needs_backup) = (Some(tail.archive.clone()), needs_backup);
+        if exchange.history == tail.archive.history {
+            (exchange.archive, exchange.needs_backup) = (Some(tail.archive.clone()), needs_backup);
+        }
         self.wal.keep_from(tail.end.index);
         self.tail = Some(tail);
     }
@@ -256,18 +290,15 @@ impl Writer {
     }
 }
 
-/// The point in the newest segment up to which `archive` is intact, made durable.
-fn intact_end(archive: &Archive) -> Result<Point, Stop> {
-    let Some(SegmentFile { after_index, path, end, .. }) = archive.segments()?.pop() else {
-        return Err(Stop::Gap(format!("{} has no segments", archive.path)));
+/// The point in the newest segment up to which an archive is intact, made durable.
+fn intact_end(listing: &Listing) -> Result<Point, Stop> {
+    let Some(SegmentFile { after_index, path, end, .. }) = listing.segments.last().cloned() else {
+        return Err(Stop::Gap(format!("{} has no segments", listing.archive.path)));
     };
-    if end.is_some() != seals(&archive.path) {
-        return Err(Stop::Gap(format!("{} was written with other flags", archive.path)));
-    }
     let (None, Some(newest)) = (end, path.local()) else { return Ok(end.expect("it is sealed")) };
     // A killed process may have left its last blocks in the page cache only.
     File::open(newest)?.sync_all()?;
-    match Reader::end_of(archive) {
+    match Reader::end_of(listing) {
         (_, Some(error @ ArchiveError::File { .. })) => Err(io::Error::other(error).into()),
         (Some(end), None) => Ok(end),
         (Some(end), Some(error @ ArchiveError::Damaged { .. })) if end.index >= after_index => {

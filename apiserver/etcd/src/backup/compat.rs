@@ -25,7 +25,13 @@ pub struct Schedule {
 impl Schedule {
     fn backups(&self) -> Backups {
         let Schedule { directory, interval, retention, keys_of } = self.clone();
-        Backups { location: (&directory).into(), interval, retention, keys_of }
+        Backups {
+            location: (&directory).into(),
+            interval,
+            retention,
+            keys_of,
+            settings: String::new(),
+        }
     }
 
     /// Creates the directory and checks that files can be written to it.

@@ -7,13 +7,17 @@
 
 use std::io;
 use std::path::Path;
+use std::time::UNIX_EPOCH;
 
 use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
 use mainstay_engine::runtime::{blocking, random, timer};
 use mainstay_engine::{Store, StoreError};
 use serde_json::{Value, json};
 
-use crate::limits;
+use crate::{limits, metrics};
+
+/// The gauge whose label `history` tells `mainstayctl undelete` which backups are this store's.
+pub const HISTORY_METRIC: &str = "mainstay_backup_history_info";
 
 const DOCUMENT: &[u8] = b"etcd/history";
 const FORMAT: u64 = 1;
@@ -25,11 +29,13 @@ pub struct History {
     pub lineage: Lineage,
     /// The Unix time in the name of the last backup that any member has begun.
     pub(super) last_backup: i64,
+    /// The [`sole_directory`] that continues this history.
+    pub(super) directory: Option<(u64, u64)>,
 }
 
 impl History {
     pub(super) fn begin(lineage: Lineage) -> io::Result<History> {
-        Ok(History { id: random()?, lineage, last_backup: 0 })
+        Ok(History { id: random()?, lineage, last_backup: 0, directory: None })
     }
 
     pub(super) fn child(&self, origin: Origin) -> io::Result<History> {
@@ -38,7 +44,7 @@ impl History {
 
     pub(super) fn encode(&self) -> Vec<u8> {
         let (Lineage { origin, parent }, hex) = (self.lineage, |id: u64| format!("{id:016x}"));
-        let fields = json!({"format": FORMAT, "id": hex(self.id), "origin": origin.name(), "parent": parent.map(hex), "lastBackup": self.last_backup});
+        let fields = json!({"format": FORMAT, "id": hex(self.id), "origin": origin.name(), "parent": parent.map(hex), "lastBackup": self.last_backup, "directory": self.directory});
         format!("{fields}\n").into()
     }
 
@@ -49,13 +55,43 @@ impl History {
         let hex = |name: &str| u64::from_str_radix(fields[name].as_str()?, 16).ok();
         let lineage =
             Lineage { origin: Origin::named(fields["origin"].as_str()?)?, parent: hex("parent") };
-        Some(History { id: hex("id")?, lineage, last_backup: fields["lastBackup"].as_i64()? })
+        let directory = fields["directory"][0].as_u64().zip(fields["directory"][1].as_u64());
+        Some(History {
+            directory,
+            id: hex("id")?,
+            lineage,
+            last_backup: fields["lastBackup"].as_i64()?,
+        })
     }
 }
 
 /// The history that this member has applied, if one has begun.
 pub(super) async fn read(store: &Store) -> Option<History> {
     History::decode(&store.document(DOCUMENT).await?)
+}
+
+/// Keeps [`HISTORY_METRIC`] current, also on members that take no backups. Never returns.
+pub async fn follow_history(store: Store) {
+    let mut seen = None;
+    loop {
+        let version = store.documents_version();
+        if seen.replace(version) != Some(version) {
+            read(&store).await.iter().for_each(publish);
+        }
+        timer::sleep(limits::HISTORY_CHECK).await;
+    }
+}
+
+fn publish(history: &History) {
+    metrics::of_server().history.set(history.id);
+}
+
+/// For a store with one member, its ID and the creation time of its directory in nanoseconds. A copy of
+/// such a directory runs without `--force-new-cluster`, and only that time tells it from the original.
+pub(super) async fn sole_directory(store: &Store) -> Option<(u64, u64)> {
+    store.members(false).await.ok().filter(|members| members.len() <= 1)?;
+    let created = in_member_directory(store, |path| path.metadata()?.created()).await.ok()?;
+    Some((store.member_id(), created.duration_since(UNIX_EPOCH).ok()?.as_nanos().try_into().ok()?))
 }
 
 /// What the data directory has noted about a history that has yet to begin.
@@ -67,6 +103,10 @@ async fn in_member_directory<T: Send + 'static>(
     store: &Store,
     work: fn(&Path) -> io::Result<T>,
 ) -> io::Result<T> {
+    // A new store knows its directory from its first WAL write on. Callers have a timeout.
+    while store.member_directory().is_none() {
+        timer::sleep(limits::BACKUP_QUORUM_CHECK).await;
+    }
     let directory = store.member_directory().ok_or(io::ErrorKind::NotFound)?;
     blocking(move || work(&directory)).await
 }
@@ -76,10 +116,6 @@ pub(super) async fn update(
     store: &Store,
     change: impl Fn(History) -> io::Result<History>,
 ) -> io::Result<History> {
-    // A new store knows its directory from its first WAL write on. Callers have a timeout.
-    while store.member_directory().is_none() {
-        timer::sleep(limits::BACKUP_QUORUM_CHECK).await;
-    }
     for _ in 0..limits::HISTORY_ATTEMPTS {
         store.read_barrier().await.map_err(io::Error::other)?;
         let (stored, noted) = (store.document(DOCUMENT).await, noted(store).await?);
@@ -90,8 +126,15 @@ pub(super) async fn update(
             (Some(current), _) => current,
             (None, noted) => History::begin(noted.unwrap_or_default())?,
         })?;
-        match store.swap_document(DOCUMENT, stored, history.encode().into()).await {
-            Ok(()) => return in_member_directory(store, lineage::remove).await.map(|()| history),
+        let swapped = match stored.as_deref().and_then(History::decode) == Some(history) {
+            true => Ok(()),
+            false => store.swap_document(DOCUMENT, stored, history.encode().into()).await,
+        };
+        match swapped {
+            Ok(()) => {
+                publish(&history);
+                return in_member_directory(store, lineage::remove).await.map(|()| history);
+            }
             Err(StoreError::DocumentChanged) => timer::sleep(limits::BACKUP_QUORUM_CHECK).await,
             Err(error) => return Err(io::Error::other(error)),
         }
@@ -102,7 +145,8 @@ pub(super) async fn update(
 /// Begins a new history after `--force-new-cluster`, also if only other members will take backups.
 #[doc(hidden)]
 pub async fn settle_forced(store: &Store) {
-    let is_forced = matches!(noted(store).await, Ok(Some(Lineage { origin: Origin::Forced, .. })));
+    let is_forced = store.member_directory().is_some()
+        && matches!(noted(store).await, Ok(Some(Lineage { origin: Origin::Forced, .. })));
     if is_forced
         && let Some(Err(error)) = timer::timeout(limits::HISTORY_WAIT, update(store, Ok)).await
     {

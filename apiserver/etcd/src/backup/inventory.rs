@@ -1,8 +1,9 @@
 //! The backups at a location, their histories, and their retention. Every function blocks.
 //!
-//! A backup is named `mainstay-CLUSTER-TIME.db`. The folder `histories` has a description of each
-//! history, `ID.json`, and a record of each of its backups, `ID_REVISION_STATE_BACKUP.record`. The state
-//! is `begun` from before the backup appears, and `verified` once it was read back.
+//! A backup is named `mainstay-CLUSTER-TIME-HISTORY.db`. The folder `histories` has a description of each
+//! history, `ID.json`, and a record of each of its backups, `ID_REVISION_STATE_BACKUP_ROUND_FLAGS.record`.
+//! The state is `begun` from before the backup appears, and `verified` once it was read back. Before
+//! layout 3, the names had no `HISTORY`, `ROUND` and `FLAGS`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -14,6 +15,7 @@ use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
 
 use super::History;
+use crate::archive::Archive;
 use crate::limits;
 
 const HISTORIES: &str = "histories";
@@ -28,7 +30,9 @@ pub struct Backup {
     /// The Unix time in its name.
     pub time: i64,
     pub bytes: u64,
-    /// `None` for one of an earlier release, which is never deleted.
+    /// By its name, or else by its record.
+    pub history: Option<u64>,
+    /// A backup without one is never deleted.
     pub record: Option<Record>,
 }
 
@@ -38,33 +42,37 @@ pub struct Record {
     pub history: u64,
     pub revision: Revision,
     pub is_verified: bool,
-}
-
-impl Backup {
-    pub fn history(&self) -> Option<u64> {
-        self.record.map(|record| record.history)
-    }
-
-    pub(super) fn is_verified(&self) -> bool {
-        self.record.is_some_and(|record| record.is_verified)
-    }
+    /// The number of the interval in which it was taken, from 1. It is 0 before layout 3.
+    pub(super) round: u64,
+    /// A checksum of the flags that decide who can read it and what it contains.
+    pub(super) flags: u32,
 }
 
 impl Record {
     fn file(&self, location: &Location, backup: &str) -> Location {
         let state = if self.is_verified { "verified" } else { "begun" };
-        let name = format!("{:016x}_{}_{state}_{backup}.record", self.history, self.revision);
+        let Record { history, revision, round, flags, .. } = self;
+        let rest = if *round == 0 { String::new() } else { format!("_{round}_{flags:08x}") };
+        let name = format!("{history:016x}_{revision}_{state}_{backup}{rest}.record");
         location.join(HISTORIES).join(&name).plain()
     }
 
     fn parse(name: &str) -> Option<(String, Record)> {
-        let [history, revision, state @ ("begun" | "verified"), backup] =
-            name.strip_suffix(".record")?.split('_').collect::<Vec<_>>()[..]
+        let parts: Vec<_> = name.strip_suffix(".record")?.split('_').collect();
+        let [history, revision, state @ ("begun" | "verified"), backup, ref rest @ ..] = parts[..]
         else {
             return None;
         };
+        let (round, flags) = match rest {
+            [] => (0, 0),
+            [round, flags] => (round.parse().ok()?, u32::from_str_radix(flags, 16).ok()?),
+            _ => return None,
+        };
         let (history, revision) = (u64::from_str_radix(history, 16).ok()?, revision.parse().ok()?);
-        Some((backup.to_owned(), Record { history, revision, is_verified: state == "verified" }))
+        Some((
+            backup.to_owned(),
+            Record { history, revision, is_verified: state == "verified", round, flags },
+        ))
     }
 }
 
@@ -74,20 +82,31 @@ pub struct Inventory {
     pub location: Location,
     /// Oldest first.
     pub backups: Vec<Backup>,
+    /// By cluster, member and number.
+    pub archives: Vec<Archive>,
     /// By the name of their backup, which may be missing.
     records: BTreeMap<String, BTreeSet<Record>>,
 }
 
-pub(super) fn file_name(cluster_id: u64, time: i64) -> io::Result<String> {
+pub(super) fn file_name(cluster_id: u64, time: i64, history: Option<u64>) -> io::Result<String> {
     let time = OffsetDateTime::from_unix_timestamp(time).map_err(io::Error::other)?;
-    Ok(format!("mainstay-{cluster_id:016x}-{}.db", time.format(TIME).map_err(io::Error::other)?))
+    let history = history.map(|id| format!("-{id:016x}")).unwrap_or_default();
+    Ok(format!(
+        "mainstay-{cluster_id:016x}-{}{history}.db",
+        time.format(TIME).map_err(io::Error::other)?
+    ))
 }
 
-fn parse_file_name(name: &str) -> Option<(u64, i64)> {
+/// Returns the cluster, the time and the history.
+fn parse_file_name(name: &str) -> Option<(u64, i64, Option<u64>)> {
     let (cluster, time) =
         without_suffix(name).strip_prefix("mainstay-")?.strip_suffix(".db")?.split_once('-')?;
+    let (time, history) = match time.split_once('-') {
+        Some((time, id)) if id.len() == 16 => (time, Some(u64::from_str_radix(id, 16).ok()?)),
+        _ => (time, None),
+    };
     let time = PrimitiveDateTime::parse(time, TIME).ok()?.assume_utc().unix_timestamp();
-    Some((u64::from_str_radix(cluster, 16).ok()?, time))
+    Some((u64::from_str_radix(cluster, 16).ok()?, time, history))
 }
 
 impl Inventory {
@@ -103,31 +122,60 @@ impl Inventory {
                 records.entry(backup).or_default().insert(record);
             }
         }
+        let folders = files.iter().filter(|entry| entry.is_folder);
+        let mut archives: Vec<_> =
+            folders.filter_map(|entry| Archive::at(&location.join(&entry.name))).collect();
+        archives.sort_by_key(|archive| (archive.cluster_id, archive.member_id, archive.number));
         let mut backups = Vec::new();
         for file in files.into_iter().filter(|entry| !entry.is_folder) {
-            let Some((cluster_id, time)) = parse_file_name(&file.name) else { continue };
+            let Some((cluster_id, time, named)) = parse_file_name(&file.name) else { continue };
             // A file that two histories claim belongs to neither.
             let ends = records.get(&file.name).and_then(|all| all.first().zip(all.last()));
             let record =
                 ends.filter(|(first, last)| first.history == last.history).map(|(_, last)| *last);
-            backups.push(Backup { name: file.name, cluster_id, time, bytes: file.bytes, record });
+            let history = named.or(record.map(|record| record.history));
+            backups.push(Backup {
+                name: file.name,
+                cluster_id,
+                time,
+                bytes: file.bytes,
+                history,
+                record,
+            });
         }
         backups.sort_by_key(|backup| backup.time);
-        Ok(Inventory { location: location.clone(), backups, records })
+        Ok(Inventory { location: location.clone(), backups, archives, records })
     }
 
     pub fn named(&self, name: &str) -> Option<&Backup> {
         self.backups.iter().find(|backup| backup.name == name)
     }
 
-    pub(super) fn of(&self, history: u64) -> impl DoubleEndedIterator<Item = &Backup> {
-        self.backups.iter().filter(move |backup| backup.history() == Some(history))
+    /// The backups of a history that have records, oldest first.
+    pub(super) fn of(&self, history: u64) -> impl DoubleEndedIterator<Item = (&Backup, Record)> {
+        let recorded = self.backups.iter().filter_map(|backup| Some((backup, backup.record?)));
+        recorded.filter(move |(_, record)| record.history == history)
+    }
+
+    /// The names and records of the backups that were verified and are gone.
+    pub fn missing(&self) -> impl Iterator<Item = (&str, Record)> {
+        let last =
+            self.records.iter().filter_map(|(name, all)| Some((name.as_str(), *all.last()?)));
+        last.filter(|(name, record)| record.is_verified && self.named(name).is_none())
+    }
+
+    /// The highest revision that any record names.
+    pub fn highest_revision(&self) -> Revision {
+        self.records.values().flatten().map(|record| record.revision).max().unwrap_or(0)
     }
 
     /// The first second from `time` on that no backup or record of the cluster is named after.
     pub(super) fn free_time(&self, cluster_id: u64, time: i64) -> i64 {
         let names = self.records.keys().chain(self.backups.iter().map(|backup| &backup.name));
-        let taken: BTreeSet<_> = names.filter_map(|name| parse_file_name(name)).collect();
+        let taken: BTreeSet<_> = names
+            .filter_map(|name| parse_file_name(name))
+            .map(|(cluster, time, _)| (cluster, time))
+            .collect();
         (time..i64::MAX).find(|time| !taken.contains(&(cluster_id, *time))).unwrap_or(time)
     }
 
@@ -143,18 +191,17 @@ impl Inventory {
     pub(super) fn add(
         &self,
         history: &History,
-        (name, revision): (&str, Revision),
+        (name, record): (&str, Record),
         draft: &str,
         upload: impl FnOnce() -> io::Result<()>,
     ) -> io::Result<()> {
-        let [begun, verified] = [false, true].map(|is_verified| {
-            Record { history: history.id, revision, is_verified }.file(&self.location, name)
-        });
+        let [begun, verified] = [false, true]
+            .map(|is_verified| Record { is_verified, ..record }.file(&self.location, name));
         self.location.join(HISTORIES).create_folder()?;
         if self.of(history.id).next().is_none() {
             // Several members may write it at once, so all write the same bytes.
             self.description(history.id)
-                .write(draft, &History { last_backup: 0, ..*history }.encode())?;
+                .write(draft, &History { last_backup: 0, directory: None, ..*history }.encode())?;
         }
         begun.write(draft, b"\n")?;
         upload()?;
@@ -163,15 +210,18 @@ impl Inventory {
         Ok(())
     }
 
-    /// Deletes the backups of `history` that its newest `retention` verified ones supersede.
+    /// Deletes the backups of `history` that those of its newest `retention` rounds supersede.
     pub(super) fn retain(&self, history: u64, retention: usize) -> io::Result<()> {
-        let oldest_retained =
-            self.of(history).filter(|one| one.is_verified()).nth_back(retention.saturating_sub(1));
-        let Some(&Backup { time, record: Some(retained), .. }) = oldest_retained else {
+        let mut firsts: Vec<_> =
+            self.of(history).filter(|(_, record)| record.is_verified).collect();
+        firsts.dedup_by(|(_, later), (_, first)| (1..=first.round).contains(&later.round));
+        let Some(&(&Backup { time, .. }, retained)) =
+            firsts.iter().nth_back(retention.saturating_sub(1))
+        else {
             return Ok(());
         };
         for (name, records) in &self.records {
-            let is_older = parse_file_name(name).is_some_and(|(_, own)| own < time);
+            let is_older = parse_file_name(name).is_some_and(|(_, own, _)| own < time);
             if is_older
                 && records
                     .iter()
@@ -206,13 +256,15 @@ mod tests {
             (7, 7, 5, true),
             (8, 7, 9, false),
         ] {
-            let name = file_name(1, time).unwrap();
+            let name = file_name(1, time, None).unwrap();
             location.join(&name).write("draft", b"").unwrap();
-            let history = History { id, lineage: Default::default(), last_backup: time };
+            let history =
+                History { id, lineage: Default::default(), last_backup: time, directory: None };
+            let record = Record { history: id, revision, is_verified, round: 0, flags: 0 };
             let upload = || is_verified.then_some(()).ok_or(io::ErrorKind::InvalidData.into());
             assert!(
                 id == 0
-                    || read().add(&history, (&name, revision), "draft", upload).is_ok()
+                    || read().add(&history, (&name, record), "draft", upload).is_ok()
                         == is_verified
             );
         }

@@ -244,6 +244,9 @@ fn operation(page: &mut Encoder, status: &StoreStatus) {
 /// Scheduled backups, if there are any.
 fn backups(page: &mut Encoder) {
     let server = of_server();
+    let help = "The history that the store's backups belong to; zeros if none has begun.";
+    page.family(crate::backup::HISTORY_METRIC, Gauge, help)
+        .sample(&[("history", &format!("{:016x}", server.history.get()))], 1);
     let interval = server.backup_interval_seconds.get();
     if interval == 0 {
         return;

@@ -24,7 +24,7 @@ impl Value {
         self.0.store(value, Ordering::Relaxed);
     }
 
-    pub(super) fn get(&self) -> u64 {
+    pub(crate) fn get(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
 }
@@ -90,6 +90,8 @@ pub struct ServerMetrics {
     pub(crate) backup_seconds: Value,
     pub(crate) backup_failures: Counter,
     pub(crate) backups_of_other_history: Value,
+    /// The ID of the store's history; 0 if none has begun.
+    pub(crate) history: Value,
     peers: OnceLock<Arc<PeerMetrics>>,
     data_dir: OnceLock<PathBuf>,
 }
@@ -112,6 +114,7 @@ pub(super) static SERVER: ServerLocal<ServerMetrics> = ServerLocal::new(|| Serve
     backup_seconds: Value(AtomicU64::new(0)),
     backup_failures: Counter::new(),
     backups_of_other_history: Value::new(),
+    history: Value::new(),
     peers: OnceLock::new(),
     data_dir: OnceLock::new(),
 });

@@ -3,6 +3,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
+use mainstay_join::admitted::Admitted;
 use mainstay_net::pki::members;
 
 use super::Role;
@@ -34,7 +35,9 @@ pub(super) fn apply(settings: &mut Settings, role: Role) -> Result<(), String> {
             "--{name} cannot be used with --cluster-init or --join, which manage the members and their certificates"
         ));
     }
-    let peer = peer_address(settings)?;
+    let data_dir = settings.last("data-dir").map_or(Path::new(DEFAULT_DATA_DIR), Path::new);
+    let (directory, admitted) = (members::directory(data_dir), Admitted::read(data_dir));
+    let peer = peer_address(settings, admitted.as_ref().and_then(|it| it.address))?;
     settings.set_default("listen-peer-urls", format!("https://{peer}"));
     settings.set_default("initial-advertise-peer-urls", format!("https://{peer}"));
     if !settings.has("listen-client-urls") {
@@ -46,12 +49,9 @@ pub(super) fn apply(settings: &mut Settings, role: Role) -> Result<(), String> {
     if role == Role::Serve && !peer.ip().is_loopback() {
         settings.set_default("advertise-address", peer.ip().to_string());
     }
-    if let Some(name) = host::name() {
+    if let Some(name) = admitted.map(|it| it.name).or_else(host::name) {
         settings.set_default("name", name);
     }
-    let directory = members::directory(
-        settings.last("data-dir").map_or(Path::new(DEFAULT_DATA_DIR), Path::new),
-    );
     for (name, file) in
         [("cert-file", "peer.crt"), ("key-file", "peer.key"), ("trusted-ca-file", "ca.crt")]
     {
@@ -67,8 +67,8 @@ pub(super) fn apply(settings: &mut Settings, role: Role) -> Result<(), String> {
 }
 
 /// Where peers reach this machine: as the peer URLs say, or else `--advertise-address`, or else the
-/// default route.
-fn peer_address(settings: &Settings) -> Result<SocketAddr, String> {
+/// address with which it was `admitted`, or else the default route.
+fn peer_address(settings: &Settings, admitted: Option<IpAddr>) -> Result<SocketAddr, String> {
     let urls = ["listen-peer-urls", "initial-advertise-peer-urls"]
         .map(|name| settings.elements(name))
         .concat();
@@ -79,10 +79,20 @@ fn peer_address(settings: &Settings) -> Result<SocketAddr, String> {
     }
     let urls: Vec<http::Uri> = urls.iter().filter_map(|url| url.parse().ok()).collect();
     let hosts = urls.iter().filter_map(http::Uri::host).chain(settings.text("advertise-address"));
-    let address = hosts
+    let given = hosts
         .map(|host| if host == "localhost" { "127.0.0.1" } else { host })
         .filter_map(|host| host.trim_matches(['[', ']']).parse::<IpAddr>().ok())
-        .find(|address| !address.is_unspecified())
+        .find(|address| !address.is_unspecified());
+    // With --cluster-init, a member may be alone, and then follows its machine to a new address.
+    if let Some(lost) =
+        admitted.filter(|it| given.is_none() && settings.has("join") && !host::is_local(*it))
+    {
+        return Err(format!(
+            "the cluster knows this member at {lost}, which is not an address of this machine. Bring that address back, or set --advertise-address"
+        ));
+    }
+    let address = given
+        .or(admitted.filter(|it| host::is_local(*it)))
         .or_else(|| host::default_address(false))
         .ok_or(
             "this machine has no default route; set --advertise-address or --listen-peer-urls",

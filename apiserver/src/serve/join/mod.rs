@@ -1,18 +1,19 @@
 //! `--cluster-init` and `--join`. This file is the side of the member that starts. [`port`] admits
 //! others, and [`settings`] are what the two compare.
 
+mod names;
 pub(super) mod port;
-mod settings;
+pub(super) mod settings;
 
-use std::net::TcpStream;
-use std::net::ToSocketAddrs as _;
+use std::net::{SocketAddr, TcpListener, TcpStream, ToSocketAddrs as _};
 
 use mainstay_engine::Store;
 use mainstay_engine::cluster::{Initial, MemberChange, MemberInfo};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{Opened, timer};
+use mainstay_join::admitted::Admitted;
 use mainstay_join::client::Cluster;
-use mainstay_join::limits::RETRY_INTERVAL;
+use mainstay_join::limits::{PROBED_URLS, RETRY_INTERVAL};
 use mainstay_join::protocol::{self, Admission, Candidate};
 use mainstay_join::token::check_member;
 use mainstay_net::pki::PkiError;
@@ -26,16 +27,47 @@ use crate::cli::{self, ServeConfig, StoreConfig};
 use crate::limits::PEER_PROBE_TIMEOUT;
 
 /// `mainstay check-join FLAGS`, by which `mainstayctl` learns of a refusal before it changes a machine.
+/// It prints the address that the member would have.
 pub(super) const CHECK_COMMAND: &str = "check-join";
 
 pub(super) fn check() -> Result<(), ServeError> {
     let arguments: Vec<_> = std::env::args_os().skip(1).collect();
     let flags = cli::parse_serve(&arguments).unwrap_or_else(|error| error.exit());
+    flags.serving.advertise_address.into_iter().for_each(|address| println!("{address}"));
     let Some(address) = &flags.store.join.join else { return Ok(()) };
     let candidate = candidate(&flags.store, Some(&flags))?;
-    let send_request =
-        || Cluster::connect(address, &flags.store.join.token()?)?.call(protocol::CHECK, &candidate);
+    let send_request = || {
+        check_at(&Cluster::connect(address, &flags.store.join.token()?)?, &flags.store, &candidate)
+    };
     send_request().map_err(ServeError::Cluster)
+}
+
+/// Asks whether the candidate would be admitted, and tests the peer ports in both directions.
+fn check_at(
+    cluster: &Cluster<'_>,
+    flags: &StoreConfig,
+    candidate: &Candidate,
+) -> Result<(), String> {
+    cluster.call::<()>(protocol::CHECK, candidate)?;
+    let addresses = flags.cluster.listen_peer_urls.iter().filter_map(|url| url.tcp());
+    let _listening: Vec<_> = addresses.map(TcpListener::bind).collect();
+    match cluster.call::<Vec<String>>(protocol::REACH, candidate) {
+        Err(reason) if reason.ends_with(protocol::UNKNOWN_REQUEST) => Ok(()),
+        urls => check_reachable("this machine", &urls?),
+    }
+}
+
+/// Fails unless one of a member's peer URLs accepts a connection. Blocks.
+fn check_reachable(from: &str, urls: &[String]) -> Result<(), String> {
+    let Some(first) =
+        urls.first().filter(|_| !urls.iter().take(PROBED_URLS).any(|url| is_listening(url)))
+    else {
+        return Ok(());
+    };
+    let port = first.rsplit(':').next().unwrap_or_default();
+    Err(format!(
+        "{from} cannot reach {first}. Check that address, and open TCP port {port} between the members in both directions"
+    ))
 }
 
 /// Describes this server. Fails if it could not listen, which is better known before it is added.
@@ -100,14 +132,26 @@ pub(super) fn prepare(
             None => MemberAuthority::create(data_dir, OffsetDateTime::now_utc())?,
         },
     };
+    let address = flags
+        .cluster
+        .initial_advertise_peer_urls
+        .iter()
+        .find_map(|url| url.strip_prefix("https://")?.parse::<SocketAddr>().ok());
+    let admitted = Admitted { name: flags.name.clone(), address: address.map(|it| it.ip()) };
+    // A server on a full disk must still start.
+    if let Err(error) = admitted.write(data_dir) {
+        tracing::warn!(%error, "this member's name and address cannot be recorded");
+    }
     issue_certificates(flags)?;
     let port = JoinPort::new(flags, authority, candidate.settings, settings::defaults(kubernetes))?;
     Ok((Some(initial), port))
 }
 
 fn join(flags: &StoreConfig, address: &str, candidate: &Candidate) -> Result<Admission, String> {
-    let admission: Admission =
-        Cluster::connect(address, &flags.join.token()?)?.call(protocol::MEMBERS, candidate)?;
+    let token = flags.join.token()?;
+    let cluster = Cluster::connect(address, &token)?;
+    check_at(&cluster, flags, candidate)?;
+    let admission: Admission = cluster.call(protocol::MEMBERS, candidate)?;
     // A member's command, repeated on another machine, must not take that member's vote away.
     if let Some(url) = candidate.peer_urls.iter().find(|url| admission.has_run && is_listening(url))
     {

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use futures_util::FutureExt as _;
 use http::{Request, Response, StatusCode};
 use mainstay_engine::cluster::{MemberChange, MemberInfo};
-use mainstay_engine::runtime::Core;
 use mainstay_engine::runtime::net::Listener;
+use mainstay_engine::runtime::{Core, run_blocking, timer};
 use mainstay_engine::{Store, StoreError};
 use mainstay_etcd::membership;
 use mainstay_join::protocol::{self, Admission, Candidate, Settings};
@@ -24,6 +24,7 @@ use mainstay_net::{Bounds, BoxedBody, RequestBody, Server, body};
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 
+use super::{check_reachable, names};
 use crate::cli::StoreConfig;
 use crate::serve::ServeError;
 use crate::serve::ports::Endpoint;
@@ -35,6 +36,7 @@ pub(in crate::serve) struct JoinPort {
     authority: MemberAuthority,
     compared: Settings,
     defaults: Settings,
+    peer_urls: Vec<String>,
 }
 
 type Refusal = (StatusCode, String);
@@ -68,6 +70,7 @@ impl JoinPort {
             authority,
             compared,
             defaults,
+            peer_urls: flags.cluster.initial_advertise_peer_urls.clone(),
         }))
     }
 
@@ -140,8 +143,13 @@ impl JoinPort {
         match path {
             protocol::DEFAULTS => Ok(json!(self.defaults)),
             protocol::CHECK => self.check(store, &candidate()?).await.map(|_| Value::Null),
+            protocol::REACH => {
+                let urls = membership::peer_urls(&candidate()?.peer_urls).map_err(invalid)?;
+                let reached = run_blocking(move || check_reachable("the cluster", &urls)).await;
+                reached.map_err(invalid)?.map_err(invalid).map(|()| json!(self.peer_urls))
+            }
             protocol::MEMBERS => Ok(json!(self.admit(store, &candidate()?).await?)),
-            _ => Err((StatusCode::NOT_FOUND, "this member does not know that request".to_owned())),
+            _ => Err((StatusCode::NOT_FOUND, protocol::UNKNOWN_REQUEST.to_owned())),
         }
     }
 
@@ -155,7 +163,7 @@ impl JoinPort {
             return Err(invalid("a member needs a --name"));
         }
         admission::compare(&self.compared, &candidate.settings).map_err(invalid)?;
-        let mut members = store.members(true).await.map_err(unavailable)?;
+        let (mut members, _) = names::members(store, candidate).await.map_err(unavailable)?;
         let known = admission::find(&members, candidate).map_err(invalid)?.cloned();
         members.retain(|member| Some(member) != known.as_ref());
         Ok((known, members))
@@ -164,13 +172,28 @@ impl JoinPort {
     async fn admit(&self, store: &Store, candidate: &Candidate) -> Result<Admission, Refusal> {
         let peer_urls = membership::peer_urls(&candidate.peer_urls).map_err(invalid)?;
         let (known, others) = self.check(store, candidate).await?;
+        let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
+        let id = known
+            .as_ref()
+            .map_or_else(|| membership::member_id(&peer_urls, "", Some(now)), |it| it.id);
+        let has_run = known.as_ref().is_some_and(|member| !member.name.is_empty());
         if known.is_none() {
-            let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
-            let id = membership::member_id(&peer_urls, "", Some(now));
             store
                 .change_members(MemberChange::Add { id, peer_urls, is_learner: true })
                 .await
                 .map_err(unavailable)?;
+        }
+        if !has_run
+            && let Err(conflict) = names::claim(store, id, candidate).await.map_err(unavailable)?
+        {
+            // The leader makes one change at a time, and the other candidates have theirs.
+            for _ in 0..limits::NAME_ATTEMPTS {
+                if store.change_members(MemberChange::Remove { id }).await.is_ok() {
+                    break;
+                }
+                timer::sleep(limits::RETRY_INTERVAL).await;
+            }
+            return Err(invalid(conflict));
         }
         tracing::info!(
             name = candidate.name,
@@ -180,7 +203,7 @@ impl JoinPort {
         Ok(Admission {
             authority: self.authority.clone(),
             peer_urls: others.into_iter().flat_map(|member| member.peer_urls).collect(),
-            has_run: known.is_some_and(|member| !member.name.is_empty()),
+            has_run,
         })
     }
 }

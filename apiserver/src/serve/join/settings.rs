@@ -1,44 +1,17 @@
 //! The settings on which members must agree, because a request would otherwise have different results
-//! at different members.
+//! at different members, and those that a new member or a rebuilt cluster takes over.
 
+use clap::Args as _;
+use mainstay_engine::request::{DeleteRange, KeyRange, Operation, Put, RangeRequest, Transaction};
+use mainstay_engine::runtime::timer;
+use mainstay_engine::{Store, StoreError};
+use mainstay_join::limits::RETRY_INTERVAL;
 use mainstay_join::protocol::{Settings, digest};
+use mainstay_join::recorded::{self, BACKUP, FILES, SETS, VALUES};
 use mainstay_machinery::release::Release;
 
 use crate::cli::{ServeConfig, StoreConfig};
 use crate::serve::ServeError;
-
-const VALUES: [&str; 10] = [
-    "allow-privileged",
-    "anonymous-auth",
-    "authorization-mode",
-    "enable-bootstrap-token-auth",
-    "generate-ca",
-    "oidc-client-id",
-    "oidc-issuer-url",
-    "service-account-issuer",
-    "service-cluster-ip-range",
-    "service-node-port-range",
-];
-
-/// Lists whose order has no meaning.
-const SETS: [&str; 5] = [
-    "api-audiences",
-    "disable-admission-plugins",
-    "enable-admission-plugins",
-    "feature-gates",
-    "runtime-config",
-];
-
-/// These are compared by content.
-const FILES: [&str; 7] = [
-    "admission-control-config-file",
-    "authentication-config",
-    "authorization-config",
-    "client-ca-file",
-    "encryption-provider-config",
-    "service-account-signing-key-file",
-    "token-auth-file",
-];
 
 /// What `mainstayctl init` may have set for the whole cluster.
 const DEFAULTS: [&str; 2] = ["service-cluster-ip-range", "tls-san"];
@@ -88,8 +61,68 @@ pub(super) fn of_release(release: Release) -> (String, String) {
 }
 
 pub(super) fn defaults(kubernetes: Option<&ServeConfig>) -> Settings {
-    let of = |flags| DEFAULTS.map(|name| (name.to_owned(), value(flags, name).to_owned())).into();
-    kubernetes.map(of).unwrap_or_default()
+    let Some(flags) = kubernetes else { return Settings::new() };
+    // A folder may exist only on this machine.
+    let is_in_bucket = value(flags, "backup-dir").to_lowercase().starts_with("s3://");
+    let mut settings = chosen(flags);
+    settings.retain(|name, _| is_in_bucket && BACKUP.contains(&name.as_str()));
+    settings.extend(DEFAULTS.map(|name| (name.to_owned(), value(flags, name).to_owned())));
+    settings
+}
+
+/// The recorded flags that do not have their default values.
+pub(in crate::serve) fn chosen(flags: &ServeConfig) -> Settings {
+    let command = ServeConfig::augment_args(clap::Command::new("serve"));
+    let default = |name| {
+        let flag = command.get_arguments().find(|flag| flag.get_long() == Some(name));
+        flag.iter()
+            .flat_map(|flag| flag.get_default_values())
+            .map(|it| it.to_string_lossy())
+            .collect::<Vec<_>>()
+            .join(",")
+    };
+    let names = recorded::names().filter(|name| value(flags, name) != default(*name));
+    names.map(|name| (name.to_owned(), value(flags, name).to_owned())).collect()
+}
+
+/// Stores this member's encoded settings once there is a quorum, and deletes those of former members.
+pub(in crate::serve) async fn record(store: &Store, encoded: &str) {
+    while store.read_barrier().await.is_err() {
+        timer::sleep(RETRY_INTERVAL).await;
+    }
+    if let Err(error) = write_record(store, encoded).await {
+        tracing::warn!(%error, "backups lack changes to this member's settings until its next start");
+    }
+}
+
+async fn write_record(store: &Store, encoded: &str) -> Result<(), StoreError> {
+    let key_of = |id: u64| format!("{}{id:016x}", recorded::PREFIX).into_bytes();
+    let stored = store
+        .range(RangeRequest::new(KeyRange::prefix(recorded::PREFIX.as_bytes())))
+        .await?
+        .records;
+    let (members, own) = (store.members(true).await?, key_of(store.member_id()));
+    let former =
+        stored.iter().filter(|it| members.iter().all(|member| it.key() != key_of(member.id)));
+    let mut success: Vec<_> = former
+        .map(|it| {
+            Operation::DeleteRange(DeleteRange {
+                range: KeyRange::Single(it.key().to_vec().into()),
+                previous: false,
+            })
+        })
+        .collect();
+    if !stored.iter().any(|it| it.key() == own && it.value() == encoded.as_bytes()) {
+        success.push(Operation::Put(Put {
+            key: own.into(),
+            value: encoded.to_owned().into(),
+            lease: 0,
+            previous: false,
+            ignore_value: false,
+            ignore_lease: false,
+        }));
+    }
+    store.transact(Transaction { success, ..Transaction::default() }).await.map(drop)
 }
 
 #[cfg(test)]
@@ -99,7 +132,7 @@ mod tests {
     #[test]
     fn every_name_is_a_flag() {
         let flags = crate::cli::parse_serve(&["mainstay".into()]).unwrap();
-        for name in [&VALUES[..], &SETS, &FILES, &DEFAULTS].concat() {
+        for name in recorded::names().chain(DEFAULTS) {
             assert!(flags.values.contains_key(name), "{name}");
         }
     }

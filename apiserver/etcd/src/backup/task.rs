@@ -1,0 +1,364 @@
+//! The task that takes a member's backups, and tells its archive the history.
+
+use std::cell::Cell;
+use std::collections::BTreeSet;
+use std::io::{self, Write as _};
+use std::time::Duration;
+
+use mainstay_bbolt::keys::Keys;
+use mainstay_engine::Store;
+use mainstay_engine::log::frame::payload_crc;
+use mainstay_engine::runtime::disk::lineage::Origin;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{blocking, memory, run_blocking, timer};
+use mainstay_location::Upload;
+use time::OffsetDateTime;
+
+use super::rounds::{Rounds, Step};
+use super::{Backup, Backups, History, Inventory, Record, history, inventory};
+use crate::archive::{self, BackupLink};
+use crate::{EtcdServerOptions, limits, metrics, snapshot_file};
+
+pub(super) struct Task<'a> {
+    pub(super) backups: &'a Backups,
+    pub(super) link: Option<&'a BackupLink>,
+    pub(super) store: &'a Store,
+    pub(super) options: &'a EtcdServerOptions,
+    pub(super) shutdown: &'a Shutdown,
+}
+
+/// What the task knows about one history. Times are monotonic.
+struct Progress {
+    history: Option<u64>,
+    rounds: Rounds,
+    /// When the archive may next request a backup, and the pause before that.
+    request_from: Duration,
+    spacing: Duration,
+    /// Whether the last attempt to confirm the history has failed.
+    has_failed: bool,
+    /// Whether the archive's request has yet to be met, because its backup has failed.
+    is_request_open: bool,
+}
+
+impl Task<'_> {
+    pub(super) async fn run(&self) {
+        while !snapshot_file::has_quorum(self.store).await {
+            timer::sleep(limits::BACKUP_QUORUM_CHECK).await;
+        }
+        let mut progress = self.begin(None);
+        loop {
+            match self.step(&mut progress).await {
+                Ok(wait) => _ = timer::timeout(wait, self.requested(&progress)).await,
+                Err(error) => {
+                    tracing::error!(%error, "backup to {} failed", self.backups.location);
+                    metrics::of_server().backup_failures.add(1);
+                    let blocks_archive = self.link.is_some_and(|link| !link.has_archive());
+                    metrics::archive().failures.add(blocks_archive.into());
+                    let pause =
+                        if blocks_archive { limits::ARCHIVE_SEAL } else { limits::BACKUP_RETRY };
+                    timer::sleep(self.backups.interval.min(pause)).await;
+                }
+            }
+        }
+    }
+
+    fn begin(&self, history: Option<u64>) -> Progress {
+        let rounds = Rounds::new(self.backups.interval, self.flags());
+        Progress {
+            history,
+            rounds,
+            request_from: Duration::ZERO,
+            spacing: Duration::ZERO,
+            has_failed: false,
+            is_request_open: false,
+        }
+    }
+
+    /// The checksum by which a member knows whether another's backup can take the place of its own.
+    fn flags(&self) -> u32 {
+        let Backups { location, keys_of, settings, .. } = self.backups;
+        let keys = location.codec().public_keys().join(",");
+        payload_crc(
+            format!("{keys} {} {} {settings}", keys_of.is_some(), self.link.is_some()).as_bytes(),
+        )
+    }
+
+    fn is_requested(&self, progress: &Progress) -> bool {
+        self.link.is_some_and(BackupLink::needs_backup) && monotonic() >= progress.request_from
+    }
+
+    /// Resolves when the archive needs a backup or another history.
+    async fn requested(&self, progress: &Progress) {
+        let Some(link) = self.link else { return std::future::pending().await };
+        loop {
+            timer::sleep(limits::ARCHIVE_SAMPLE).await;
+            let has_changed = progress.history.is_some_and(|id| {
+                id != metrics::of_server().history.get() || link.diverged_from().is_some()
+            });
+            if has_changed || self.is_requested(progress) {
+                return;
+            }
+        }
+    }
+
+    /// Lists the location, and takes a backup if one is due. Returns the time until the next step.
+    async fn step(&self, progress: &mut Progress) -> io::Result<Duration> {
+        if !snapshot_file::has_quorum(self.store).await {
+            return Err(io::Error::other("no quorum confirms that this member is up to date"));
+        }
+        let location = self.backups.location.clone();
+        let inventory = run_blocking(move || Inventory::read(&location)).await??;
+        let history = match self.update_history(&inventory, false).await {
+            // An election must not lead to a backup that belongs to no history.
+            Err(error) if !std::mem::replace(&mut progress.has_failed, true) => return Err(error),
+            updated => updated.ok(),
+        };
+        progress.has_failed = history.is_none();
+        let id = history.map(|history| history.id);
+        if progress.history != id {
+            *progress = self.begin(id);
+            if let Some(history) = history {
+                self.enter(inventory, history).await?;
+                return Ok(Duration::ZERO);
+            }
+        }
+        let recorded = id.into_iter().flat_map(|id| inventory.of(id));
+        let verified: Vec<_> = recorded
+            .filter(|(_, record)| record.is_verified)
+            .map(|(one, record)| (one.time, record))
+            .collect();
+        let (seen, is_requested) =
+            (progress.rounds.current(), progress.is_request_open || self.is_requested(progress));
+        if let (None, Some((time, _))) = (seen, verified.last()) {
+            record_success(now().min(*time));
+        }
+        match progress.rounds.next(&verified, is_requested, monotonic(), now()) {
+            Step::Take { round } => {
+                progress.is_request_open = is_requested;
+                let recorded = self.take(inventory, id, round).await?;
+                progress.is_request_open = false;
+                progress.spacing = match is_requested {
+                    true => (progress.spacing * limits::ARCHIVE_BACKUP_SPACING_FACTOR)
+                        .max(limits::ARCHIVE_BACKUP_SPACING),
+                    false => Duration::ZERO,
+                };
+                progress.request_from = monotonic() + progress.spacing;
+                let Some(time) = recorded else { return Ok(self.backups.interval) };
+                progress.rounds.taken(round, time, monotonic());
+                Ok(Duration::ZERO)
+            }
+            Step::Wait(wait) => {
+                if let Some(history) =
+                    history.filter(|_| seen.is_some() && seen != progress.rounds.current())
+                {
+                    record_success(now());
+                    progress.spacing = Duration::ZERO;
+                    self.link.into_iter().for_each(BackupLink::begin_segment);
+                    let prune = self.pruning().await?;
+                    run_blocking(move || {
+                        report_other_histories(&inventory, &history);
+                        prune(history.id);
+                    })
+                    .await?;
+                }
+                Ok(wait)
+            }
+        }
+    }
+
+    /// Lets the archive start in `history`, and waits for that, so that the next backup leads into it.
+    async fn enter(&self, inventory: Inventory, history: History) -> io::Result<()> {
+        if let Some(link) = self.link {
+            link.set_history(history.id);
+            let started = async {
+                while !link.has_archive() && link.diverged_from().is_none() {
+                    timer::sleep(limits::ARCHIVE_DURABLE_WAIT).await;
+                }
+            };
+            timer::timeout(limits::ARCHIVE_START, started).await;
+        }
+        run_blocking(move || report_other_histories(&inventory, &history)).await
+    }
+
+    /// Returns the store's history, which is a new one if the store turns out to be a copy. With
+    /// `claims_name`, it records the time of the next backup, which makes its name unique among the members.
+    async fn update_history(
+        &self,
+        inventory: &Inventory,
+        claims_name: bool,
+    ) -> io::Result<History> {
+        let updating = async {
+            let directory = history::sole_directory(self.store).await;
+            let diverged_from = self.link.and_then(BackupLink::diverged_from);
+            let begun = Cell::new(None);
+            let change = |mut history: History| {
+                let is_copy = history
+                    .directory
+                    .zip(directory)
+                    .is_some_and(|(old, new)| old.0 == new.0 && old != new);
+                if is_copy
+                    || diverged_from == Some(history.id)
+                    || inventory.of(history.id).any(|(one, _)| one.time > history.last_backup)
+                {
+                    history = history.child(Origin::OlderCopy)?;
+                    begun.set(Some(history.id));
+                }
+                if claims_name {
+                    let time = now().max(history.last_backup + 1);
+                    history.last_backup = inventory.free_time(self.store.cluster_id(), time);
+                }
+                Ok(History { directory, ..history })
+            };
+            let history = history::update(self.store, change).await?;
+            if self.link.is_some() && begun.get() == Some(history.id) {
+                metrics::archive().gap_seconds.set(now().try_into().unwrap_or(0));
+                tracing::error!(
+                    "the WAL archive has a gap: the data directory is a copy, so history {:016x} begins",
+                    history.id
+                );
+            }
+            Ok(history)
+        };
+        let updated: Option<io::Result<History>> =
+            timer::timeout(limits::HISTORY_WAIT, updating).await;
+        updated.unwrap_or(Err(io::ErrorKind::TimedOut.into()))
+    }
+
+    /// Writes a backup. Returns the time in its name, if it has a record. A store that refuses writes
+    /// needs a backup most, so that is then taken without one.
+    async fn take(
+        &self,
+        inventory: Inventory,
+        id: Option<u64>,
+        round: u64,
+    ) -> io::Result<Option<i64>> {
+        let (store, flags) = (self.store, self.flags());
+        let history = self.update_history(&inventory, true).await;
+        let warn = |error: &io::Error| tracing::warn!(%error, "the store cannot record its next backup, which will therefore never be deleted");
+        let history = history.inspect_err(warn).ok();
+        let id = history.map(|history| history.id).or(id);
+        let time = history
+            .map_or_else(|| inventory.free_time(store.cluster_id(), now()), |one| one.last_backup);
+        let name = inventory::file_name(store.cluster_id(), time, id)?
+            + inventory.location.codec().suffix();
+        let draft = format!(".mainstay-{:016x}-{:016x}.part", id.unwrap_or(0), store.member_id());
+        let start = self
+            .link
+            .and_then(BackupLink::before_backup)
+            .filter(|(archive, _)| archive.history == id);
+        let keys = match self.backups.keys_of.clone() {
+            Some(data_dir) => blocking(move || Keys::of_data_directory(&data_dir)).await?,
+            None => Keys::default(),
+        };
+        let contents = snapshot_file::File::with_quorum(store, self.options, &keys).await;
+        let contents = contents.map_err(|status| io::Error::other(status.message))?;
+        let (revision, retention, shutdown) =
+            (contents.revision, self.backups.retention, self.shutdown.clone());
+        let base = self.link.zip(start).map(|(link, start)| link.after_backup(start, revision));
+        let prune = self.pruning().await?;
+        run_blocking(move || {
+            let file = inventory.location.join(&name);
+            let upload = || write(contents, file.create(&draft)?, &shutdown);
+            match &history {
+                Some(history) => {
+                    report_other_histories(&inventory, history);
+                    let record =
+                        Record { history: history.id, revision, is_verified: false, round, flags };
+                    inventory.add(history, (&name, record), &draft, upload)?;
+                }
+                None => upload()?,
+            }
+            // An older backup is not superseded while only it leads into the archive.
+            if base.is_none_or(|base| base.record(&file))
+                && let Some(history) = history
+            {
+                let found = Inventory::read(&inventory.location);
+                if let Err(error) = found.and_then(|found| found.retain(history.id, retention)) {
+                    tracing::error!(%error, "the retention of backups failed");
+                    metrics::of_server().backup_failures.add(1);
+                }
+                prune(history.id);
+            }
+            record_success(now());
+            tracing::info!("backup of revision {revision} written to {file}");
+            Ok(history.map(|_| time))
+        })
+        .await?
+    }
+
+    /// Returns a blocking function that deletes the expired parts of a history's archives.
+    async fn pruning(&self) -> io::Result<impl FnOnce(u64) + Send + use<>> {
+        let (location, own) = (self.backups.location.clone(), self.store.member_id());
+        let members = self.store.members(false).await.map_err(io::Error::other)?;
+        let others = members.iter().map(|member| member.id).filter(|id| *id != own);
+        let writers: Vec<u64> = others.chain(self.link.map(|_| own)).collect();
+        Ok(move |history| {
+            if let Err(error) = archive::prune(&location, history, own, &writers) {
+                tracing::warn!(%error, "expired parts of the WAL archive cannot be deleted");
+            }
+        })
+    }
+}
+
+/// Raises an alert while the location has backups of data that this store seems to have lost. Blocks.
+fn report_other_histories(inventory: &Inventory, history: &History) {
+    let mut others: BTreeSet<_> = inventory.backups.iter().map(|backup| backup.history).collect();
+    let count = others.len();
+    // A drill on a copy of this store leaves a history that descends from this one.
+    let is_related = |id| {
+        let ancestors = std::iter::successors(id, |id| inventory.history(*id)?.lineage.parent);
+        ancestors.take(count + 1).any(|id| id == history.id)
+    };
+    others.retain(|id| match history.lineage.origin {
+        Origin::Empty => !is_related(*id),
+        Origin::OlderCopy => *id == history.lineage.parent,
+        _ => false,
+    });
+    let lost: Vec<&Backup> =
+        inventory.backups.iter().filter(|one| others.contains(&one.history)).collect();
+    metrics::of_server().backups_of_other_history.set(lost.len() as u64);
+    if let Some(newest) = lost.last() {
+        tracing::error!(
+            "this store {}, and {} has {} backups of another history, the newest being {}. They are \
+             never deleted. If data was lost, restore from them; otherwise move them away",
+            history.lineage.origin,
+            inventory.location,
+            lost.len(),
+            newest.name
+        );
+    }
+}
+
+/// Blocks. `contents` keeps overwritten values in memory, so a slow upload must not go on at any price.
+fn write(
+    mut contents: snapshot_file::File,
+    mut upload: Upload,
+    shutdown: &Shutdown,
+) -> io::Result<()> {
+    let used_before = memory::used_bytes();
+    while let Some((rest, piece)) = contents.next() {
+        if shutdown.is_requested() {
+            return Err(io::ErrorKind::Interrupted.into());
+        }
+        if crate::snapshot::has_filled_memory(used_before) {
+            return Err(io::Error::other(
+                "it is too slow: the values that were overwritten meanwhile fill --max-memory-bytes",
+            ));
+        }
+        upload.write_all(&piece)?;
+        contents = rest;
+    }
+    upload.finish()
+}
+
+fn record_success(time: i64) {
+    metrics::of_server().backup_seconds.set(time.try_into().unwrap_or(0));
+}
+
+fn now() -> i64 {
+    OffsetDateTime::from(timer::wall_clock()).unix_timestamp()
+}
+
+fn monotonic() -> Duration {
+    Duration::from_millis(timer::monotonic_ms())
+}

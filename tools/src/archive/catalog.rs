@@ -1,0 +1,171 @@
+//! The histories at a location, and the choice of one. This reads names and descriptions, and no data.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use clap::Args;
+use mainstay_engine::Revision;
+use mainstay_etcd::archive::Archive;
+use mainstay_etcd::backup::{Backup, Inventory};
+use mainstay_location::{Kind, Location};
+
+use super::{Copies, format_time};
+use crate::failure::Failure;
+use crate::location::Decryption;
+
+#[derive(Args)]
+pub(crate) struct SourceFlags {
+    #[command(flatten)]
+    pub(crate) decryption: Decryption,
+    /// Where the backups are of several histories, the ID of the one to use, or its first digits.
+    /// `mainstayctl archive` lists them
+    #[arg(long = "history", value_name = "ID")]
+    pub(crate) history_id: Option<String>,
+}
+
+pub(crate) struct Catalog {
+    /// Every backup in it has a history. One that names none goes by its archive, or its cluster ID.
+    pub(crate) inventory: Inventory,
+    /// The archives to read, with their histories.
+    pub(super) archives: Vec<(u64, Archive)>,
+    /// Whether the user has named one archive instead of the location.
+    pub(super) is_one_archive: bool,
+}
+
+impl SourceFlags {
+    /// Lists a backup location, or one archive in it.
+    pub(crate) fn catalog(&self, text: &Path) -> Result<Catalog, Failure> {
+        let given = self.decryption.location(text)?;
+        let failed = Failure::at("reading", &given);
+        if given.kind().map_err(&failed)? == Kind::File {
+            return Err(Failure::other(format!(
+                "{given} is a file: give the server's --backup-dir, which has the backups and the archive"
+            )));
+        }
+        let given = given.canonical().map_err(&failed)?;
+        let is_one_archive = Archive::at(&given).is_some();
+        let location = if is_one_archive { given.parent() } else { given.clone() };
+        let mut catalog = Catalog { is_one_archive, ..Catalog::read(&location)? };
+        catalog
+            .archives
+            .retain(|(_, archive)| !is_one_archive || archive.path.name() == given.name());
+        if catalog.histories().is_empty() {
+            return Err(Failure::other(format!(
+                "{given} has no WAL archive and no backup. A server writes them to its --backup-dir"
+            )));
+        }
+        Ok(catalog)
+    }
+
+    /// Opens the history that `--history` names, or else the only one.
+    pub(crate) fn choose(&self, catalog: &Catalog) -> Result<Copies, Failure> {
+        let mut ids = catalog.histories();
+        ids.retain(|id| self.admits(*id));
+        match (Vec::from_iter(ids).as_slice(), &self.history_id) {
+            ([id], _) => Copies::open(catalog, *id),
+            (_, Some(_)) => Err(Failure::other(format!(
+                "--history must name one of these:{}",
+                catalog.describe()
+            ))),
+            (_, None) => Err(Failure::other(format!(
+                "{} has backups or archives of different histories. Choose one with --history:{}",
+                catalog.inventory.location,
+                catalog.describe()
+            ))),
+        }
+    }
+
+    /// Whether `--history` is absent, or matches this ID.
+    pub(crate) fn admits(&self, id: u64) -> bool {
+        self.history_id
+            .as_ref()
+            .is_none_or(|digits| format!("{id:016x}").starts_with(&digits.to_lowercase()))
+    }
+}
+
+impl Catalog {
+    pub(crate) fn read(location: &Location) -> Result<Catalog, Failure> {
+        let failed = Failure::at("reading", location);
+        let (listed, mut archives) = (Inventory::read(location).map_err(&failed)?, Vec::new());
+        let mut inventory = listed.clone();
+        for archive in &listed.archives {
+            if let Some(id) = archive.history {
+                archives.push((id, archive.clone()));
+                continue;
+            }
+            let listing = archive.listing().map_err(&failed)?;
+            let recorded = listing.history(&listed).map_err(&failed)?;
+            // In an earlier layout, another member's backups may have displaced all of this archive's.
+            let of_cluster =
+                listed.backups.iter().filter(|one| one.cluster_id == archive.cluster_id);
+            let ids: BTreeSet<_> = of_cluster.map(|one| one.history).collect();
+            let only = ids.first().copied().flatten().filter(|_| ids.len() == 1);
+            let id = recorded.or(only).unwrap_or(archive.cluster_id);
+            let continued: BTreeSet<_> =
+                listing.backups(&listed).map(|(_, one)| &one.name).collect();
+            for backup in inventory.backups.iter_mut().filter(|one| continued.contains(&one.name)) {
+                backup.history.get_or_insert(id);
+            }
+            archives.push((id, archive.clone()));
+        }
+        for backup in &mut inventory.backups {
+            backup.history.get_or_insert(backup.cluster_id);
+        }
+        Ok(Catalog { inventory, archives, is_one_archive: false })
+    }
+
+    pub(crate) fn histories(&self) -> BTreeSet<u64> {
+        let of_backups = self.inventory.backups.iter().filter_map(|backup| backup.history);
+        of_backups
+            .filter(|_| !self.is_one_archive)
+            .chain(self.archives.iter().map(|(id, _)| *id))
+            .collect()
+    }
+
+    /// Oldest first.
+    pub(super) fn backups_of(&self, history: u64) -> Vec<Backup> {
+        self.inventory
+            .backups
+            .iter()
+            .filter(|backup| backup.history == Some(history))
+            .cloned()
+            .collect()
+    }
+
+    /// The highest revision that any history is known to have used. In a bucket, names suffice for that.
+    pub(crate) fn highest_revision(&self) -> Revision {
+        let ends =
+            self.inventory.archives.iter().filter_map(|archive| archive.listing().ok()?.end().0);
+        ends.map(|end| end.revision).fold(self.inventory.highest_revision(), Revision::max)
+    }
+
+    /// A line for each history, with its times, its size and its origin.
+    pub(crate) fn describe(&self) -> String {
+        let mut histories =
+            Vec::from_iter(self.histories().into_iter().map(|id| (id, self.backups_of(id))));
+        histories.sort_by_key(|(_, backups)| backups.first().map(|backup| backup.time));
+        let line = |(id, backups): &(u64, Vec<Backup>)| {
+            let content = backups.first().zip(backups.last()).map_or(
+                "no backup".to_owned(),
+                |(first, newest)| {
+                    let [from, to] = [first, newest].map(|backup| format_time(backup.time * 1000));
+                    format!(
+                        "{} backup(s) from {from} to {to}, the newest with {} bytes",
+                        backups.len(),
+                        newest.bytes
+                    )
+                },
+            );
+            let origin = self.inventory.history(*id).map_or(
+                "its origin is not recorded".to_owned(),
+                |history| {
+                    let parent =
+                        history.lineage.parent.map(|id| format!(", out of history {id:016x}"));
+                    format!("the store {}{}", history.lineage.origin, parent.unwrap_or_default())
+                },
+            );
+            format!("\n  history {id:016x}: {content}; {origin}")
+        };
+        histories.iter().map(line).collect()
+    }
+}

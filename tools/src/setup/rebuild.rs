@@ -1,0 +1,118 @@
+//! Carries a cluster's settings from a backup to `init`, in a file of the restored data directory.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::{fs, io};
+
+use mainstay_engine::runtime::disk::lineage::{self, Origin};
+use mainstay_join::protocol::Settings;
+use mainstay_join::recorded::{self, BACKUP, FILES};
+use mainstay_location::Location;
+use mainstay_net::atomic_file;
+
+use super::machine::{CONFIG_FILE, Machine};
+use crate::failure::Failure;
+
+const FILE: &str = "restored-settings.json";
+
+/// The members' records in a backup, by key, the newest last.
+#[derive(Default)]
+pub(crate) struct RecordedSettings(Vec<(Vec<u8>, Settings)>);
+
+impl RecordedSettings {
+    /// Takes the versions of all keys in the order of their revisions.
+    pub(crate) fn observe(&mut self, key: &[u8], value: &[u8]) {
+        if key.starts_with(recorded::PREFIX.as_bytes()) {
+            self.0.retain(|(known, _)| known != key);
+            self.0.extend(recorded::decode(value).map(|settings| (key.to_vec(), settings)));
+        }
+    }
+
+    /// Writes the newest record, with the names of all. The backup settings are included only if they
+    /// name `source`: whoever restores from a copy of the backups must not write to the original.
+    pub(crate) fn leave_for_init(&self, data_dir: &Path, source: &Location) -> Result<(), Failure> {
+        let records = || self.0.iter().rev().map(|(_, settings)| settings);
+        let Some(mut settings) = records().next().cloned() else { return Ok(()) };
+        let names: BTreeSet<_> =
+            records().filter_map(|it| it.get("tls-san")).flat_map(|list| list.split(',')).collect();
+        settings.insert("tls-san".to_owned(), Vec::from_iter(names).join(","));
+        let resolved = |location: &Location| Some(location.canonical().ok()?.to_string());
+        let is_source = |text: &String| {
+            Location::parse(text.as_ref())
+                .ok()
+                .and_then(|it| resolved(&it))
+                .is_some_and(|it| Some(it) == resolved(source))
+        };
+        let writer = records().find(|it| it.get("backup-dir").is_some_and(is_source));
+        settings.retain(|name, _| !BACKUP.contains(&name.as_str()));
+        settings.extend(
+            writer
+                .cloned()
+                .into_iter()
+                .flatten()
+                .filter(|(name, _)| BACKUP.contains(&name.as_str())),
+        );
+        if let (None, Some(original)) = (writer, records().find_map(|it| it.get("backup-dir"))) {
+            eprintln!(
+                "note: the cluster's backup-dir was {original:?}. This restore is from another place, so `mainstayctl init` will not set it"
+            );
+        }
+        let path = data_dir.join(FILE);
+        atomic_file::replace(&path, &recorded::encode(settings), 0o600, |_| Ok(()))
+            .map_err(Failure::file("writing", &path))
+    }
+}
+
+/// Gives a machine with restored data the settings that it lacks, or names those that are unknown.
+pub(super) fn adopt(machine: &mut Machine, is_member: bool) -> Result<(), Failure> {
+    let path = machine.data_dir.join(FILE);
+    let settings = match fs::read(&path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            return if is_member { Ok(()) } else { check_without_record(machine) };
+        }
+        read => recorded::decode(&read.map_err(Failure::file("reading", &path))?),
+    };
+    let settings = settings.ok_or_else(|| {
+        Failure::other(format!("{} is damaged, or of a later release", path.display()))
+    })?;
+    for name in machine.adopt(settings)? {
+        println!("From the backup: {name}: {:?}", machine.config.get(&name).unwrap_or_default());
+    }
+    let missing = |name: &&str| {
+        let file = machine.config.get(name).filter(|file| !machine.data_dir.join(file).exists())?;
+        Some(format!("\n  {name}: {file:?}"))
+    };
+    let missing: String = FILES.iter().filter_map(missing).collect();
+    if !missing.is_empty() {
+        return Err(Failure::other(format!(
+            "the cluster needs files that no backup has. Copy them here, or name other paths in {CONFIG_FILE}:{missing}"
+        )));
+    }
+    if machine.config.get("backup-dir").is_none() {
+        eprintln!(
+            "warning: this cluster takes no backups until you set backup-dir in {CONFIG_FILE}"
+        );
+    }
+    Ok(())
+}
+
+/// Whether the data comes from `restore`, and has had no backup since.
+pub(super) fn is_restored(machine: &Machine) -> bool {
+    let noted = lineage::read(&machine.data_dir.join("member")).ok().flatten();
+    noted.is_some_and(|it| it.origin == Origin::Restored)
+}
+
+fn check_without_record(machine: &Machine) -> Result<(), Failure> {
+    if !is_restored(machine) || machine.config.get("service-cluster-ip-range").is_some() {
+        return Ok(());
+    }
+    Err(Failure::other(format!(
+        "the restored backup does not have the cluster's settings. Give its --service-cluster-ip-range and \
+         any --tls-san, and put backup-dir and its other settings into {CONFIG_FILE}"
+    )))
+}
+
+/// Called once the settings are in the configuration, where the operator may change them from now on.
+pub(super) fn finish(machine: &Machine) {
+    let _absent = fs::remove_file(machine.data_dir.join(FILE));
+}

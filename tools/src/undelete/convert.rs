@@ -1,0 +1,86 @@
+//! Converts an object whose stored version is no longer served, as the server would have on a read.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use http::Method;
+use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_json::{Value, json};
+
+use super::api::{Api, Error};
+use super::plan::{Item, list, text};
+use crate::kube_client::KubeClient;
+
+/// Returns the object to create, and the query of that request.
+pub(super) fn served_form(api: &Api, item: &Item) -> Result<(Value, &'static str), Error> {
+    let ((served, row), stored, mut new) =
+        (api.served(item.kind())?, item.kind().0, item.new.clone());
+    if served == stored {
+        return Ok((new, ""));
+    }
+    let name = format!("{}.{}", text(&row["name"]), served.split('/').next().unwrap_or_default());
+    let definition =
+        api.get(&format!("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{name}"))?;
+    let conversion = definition.as_ref().map(|definition| &definition["spec"]["conversion"]);
+    if let Some(conversion) = conversion.filter(|conversion| conversion["strategy"] == "Webhook") {
+        let converted = call_webhook(api, &conversion["webhook"], item, &served).map_err(|reason| {
+            Error::Other(format!(
+                "it was stored as {stored}, and its conversion webhook fails: {reason}. Repair that, or serve {stored} again"
+            ))
+        })?;
+        return Ok((converted, ""));
+    }
+    new["apiVersion"] = served.as_str().into();
+    // The versions of a built-in kind may have different fields, and none must be dropped unnoticed.
+    Ok((new, if definition.is_some() { "" } else { "?fieldValidation=Strict" }))
+}
+
+fn call_webhook(api: &Api, webhook: &Value, item: &Item, served: &str) -> Result<Value, String> {
+    let version = list(&webhook["conversionReviewVersions"])
+        .map(text)
+        .find(|it| ["v1", "v1beta1"].contains(it));
+    let review = json!({
+        "apiVersion": format!("apiextensions.k8s.io/{}", version.unwrap_or("v1")), "kind": "ConversionReview",
+        "request": {"uid": item.uid(), "desiredAPIVersion": served, "objects": [item.old]},
+    });
+    let (client, service) = (&webhook["clientConfig"], &webhook["clientConfig"]["service"]);
+    let reviewed = match client["url"].as_str() {
+        Some(url) => {
+            let authorities = client["caBundle"].as_str().and_then(|pem| STANDARD.decode(pem).ok());
+            let client = KubeClient::new(Endpoint {
+                url: url.to_owned(),
+                authorities,
+                ..Endpoint::default()
+            })?;
+            let end = if url.ends_with('/') { "/" } else { "" };
+            client
+                .send(Method::POST, end, Some(&review.to_string()))
+                .map_err(|error| error.to_string())?
+                .into_body()
+        }
+        // This machine may be outside the cluster's network.
+        None => {
+            let [namespace, name, path] =
+                ["namespace", "name", "path"].map(|field| text(&service[field]));
+            let path = format!(
+                "/api/v1/namespaces/{namespace}/services/https:{name}:{}/proxy/{}",
+                service["port"],
+                path.trim_start_matches('/')
+            );
+            api.send(Method::POST, &path, &review).map_err(|error| error.to_string())?
+        }
+    };
+    let response = &reviewed["response"];
+    let is_converted = |object: &&Value| {
+        response["result"]["status"] == "Success"
+            && object["apiVersion"] == served
+            && object["kind"] == item.kind().1
+            && ["name", "namespace", "uid"]
+                .into_iter()
+                .all(|field| object["metadata"][field] == item.old["metadata"][field])
+    };
+    let converted =
+        list(&response["convertedObjects"]).find(is_converted).and_then(Value::as_object);
+    let refusal =
+        || format!("it did not return the object: {:?}", text(&response["result"]["message"]));
+    Ok(Item::of(converted.ok_or_else(refusal)?.clone()).new)
+}

@@ -1,0 +1,71 @@
+//! What cannot come back as it was, beyond the uid and the creation time of every object.
+
+use super::api::{Api, Error};
+use super::plan::{Item, list, text};
+
+/// Sentences that follow the object's name. They are found before it is created.
+pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
+    let (spec, status, mut found) = (&item.old["spec"], &item.old["status"], Vec::new());
+    let get = |kind, name| match api.path(kind, "", name) {
+        Err(Error::NotServed(_)) => Ok(None),
+        path => api.get(&path?),
+    };
+    let (served, _) = api.served(item.kind())?;
+    if served != item.kind().0 {
+        found.push(format!("comes back as {served}, since {} is no longer served", item.kind().0));
+    }
+    match item.kind() {
+        ("batch/v1", "Job") if !item.is_finished_job() => {
+            let [succeeded, failed] =
+                ["succeeded", "failed"].map(|name| status[name].as_i64().unwrap_or(0));
+            found.push(format!("loses its progress ({succeeded} succeeded, {failed} failed), and runs again from the start"));
+        }
+        ("batch/v1", "CronJob") if !status["lastScheduleTime"].is_null() => {
+            found.push(
+                "loses the time of its last run, and does not make up for missed ones".to_owned(),
+            );
+        }
+        ("v1", "PersistentVolumeClaim") if !text(&spec["volumeName"]).is_empty() => {
+            let name = text(&spec["volumeName"]);
+            found.push(match get(("v1", "PersistentVolume"), name)?.filter(|it| it["metadata"]["deletionTimestamp"].is_null()) {
+                None => format!("has lost its volume {name:?}, which was deleted. The claim stays pending until you restore that, or replace the claim"),
+                Some(volume) if volume["spec"]["persistentVolumeReclaimPolicy"] != "Retain" => {
+                    format!("may lose its volume {name:?}, whose reclaim policy is not Retain. Change that, and remove the volume's spec.claimRef.uid")
+                }
+                Some(_) => format!("is bound again once you remove spec.claimRef.uid from the volume {name:?}"),
+            });
+        }
+        ("v1", "Pod") => {
+            if spec["nodeName"] != item.new["spec"]["nodeName"] {
+                found.push(format!("was on the node {}, and is scheduled anew", spec["nodeName"]));
+            }
+            if list(&spec["volumes"])
+                .any(|it| !it["emptyDir"].is_null() || !it["ephemeral"].is_null())
+            {
+                found.push("has lost the data of its emptyDir and ephemeral volumes".to_owned());
+            }
+            if list(&spec["ephemeralContainers"]).next().is_some() {
+                found.push("loses its ephemeral containers".to_owned());
+            }
+        }
+        ("v1", "Secret") if item.old["type"] == "kubernetes.io/service-account-token" => {
+            found.push("gets a new token, and the old one stays invalid".to_owned());
+        }
+        ("v1", "Service") => {
+            for address in list(&spec["clusterIPs"]).map(text).filter(|address| *address != "None")
+            {
+                if get(("networking.k8s.io/v1", "IPAddress"), address)?.is_some() {
+                    found.push(format!("loses its address {address}, which is taken"));
+                }
+            }
+            if list(&status["loadBalancer"]["ingress"]).next().is_some() {
+                found.push("gets a new load balancer, whose address may differ".to_owned());
+            }
+        }
+        (_, "ResourceClaim") if item.new["status"].is_null() && !status["allocation"].is_null() => {
+            found.push("loses its devices, and is allocated anew".to_owned());
+        }
+        _ => {}
+    }
+    Ok(found)
+}
