@@ -230,5 +230,33 @@ for name in "${members[@]}"; do follow "$name" "Replace a member" 2; done
 grow "Rebuild from a backup"
 add_replica
 first_pod_still_runs
+
+section "The members are erased, and the cluster is rebuilt from a bucket and its key"
+mkdir -p objects/backups
+on worker env HOME="$work" MINIO_ROOT_USER=user MINIO_ROOT_PASSWORD=password MINIO_UPDATE=off MINIO_BROWSER=off \
+    setsid -f "$(command -v minio)" server "$work/objects" --address "$network.4:9000" >worker/log/minio.log 2>&1
+age-keygen -o backup.key
+credentials=(AWS_ACCESS_KEY_ID=user AWS_SECRET_ACCESS_KEY=password "AWS_ENDPOINT_URL=http://$network.4:9000")
+printf '%s\n' "${credentials[@]}" >environment
+for name in "${members[@]}"; do at "$name" install -m 0600 environment /etc/mainstay; done
+at one sed -i "s|^backup-dir: .*|backup-dir: s3://backups/production\nbackup-archive: true\nbackup-encrypt-to: $(age-keygen -y backup.key)|" /etc/mainstay/mainstay.yaml
+at one systemctl restart mainstay
+from_bucket() { at one env "${credentials[@]}" mainstayctl "$@" s3://backups/production --identity backup.key; }
+retry 120 from_bucket archive
+retry 60 admin create configmap last
+retry 120 from_bucket history --object configmap/last --backup-dir
+cp "$project/tools/packaging/mainstay.yaml" packaged.yaml
+for name in "${members[@]}"; do
+    at "$name" sh -ec 'systemctl stop mainstay mainstay-node.target; cp packaged.yaml /etc/mainstay/mainstay.yaml
+        rm -rf /var/lib/mainstay /var/lib/mainstay.* /var/backups/mainstay/* /var/lib/mainstay-node/*.kubeconfig /var/lib/mainstay-node/*.flags'
+done
+variables+="; export ${credentials[*]}"
+grow "Rebuild from a bucket"
+admin get configmap last
+add_replica
+first_pod_still_runs
+has_backed_up() { through=$1 admin get --raw /metrics | grep '^mainstay_backup_last_success_timestamp_seconds [1-9]'; }
+for name in "${members[@]}"; do retry 120 has_backed_up "$name"; done
+show from_bucket archive
 show admin get nodes,pods -o wide
 section "Done"

@@ -89,6 +89,7 @@ def check(server, key):
     print(f"{len(resources)} kinds")
 
 
-with contextlib.ExitStack() as stack:
-    directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="mainstay-kinds-"))
-    check(servers.start_mainstay(stack, directory, sys.argv[1], [f"--emulated-version={sys.argv[2]}"], "*,-serviceaccount,-root-ca-cert-publisher"), Key(directory, "root"))
+if __name__ == "__main__":
+    with contextlib.ExitStack() as stack:
+        directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="mainstay-kinds-"))
+        check(servers.start_mainstay(stack, directory, sys.argv[1], [f"--emulated-version={sys.argv[2]}"], "*,-serviceaccount,-root-ca-cert-publisher"), Key(directory, "root"))

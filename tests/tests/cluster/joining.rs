@@ -332,3 +332,50 @@ fn a_standalone_server_grows_and_the_recovery_runbooks_apply() {
     one.sees(2, 0);
     assert_eq!(one.etcdctl().ok(&["get", "early"]), "early\nkept\n");
 }
+
+#[test]
+fn of_simultaneous_joins_with_one_name_one_is_admitted() {
+    if !has_programs("joining with a token", PROGRAMS) {
+        return;
+    }
+    let [one, twins @ ..] = Machine::all("store", ["one", "twin", "twin", "twin"]);
+    let first = one.start("--cluster-init");
+    let invitation = one.invitation();
+    first.signal("STOP");
+    let admitted: Vec<_> = std::thread::scope(|scope| {
+        let starts = twins.each_ref().map(|twin| scope.spawn(|| twin.start(&invitation)));
+        wait_for("all have started", || twins.iter().all(|twin| twin.data().exists()));
+        first.signal("CONT");
+        let results = starts.into_iter().map(|start| start.join());
+        let check = |panic: Box<dyn std::any::Any + Send>| {
+            assert!(panic.downcast_ref::<String>().unwrap().contains("Choose another --name"))
+        };
+        results.filter_map(|result| result.map_err(check).ok()).collect()
+    });
+    assert_eq!(admitted.len(), 1);
+    one.sees(2, 0);
+}
+
+#[test]
+fn a_peer_port_that_the_cluster_cannot_reach_is_named_before_the_member_is_added() {
+    if !has_programs("joining with a token", PROGRAMS) {
+        return;
+    }
+    let ([one, two], closed) = (Machine::all("store", ["one", "two"]), free_port());
+    let _first = one.start("--cluster-init");
+    let flags =
+        format!("{} --initial-advertise-peer-urls=https://127.0.0.1:{closed}", one.invitation());
+    two.is_refused(&flags, &format!("open TCP port {closed}"));
+    one.sees(1, 0);
+}
+
+#[test]
+fn a_certificate_that_is_not_yet_valid_is_replaced() {
+    let (directory, now) = (Directory::new(), SystemTime::now());
+    let authority = MemberAuthority::create(directory.path(), now.into()).unwrap();
+    let [future, present, again] = [now + Duration::from_secs(86_400), now, now].map(|time| {
+        authority.issue(directory.path(), &[], time.into()).unwrap();
+        fs::read(directory.path().join("etcd-pki/peer.crt")).unwrap()
+    });
+    assert!(future != present && present == again);
+}

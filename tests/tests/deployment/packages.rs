@@ -47,6 +47,11 @@ fn the_debian_package_installs_and_serves_under_systemd() {
 }
 
 #[test]
+fn init_checks_the_machine_and_takes_the_settings_of_a_backup() {
+    script("init.sh", &PACKAGES, "ip kubectl");
+}
+
+#[test]
 fn the_image_serves_without_io_uring() {
     script("image.sh", &PACKAGES, NODE);
 }
@@ -69,7 +74,7 @@ fn the_production_guide_works_from_the_package() {
             "MAINSTAY_TEST_PRODUCTION is not set",
         );
     }
-    script("production.sh", &PACKAGES, &format!("{NODE} {SYSTEMD} etcdctl haproxy"));
+    script("production.sh", &PACKAGES, &format!("{NODE} {SYSTEMD} age etcdctl haproxy minio"));
 }
 
 #[test]

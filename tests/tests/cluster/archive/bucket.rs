@@ -38,7 +38,7 @@ fn backups_and_their_archive_restore_whole_although_requests_fail() {
     assert!(look_at(&s3.store("new", &[]).etcd) == look_at(&server.etcd));
     assert!(s3.has_seen("continuation-token"));
     s3.set_mode(Mode::Working);
-    assert_eq!(ctl("history late -o value --backup-dir"), "in the archive");
+    assert_eq!(ctl("history late -o value 2>/dev/null --backup-dir"), "in the archive");
     assert!(ctl("archive").contains("1 backup(s)"));
 }
 
@@ -103,6 +103,8 @@ fn one_backup_goes_encrypted_over_tls_and_age_reads_it() {
     for (script, expected) in [
         (&backup[..], "certificate"),
         (&trusting, "exists"),
+        (&trusting.replace("backups/one", "backups/new/"), "name a file"),
+        ("mainstayctl restore s3://backups/one/", "no backup"),
         ("mainstayctl restore s3://backups/one", "give the file with the private key"),
         (
             "age-keygen -o other; mainstayctl restore s3://backups/one --identity=other",
@@ -125,10 +127,34 @@ fn one_backup_goes_encrypted_over_tls_and_age_reads_it() {
     }
 }
 
+#[test]
+fn credentials_for_one_prefix_of_a_locked_bucket_back_up_and_restore() {
+    let Some(s3) = S3::start_restricted("a restricted bucket") else { return };
+    let server = s3.store("data", &["--backup-dir=s3://backups/production", "--backup-archive"]);
+    server.wait_for_log("backup of revision");
+    let backup = |to: &str| s3.run(&format!("mainstayctl backup --endpoints={} {to}", server.etcd));
+    assert!(backup("s3://backups/staging/one").unwrap_err().contains("AccessDenied"));
+    for prefix in ["s3://backups/production", "s3://backups/production/"] {
+        assert!(backup(prefix).unwrap_err().contains("name a file"));
+    }
+    let last =
+        (0..17).map(|number| put(&server.etcd, &number.to_string(), &"x".repeat(1 << 20))).max();
+    backup("s3://backups/production/manual.db").unwrap();
+    assert!(s3.has_seen("partNumber=2") && s3.has_seen("content-md5"));
+    wait_until_archived(&server.etcd, last.unwrap());
+    for (data, source) in [("a", "production --to-revision=latest"), ("b", "production/manual.db")]
+    {
+        s3.run(&format!("mainstayctl restore --data-dir={data} s3://backups/{source}")).unwrap();
+        assert!(look_at(&s3.store(data, &[]).etcd) == look_at(&server.etcd));
+    }
+    s3.run("mainstayctl archive s3://backups/production; mainstayctl history 1 --backup-dir=s3://backups/production").unwrap();
+}
+
 /// Prints how long the rebuild takes. `MAINSTAY_TEST_DRILL_KEYS` sets the size.
 #[test]
 fn a_cluster_that_loses_all_disks_comes_back_from_the_bucket_and_the_key() {
-    let Some(s3) = S3::start("the drill").filter(|_| has_programs("the drill", &["kubectl"]))
+    let Some(s3) =
+        S3::start_restricted("the drill").filter(|_| has_programs("the drill", &["kubectl"]))
     else {
         return;
     };

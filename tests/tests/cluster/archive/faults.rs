@@ -11,7 +11,8 @@ use mainstay_tests::migration::{look_at, refused, text, tool};
 use mainstay_tests::process::Mainstay;
 
 use super::{
-    Site, assert_refused, date, has_bytes, metric, restored, to_revision, wait_until_archived,
+    Site, assert_refused, date, has_bytes, history_of, metric, restored, to_revision,
+    wait_until_archived,
 };
 use crate::support::{copy_directory, files, flip_a_bit_of, get, id, marked, put, wait_for};
 
@@ -153,7 +154,8 @@ fn a_gap_is_named_and_a_new_archive_starts_after_it() {
     assert!(server.stop().success());
     let server = after_gap(3);
     assert_refused(&site.backups, &[&to_revision(after)], &["different histories"]);
-    let newest = site.files("base")[2].parent().unwrap().to_owned();
+    let is_new = |path: &std::path::PathBuf| text(path).contains(&history_of(&server.etcd));
+    let newest = site.files("base").into_iter().find(is_new).unwrap().parent().unwrap().to_owned();
     assert_eq!(restored(&newest, &to_revision(after)), look_at(&server.etcd));
 
     // Somebody makes room.

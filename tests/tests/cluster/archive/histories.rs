@@ -231,8 +231,7 @@ fn the_last_good_copy_of_every_history_restores_after_each_step() {
     }
 }
 
-/// The archive goes on through a forced new cluster. When another member's backup supersedes this member's, the
-/// only backup that the archive still continues is the old history's.
+/// The log goes on through a forced new cluster, and its archive must not.
 #[test]
 fn an_archive_never_passes_for_that_of_the_history_before_its_own() {
     if !has_etcdctl("histories of backups") {
@@ -249,6 +248,12 @@ fn an_archive_never_passes_for_that_of_the_history_before_its_own() {
     };
     let bases = model.site.files("base");
     assert!(bases.iter().any(|base| is_superseded(&base)), "{bases:?} {records:?}");
+    assert!(
+        bases
+            .iter()
+            .all(|base| is_superseded(&base)
+                == text(base.parent().unwrap()).contains(&model.current))
+    );
     bases.iter().filter(is_superseded).for_each(|base| fs::remove_file(base).unwrap());
     model.check();
 }

@@ -1,9 +1,12 @@
 //! The WAL archive, point-in-time restore and `mainstayctl history`.
 
 mod bucket;
+mod credentials;
 mod faults;
 mod histories;
+mod model;
 mod restore;
+mod retention;
 mod runbook;
 mod s3;
 mod undelete;
@@ -14,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use mainstay_tests::migration::{StoreContents, look_at, refused, text, tool};
-use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
 use serde_json::Value;
 
 use crate::support::{files, wait_for};
@@ -56,12 +59,32 @@ impl Site {
 
     /// The versions of a key, as revisions and changes.
     fn history(&self, key: &str) -> Vec<(i64, String)> {
-        let listed = tool(&["history", key, "--backup-dir", text(&self.backups), "-o", "json"]);
+        let listed = printed(&["history", key, "--backup-dir", text(&self.backups), "-o", "json"]);
         let lines = listed.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
         lines
             .map(|it| (it["revision"].as_i64().unwrap(), it["change"].as_str().unwrap().into()))
             .collect()
     }
+}
+
+/// Runs mainstayctl, and returns its standard output, or its errors if it fails.
+fn attempt(arguments: &[&str]) -> Result<String, String> {
+    let output = Command::new(mainstayctl()).args(arguments).output().unwrap();
+    let [out, errors] =
+        [output.stdout, output.stderr].map(|it| String::from_utf8_lossy(&it).into_owned());
+    if output.status.success() { Ok(out) } else { Err(errors) }
+}
+
+#[track_caller]
+fn printed(arguments: &[&str]) -> String {
+    attempt(arguments).unwrap()
+}
+
+/// The ID of a running member's history.
+fn history_of(address: &str) -> String {
+    let page = mainstay_tests::http::get(address, "/metrics").body;
+    let line = page.lines().find(|line| line.starts_with("mainstay_backup_history_info"));
+    line.unwrap().split('"').nth(1).unwrap().to_owned()
 }
 
 fn metric(address: &str, name: &str) -> i64 {

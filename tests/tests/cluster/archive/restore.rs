@@ -12,7 +12,8 @@ use mainstay_tests::migration::{
 use mainstay_tests::process::{Directory, Mainstay, binary};
 
 use super::{
-    Site, assert_refused, metric, restored, restored_server, to_revision, wait_until_archived,
+    Site, assert_refused, metric, printed, restored, restored_server, to_revision,
+    wait_until_archived,
 };
 use crate::support::{get, has_etcdctl, put, wait_for};
 
@@ -58,7 +59,7 @@ fn a_restore_has_the_keys_and_leases_of_its_revision_across_a_crash() {
     let changes = site.history("/registry/pods/namespace-3/pod-3");
     assert_eq!(Vec::from_iter(changes.iter().map(|it| &it.1)), ["created", "deleted", "created"]);
     let history = ["history", "/txn/a", "--backup-dir", text(&site.backups), "-o"];
-    assert_eq!(tool(&[&history[..], &["value"]].concat()), "of a transaction");
+    assert_eq!(printed(&[&history[..], &["value"]].concat()), "of a transaction");
     assert!(refused(&[&history[..], &["yaml"]].concat()).contains("is not a Kubernetes object"));
 
     // Machines that restore the same archive must get the same cluster id.
@@ -148,10 +149,15 @@ fn an_archive_of_format_2_is_read_whole() {
     assert!(listed.contains("the store started empty"), "{listed}");
 }
 
+#[test]
+fn an_archive_of_layout_3_is_read_whole() {
+    assert_read_whole("archive-3");
+}
+
 /// A fixture must never be written again: a later format gets one of its own.
 fn assert_read_whole(name: &str) {
     let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(name);
-    let listed = tool(&["history", "/", "--prefix", "--backup-dir", text(&fixture)]);
+    let listed = printed(&["history", "/", "--prefix", "--backup-dir", text(&fixture)]);
     assert_eq!(listed, std::fs::read_to_string(fixture.join("history.txt")).unwrap());
     let time = |revision: &str| {
         let line = listed.lines().find(|line| line.starts_with(revision)).unwrap();

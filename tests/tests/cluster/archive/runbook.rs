@@ -100,8 +100,11 @@ fn a_deleted_namespace_comes_back_by_undelete_and_by_a_restore_to_the_second_bef
         ("HOME", text(site.directory.path())),
     ];
     let listed = runbook.run("Find a change", &variables);
-    let rows: Vec<Vec<&str>> =
-        listed.lines().map(|line| line.split_whitespace().collect()).collect();
+    let rows: Vec<Vec<&str>> = listed
+        .lines()
+        .filter(|line| !line.starts_with("history "))
+        .map(|line| line.split_whitespace().collect())
+        .collect();
     let changes = [rows[1][2], rows[2][2], rows[rows.len() - 1][2]];
     assert_eq!(changes, ["created", "modified", "deleted"], "{listed}");
     let second_before = date(&format!("{} 1 second ago", rows[2][1]), "+%FT%TZ");
@@ -110,7 +113,7 @@ fn a_deleted_namespace_comes_back_by_undelete_and_by_a_restore_to_the_second_bef
     let history = ["history", "--backup-dir", text(&site.backups), "-n", "shop"];
     for object in OTHERS {
         let printed = tool(&[&history[..], &["--object", object, "-o", "yaml", &key]].concat());
-        let (manifest, warning) = printed.split_once("warning: ").unwrap_or((&printed, ""));
+        let (manifest, warning) = printed.rsplit_once("history ").unwrap();
         assert_eq!(warning.contains("ownerReferences"), object.starts_with("widgets"), "{printed}");
         kubectl.ok_with(&["apply", "-f", "-"], manifest);
     }

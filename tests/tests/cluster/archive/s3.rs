@@ -1,4 +1,4 @@
-//! SeaweedFS on loopback with the bucket `backups`, behind a proxy that can fail requests.
+//! SeaweedFS or MinIO on loopback with the bucket `backups`, behind a proxy that can fail requests.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
@@ -67,24 +67,13 @@ impl S3 {
             weed.args([format!("-{part}.port={port}"), format!("-{part}.port.grpc={grpc}")]);
             grpc_sockets.push(format!("/tmp/seaweedfs-{part}-grpc-{grpc}.sock"));
         }
-        weed.envs([("AWS_ACCESS_KEY_ID", "id"), ("AWS_SECRET_ACCESS_KEY", SECRET)])
+        weed.envs([("AWS_ACCESS_KEY_ID", "user"), ("AWS_SECRET_ACCESS_KEY", SECRET)])
             .current_dir(home.path());
         let log = File::create(home.path().join("log")).unwrap();
         let server = weed.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
         let s3 = S3 { server, grpc_sockets, proxy: Arc::default(), port, tls_port, home };
 
-        let (listener, proxy) = (TcpListener::bind("127.0.0.1:0").unwrap(), s3.proxy.clone());
-        let config =
-            format!("[default]\nendpoint_url = http://{}\n", listener.local_addr().unwrap());
-        fs::create_dir(s3.path(".aws")).unwrap();
-        fs::write(s3.path(".aws/config"), config).unwrap();
-        s3.set_secret(SECRET);
-        std::thread::spawn(move || {
-            for client in listener.incoming().flatten() {
-                let proxy = proxy.clone();
-                std::thread::spawn(move || forward(client, port, &proxy));
-            }
-        });
+        s3.configure_clients();
         wait_for("a bucket", || s3.curl("-X PUT", "backups").is_ok());
         // After the first object, it stores none until it has run for 15 seconds.
         for _ in 0..2 {
@@ -92,6 +81,57 @@ impl S3 {
         }
         s3.run("age-keygen -o backup.key").unwrap();
         Some(s3)
+    }
+
+    /// MinIO. The bucket has Object Lock, and the clients' policy allows only the prefix `production/`.
+    pub(super) fn start_restricted(test: &str) -> Option<S3> {
+        has_programs(test, &["minio", "mc", "age"]).then_some(())?;
+        let (home, port) = (Directory::new(), free_port());
+        let mut minio = Command::new("minio");
+        minio
+            .args(["server", "objects", &format!("--address=127.0.0.1:{port}")])
+            .current_dir(home.path());
+        minio.env("HOME", home.path()).envs([
+            ("MINIO_ROOT_USER", "root"),
+            ("MINIO_ROOT_PASSWORD", "password"),
+            ("MINIO_UPDATE", "off"),
+            ("MINIO_BROWSER", "off"),
+        ]);
+        let log = File::create(home.path().join("log")).unwrap();
+        let server = minio.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+        let s3 =
+            S3 { server, grpc_sockets: Vec::new(), proxy: Arc::default(), port, tls_port: 0, home };
+        s3.configure_clients();
+        let page = include_str!("../../../../docs/how-to/object-storage.md");
+        let policy = page.split_once("```json").unwrap().1.split("```").next().unwrap();
+        fs::write(s3.path("policy.json"), policy).unwrap();
+        wait_for("a bucket", || {
+            s3.run(&format!("mc alias set own http://127.0.0.1:{port} root password; mc mb --with-lock own/backups"))
+        });
+        s3.run(&format!(
+            "mc retention set --default governance 1d own/backups; mc admin user add own user '{SECRET}'
+             mc admin policy create own production policy.json; mc admin policy attach own production --user user
+             age-keygen -o backup.key"
+        ))
+        .unwrap();
+        Some(s3)
+    }
+
+    /// Starts the proxy, and writes the clients' files.
+    fn configure_clients(&self) {
+        let port = self.port;
+        let (listener, proxy) = (TcpListener::bind("127.0.0.1:0").unwrap(), self.proxy.clone());
+        let config =
+            format!("[default]\nendpoint_url = http://{}\n", listener.local_addr().unwrap());
+        fs::create_dir(self.path(".aws")).unwrap();
+        fs::write(self.path(".aws/config"), config).unwrap();
+        self.set_secret(SECRET);
+        std::thread::spawn(move || {
+            for client in listener.incoming().flatten() {
+                let proxy = proxy.clone();
+                std::thread::spawn(move || forward(client, port, &proxy));
+            }
+        });
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
@@ -114,7 +154,7 @@ impl S3 {
     /// A request that bypasses the proxy.
     pub(super) fn curl(&self, flags: &str, path: &str) -> Result<String, String> {
         self.run(&format!(
-            "curl -sSf -m 30 --aws-sigv4 aws:amz:us-east-1:s3 -u id:{SECRET} -H x-amz-content-sha256:UNSIGNED-PAYLOAD \
+            "curl -sSf -m 30 --aws-sigv4 aws:amz:us-east-1:s3 -u user:{SECRET} -H x-amz-content-sha256:UNSIGNED-PAYLOAD \
              {flags} 'http://127.0.0.1:{}/{path}'", self.port
         ))
     }
@@ -139,7 +179,7 @@ impl S3 {
     pub(super) fn set_secret(&self, secret: &str) {
         replace(
             &self.path(".aws/credentials"),
-            &format!("[default]\naws_access_key_id = id\naws_secret_access_key = {secret}\n"),
+            &format!("[default]\naws_access_key_id = user\naws_secret_access_key = {secret}\n"),
         );
     }
 
@@ -198,7 +238,7 @@ fn forward(mut client: TcpStream, port: u16, proxy: &Mutex<Proxy>) -> io::Result
 }
 
 /// Returns the head of a message and its `content-length`.
-fn read_head(reader: &mut impl io::BufRead) -> io::Result<(String, Option<u64>)> {
+pub(super) fn read_head(reader: &mut impl io::BufRead) -> io::Result<(String, Option<u64>)> {
     let mut head = String::new();
     while reader.read_line(&mut head)? > 2 {}
     let lower = head.to_ascii_lowercase();

@@ -1,11 +1,16 @@
 //! `mainstayctl undelete`.
 
+use std::process::Command;
+
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::migration::{look_at, refused, text, tool};
-use mainstay_tests::process::Mainstay;
+use mainstay_tests::process::{Mainstay, binary, mainstayctl};
+use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
 
 use super::{Site, wait_until_archived};
+use crate::support::{has_programs, wait_for};
 
 fn create_shop(kubectl: &Kubectl) {
     let run = |line: &str| kubectl.ok(&line.split(' ').collect::<Vec<_>>());
@@ -114,4 +119,149 @@ fn a_namespace_comes_back_linked_and_nothing_is_overwritten() {
     let changed = objects();
     assert!(!tool(&undelete).contains("created"));
     assert_eq!(objects(), changed);
+}
+
+#[test]
+fn an_object_of_every_kind_comes_back() {
+    if !has_programs("undelete of every kind", &["python3", "openssl"]) {
+        return;
+    }
+    for release in ["1.34", "1.37"] {
+        let mut python = Command::new("python3");
+        python.current_dir(env!("CARGO_MANIFEST_DIR")).args([
+            "-B",
+            "-m",
+            "differential.controllers.undelete",
+        ]);
+        let output = python.args([binary(), mainstayctl()]).arg(release).output().unwrap();
+        assert!(output.status.success(), "{release}: {}", String::from_utf8_lossy(&output.stderr));
+    }
+}
+
+const SHOP: &str = "/api/v1/namespaces/shop";
+
+/// Starts a server that has the namespace.
+fn start_shop(site: &Site) -> (Mainstay, ApiServer) {
+    let (server, api) = (site.start_with(Mainstay::serve, &[]), ApiServer::new(&site.data));
+    api.connect().create("/api/v1/namespaces", &json!({"metadata": {"name": "shop"}}));
+    wait_for("an account", || api.get(&format!("{SHOP}/serviceaccounts/default")).status == 200);
+    (server, api)
+}
+
+/// Returns what the dry run has said.
+fn delete_and_undelete(site: &Site, api: &ApiServer) -> String {
+    api.delete(SHOP);
+    wait_for("the namespace is gone", || api.get(SHOP).status == 404);
+    let kubeconfig = site.data.join("admin.kubeconfig");
+    let undelete = [
+        "undelete",
+        "shop",
+        "--backup-dir",
+        text(&site.backups),
+        "--kubeconfig",
+        text(&kubeconfig),
+    ];
+    let planned = tool(&[&undelete[..], &["--dry-run"]].concat());
+    tool(&undelete);
+    planned
+}
+
+#[test]
+fn pods_come_back_as_their_authors_wrote_them_and_losses_are_named() {
+    let site = Site::new();
+    let (_server, api) = start_shop(&site);
+    let create = |path: &str, object: Value| api.connect().create(path, &object);
+    let (pods, classes) = (format!("{SHOP}/pods"), "/apis/scheduling.k8s.io/v1/priorityclasses");
+    create("/api/v1/nodes", json!({"metadata": {"name": "one"}}));
+    create(classes, json!({"metadata": {"name": "high"}, "value": 1}));
+    let containers = json!([{"name": "a", "image": "a"}]);
+    let mut spec = json!({
+        "containers": containers, "terminationGracePeriodSeconds": 0, "priorityClassName": "high",
+        "topologySpreadConstraints": [{"maxSkew": 1, "topologyKey": "zone", "whenUnsatisfiable": "ScheduleAnyway", "labelSelector": {}, "matchLabelKeys": ["a"]}],
+        "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
+            {"topologyKey": "zone", "labelSelector": {}, "matchLabelKeys": ["a"], "mismatchLabelKeys": ["b"]}]}},
+    });
+    let scheduled = create(
+        &pods,
+        json!({"metadata": {"name": "scheduled", "labels": {"a": "1", "b": "2"}}, "spec": spec}),
+    );
+    create(
+        &format!("{pods}/scheduled/binding"),
+        json!({"metadata": {"name": "scheduled"}, "target": {"name": "one"}}),
+    );
+    spec["nodeName"] = "one".into();
+    let pinned = create(&pods, json!({"metadata": {"name": "pinned"}, "spec": spec}));
+    let owner = json!({"apiVersion": "v1", "kind": "Pod", "name": "pinned", "uid": pinned["metadata"]["uid"], "controller": true});
+    create(&pods, json!({"metadata": {"name": "owned", "ownerReferences": [owner]}, "spec": spec}));
+    let template = json!({"spec": {"containers": containers, "restartPolicy": "Never"}});
+    create(
+        "/apis/batch/v1/namespaces/shop/jobs",
+        json!({"metadata": {"name": "a"}, "spec": {"template": template}}),
+    );
+    let claim = json!({"volumeName": "gone", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}});
+    create(
+        &format!("{SHOP}/persistentvolumeclaims"),
+        json!({"metadata": {"name": "a"}, "spec": claim}),
+    );
+    api.delete(&format!("{classes}/high"));
+    create(classes, json!({"metadata": {"name": "high"}, "value": 2}));
+
+    let planned = delete_and_undelete(&site, &api);
+    for part in [
+        "pod/owned left out",
+        "job/a loses its progress",
+        "has lost its volume \"gone\"",
+        "pod/scheduled was on the node",
+    ] {
+        assert!(planned.contains(part), "{planned}");
+    }
+    let expected = [pinned, scheduled].map(|mut pod| {
+        pod["spec"]["priority"] = 2.into();
+        pod["spec"].take()
+    });
+    let listed = api.get(&pods).json();
+    assert_eq!(
+        Vec::from_iter(listed["items"].as_array().unwrap().iter().map(|pod| pod["spec"].clone())),
+        expected
+    );
+}
+
+#[test]
+fn a_version_that_is_no_longer_served_is_converted() {
+    let webhook = Webhook::start(&["127.0.0.1"], |_, review| {
+        let (request, mut objects) = (&review["request"], review["request"]["objects"].clone());
+        for object in objects.as_array_mut().unwrap() {
+            object["apiVersion"] = request["desiredAPIVersion"].clone();
+            object["spec"]["convertedTo"] = request["desiredAPIVersion"].clone();
+        }
+        let response = json!({"uid": request["uid"], "result": {"status": "Success"}, "convertedObjects": objects});
+        Act::Answer(
+            json!({"apiVersion": review["apiVersion"], "kind": review["kind"], "response": response}),
+        )
+    });
+    let client = json!({"url": format!("https://127.0.0.1:{}/a", webhook.port), "caBundle": base64(&webhook.authority)});
+    let by_webhook = json!({"strategy": "Webhook", "webhook": {"conversionReviewVersions": ["v1"], "clientConfig": client}});
+    let site = Site::new();
+    let (_server, api) = start_shop(&site);
+    let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
+    let versions = |current| {
+        ["v1", "v2"].map(|name| json!({"name": name, "served": name == current, "storage": name == current, "schema": schema}))
+    };
+    let before = [("a.example.com", json!({"strategy": "None"})), ("b.example.com", by_webhook)].map(|(group, conversion)| {
+        let (name, path) = (format!("things.{group}"), |version| format!("/apis/{group}/{version}/namespaces/shop/things"));
+        api.connect().create(definitions, &json!({"metadata": {"name": name}, "spec": {
+            "group": group, "scope": "Namespaced", "names": {"plural": "things", "kind": "Thing"},
+            "versions": versions("v1"), "conversion": conversion,
+        }}));
+        let thing = json!({"apiVersion": format!("{group}/v1"), "kind": "Thing", "metadata": {"name": "a"}, "spec": {"size": 3}});
+        wait_for("it is created", || api.post(&path("v1"), &thing).status == 201);
+        api.merge(&format!("{definitions}/{name}"), &json!({"spec": {"versions": versions("v2")}}));
+        let path = path("v2") + "/a";
+        (wait_for("v2 is served", || api.get(&path).json().get("spec").cloned()), path)
+    });
+    assert_eq!(delete_and_undelete(&site, &api).matches("is no longer served").count(), 2);
+    for (spec, path) in before {
+        assert_eq!(api.get(&path).json()["spec"], spec);
+    }
 }

@@ -1,0 +1,88 @@
+#!/usr/bin/env bash
+# Runs `mainstayctl init` in namespaces of its own, with stand-ins for systemd and Kubernetes' programs.
+[ -n "${INIT_IS_ISOLATED:-}" ] || INIT_IS_ISOLATED=1 exec unshare --net --mount --pid --fork --mount-proc "$0" "$@"
+# shellcheck source-path=SCRIPTDIR source=common.sh
+. "$(dirname "$0")/common.sh"
+
+mkdir -p bin etc/mainstay lib
+cp -a /etc/{passwd,group} etc
+mount --bind etc /etc
+mount --bind lib /var/lib
+mount -t tmpfs none /run
+mkdir -p /run/systemd/system
+for program in kubelet kube-proxy kube-controller-manager kube-scheduler; do
+    printf '#!/bin/sh\necho Kubernetes v1.36.0\n' >"bin/$program"
+done
+cat >bin/systemctl <<'END'
+#!/bin/bash
+[[ $3 = mainstay.service && $2 = @(stop|restart) ]] || exit 0
+[ ! -e server.pid ] || { kill "$(<server.pid)"; flock server.log rm server.pid; }
+[ "$2" = restart ] || exit 0
+exec >server.log 2>&1
+flock 1
+mainstay serve --config-file=/etc/mainstay/mainstay.yaml &
+echo $! >server.pid
+until grep -q 'ready to serve' server.log; do kill -0 $! && sleep 0.1 || exit 1; done
+END
+chmod +x bin/*
+export PATH=$work/bin:$programs:$PATH KUBECONFIG=/var/lib/mainstay/admin.kubeconfig HOME=$work NO_PROXY='*'
+config=/etc/mainstay/mainstay.yaml
+
+service() { systemctl --quiet "$1" mainstay.service; }
+lose_disk() { service stop; rm -rf lib/mainstay*; }
+new_machine() { lose_disk; cp "$project/tools/packaging/mainstay.yaml" $config; }
+restore() { new_machine; mainstayctl restore "$1" --data-dir /var/lib/mainstay; }
+
+# refuses REASON FLAGS...
+refuses() {
+    ! mainstayctl init "${@:2}" 2>refusal || fail "init accepts ${*:2}"
+    grep -F -- "$1" refusal || fail "$(cat refusal)"
+}
+
+ip link set lo up
+ip link add one type veth peer name two
+ip link set one up
+ip link set two up
+ip address add fd00:1::1/64 dev one nodad
+ip route add default via fd00:1::fe
+new_machine
+refuses "IP family" --pod-cidr=10.244.0.0/16
+show mainstayctl init --pod-cidr=fd00:244::/56
+kubectl get service kubernetes | grep fd00:10:96::1
+
+ip address add 192.168.1.1/24 dev one
+ip route add default via 192.168.1.254 metric 100
+new_machine
+refuses "this machine's address" --pod-cidr=192.168.0.0/16
+refuses "must be a range" --pod-cidr=10.244.0.0/61
+refuses "needs a length" --pod-cidr=10.244.0.0/25
+refuses "range of Services" --pod-cidr=10.0.0.0/8
+echo secret,user,1 >tokens
+printf '%s\n' "backup-dir: $work/backups" "backup-include-keys: true" "token-auth-file: $work/tokens" >>$config
+show mainstayctl init --tls-san=kubernetes.example.com --service-cluster-ip-range=10.43.0.0/16 --pod-cidr=10.244.0.0/16
+
+echo "backup-retention: 5" >>$config
+ip address add 192.168.7.1/24 dev two
+ip route add default via 192.168.7.254 metric 50
+service restart
+kubectl get --raw /api | grep -F 192.168.1.1:6443
+retry 60 grep "backup of revision" server.log
+lose_disk
+refuses "second cluster"
+
+cp -a backups copy
+restore copy
+mv tokens elsewhere
+refuses "token-auth-file"
+mv elsewhere tokens
+show mainstayctl init
+! grep ^backup $config || fail "a drill on a copy writes to the original's backups"
+
+restore backups
+show mainstayctl init
+for name in kubernetes.example.com 10.43.0.1; do kubectl --tls-server-name $name get --raw /version; done
+grep -x -- --cluster-cidr=10.244.0.0/16 /var/lib/mainstay-node/kube-controller-manager.flags
+retry 60 grep "backup of revision" server.log
+
+restore "$project"/tests/fixtures/archive-1/*.db
+refuses --service-cluster-ip-range

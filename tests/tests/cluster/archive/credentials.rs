@@ -1,0 +1,127 @@
+//! Temporary credentials and proxies, against one mock on loopback that is STS, a proxy and an empty bucket.
+
+use std::fs;
+use std::io::{self, BufReader, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::process::Command;
+use std::sync::mpsc::{Receiver, Sender, channel};
+
+use mainstay_tests::process::{Directory, mainstayctl};
+
+use super::s3::read_head;
+
+const EMPTY: &str = "has no WAL archive and no backup";
+
+struct Mock {
+    url: String,
+    requests: Receiver<String>,
+    home: Directory,
+}
+
+/// A token is the year in which its credentials expire.
+fn serve(mut client: &TcpStream, requests: &Sender<String>) -> io::Result<()> {
+    let mut reader = BufReader::new(client);
+    let (mut request, length) = read_head(&mut reader)?;
+    reader.take(length.unwrap_or(0)).read_to_string(&mut request)?;
+    requests.send(request.clone()).unwrap();
+    if request.starts_with("CONNECT") {
+        client.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
+        return serve(client, requests);
+    }
+    let (status, body) = match request.split_once("WebIdentityToken=") {
+        Some((_, "wrong")) => (400, "<Error><Code>InvalidIdentityToken</Code></Error>".to_owned()),
+        Some((_, year)) => (200, format!(
+            "<Credentials><AccessKeyId>assumed</AccessKeyId><SecretAccessKey>s</SecretAccessKey>\
+             <SessionToken>{}end</SessionToken><Expiration>{year}-01-01T00:00:00Z</Expiration></Credentials>",
+            "t".repeat(2_000)
+        )),
+        None => (200, r#"<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><IsTruncated>false</IsTruncated></ListBucketResult>"#.to_owned()),
+    };
+    write!(
+        client,
+        "HTTP/1.1 {status} -\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+        body.len()
+    )
+}
+
+impl Mock {
+    fn start() -> Mock {
+        let (listener, (sender, requests)) = (TcpListener::bind("127.0.0.1:0").unwrap(), channel());
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            listener.incoming().try_for_each(|client| serve(&client?, &sender))
+        });
+        Mock { url, requests, home: Directory::new() }
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        fs::write(self.home.path().join(name), text).unwrap();
+    }
+
+    /// Lists the bucket, expects this error, and returns the requests.
+    #[track_caller]
+    fn list(&self, variables: &[(&str, &str)], expected: &str) -> String {
+        let mut command = Command::new(mainstayctl());
+        command
+            .env_clear()
+            .envs([("AWS_ENDPOINT_URL", &*self.url), ("AWS_CONFIG_FILE", "config")])
+            .envs(variables.iter().copied());
+        let output = command
+            .args(["archive", "s3://backups/a"])
+            .current_dir(self.home.path())
+            .output()
+            .unwrap();
+        assert!(String::from_utf8_lossy(&output.stderr).contains(expected), "{output:?}");
+        self.requests.try_iter().collect()
+    }
+}
+
+#[test]
+fn a_web_identity_is_exchanged_again_only_when_its_credentials_expire() {
+    let mock = Mock::start();
+    assert_eq!(mock.list(&[], "there are no credentials"), "");
+    let variables = [("AWS_WEB_IDENTITY_TOKEN_FILE", "token"), ("AWS_ROLE_ARN", "role")];
+    mock.list(&variables[..1], "needs AWS_ROLE_ARN");
+    mock.list(&variables, "the web identity token token: No such file");
+    for (year, exchanges) in [("2999\n", 1), ("2001", 3)] {
+        mock.write("token", year);
+        let requests = mock.list(&variables, EMPTY);
+        let counts = ["RoleArn=role", "Credential=assumed", "ttend"]
+            .map(|part| requests.matches(part).count());
+        assert_eq!(counts, [exchanges, 3, 3], "{requests}");
+    }
+    mock.write("token", "wrong");
+    mock.list(&variables, "InvalidIdentityToken");
+}
+
+#[test]
+fn a_credential_process_runs_once_and_its_failures_are_named() {
+    let mock = Mock::start();
+    mock.write("config", "[default]\ncredential_process = \"/bin/sh\" 'the #script'\n");
+    mock.write(
+        "the #script",
+        r#"echo >>runs; echo '{"Version": 1, "AccessKeyId": "printed", "SecretAccessKey": "s"}'"#,
+    );
+    assert_eq!(mock.list(&[], EMPTY).matches("Credential=printed").count(), 3);
+    assert_eq!(fs::read(mock.home.path().join("runs")).unwrap(), b"\n");
+    for (script, expected) in [
+        ("exit 3", "exit status: 3"),
+        ("echo {}", "must print JSON"),
+        (r#"echo '{"Version": 1}'"#, "lacks AccessKeyId"),
+    ] {
+        mock.write("the #script", script);
+        assert_eq!(mock.list(&[], expected), "");
+    }
+}
+
+#[test]
+fn a_proxy_is_used_for_its_own_scheme_and_not_for_loopback() {
+    let (mock, other) = (Mock::start(), Mock::start());
+    mock.write("config", "[default]\naws_access_key_id = a\naws_secret_access_key = b\n");
+    let proxies =
+        [("HTTP_PROXY", &*mock.url), ("HTTPS_PROXY", &other.url), ("ALL_PROXY", &other.url)];
+    assert!(mock.list(&proxies, EMPTY).starts_with("GET"));
+    let remote = [&proxies[..], &[("AWS_ENDPOINT_URL", "http://bucket.invalid")]].concat();
+    assert!(mock.list(&remote, EMPTY).starts_with("CONNECT bucket.invalid:80"));
+    assert_eq!(other.requests.try_iter().count(), 0);
+}
