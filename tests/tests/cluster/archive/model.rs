@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
@@ -159,7 +158,7 @@ impl Model {
     }
 
     /// Writes keys around a noted time, and deletes the namespace with a new value in it.
-    fn work(&mut self, address: &str, api: &ApiServer, has_all_clocks: bool) {
+    fn work(&mut self, address: &str, api: &ApiServer, archivers: &[String]) {
         let history = self.histories.get_mut(&history_of(address)).unwrap();
         for round in 0..self.random.between(4, 9) {
             let (key, value) = (
@@ -169,8 +168,8 @@ impl Model {
             let revision = put(address, &key, &value);
             history.writes.insert(revision, (key, value));
             if round == 1 {
-                std::thread::sleep(Duration::from_millis(700));
-                history.moment = (date("now", "+%FT%T.%3NZ"), revision, has_all_clocks);
+                archivers.iter().for_each(|address| wait_until_archived(address, revision));
+                history.moment = (date("now", "+%FT%T.%3NZ"), revision, archivers.len() != 2);
             }
         }
         let (value, maps) = (self.random.below(1 << 30).to_string(), format!("{SHOP}/configmaps"));
@@ -207,7 +206,11 @@ impl Model {
         wait_for("the API is ready", || {
             api.try_connect().is_ok() && api.get("/readyz").status == 200
         });
-        self.work(&address, &api, down.is_none());
+        let archivers = match step {
+            Step::OtherCluster => vec![address.clone()],
+            _ => running.iter().map(|member| self.cluster.client(*member).to_owned()).collect(),
+        };
+        self.work(&address, &api, &archivers);
 
         let (id, kubeconfig) = (history_of(&address), data.join("admin.kubeconfig"));
         let report = tool(&[
@@ -221,11 +224,7 @@ impl Model {
         let (revision, value) = &self.histories[&id].deletion;
         assert!(report.contains(&format!("in history {id}")), "{report}");
         assert_eq!(api.get(&format!("{SHOP}/configmaps/a")).json()["data"]["a"], *value);
-        if step != Step::OtherCluster {
-            running
-                .iter()
-                .for_each(|member| wait_until_archived(self.cluster.client(*member), *revision));
-        }
+        archivers.iter().for_each(|address| wait_until_archived(address, *revision));
 
         let copy = self.site.directory.path().join(format!("step-{}", self.snapshots.len()));
         // Files are renamed and replaced while the servers run.
@@ -294,6 +293,15 @@ fn check(
                 "after a backup",
                 "was stopped",
             ];
+            // The entries after the model's last one may have reached only the damaged archive.
+            let lost_after = |(words, offset): (&str, i64)| {
+                Some(error.split_once(words)?.1.split(' ').next()?.parse::<i64>().ok()? - offset)
+            };
+            let lost_after = [("gap: the WAL entries after revision ", 0), ("gap: revisions ", 1)]
+                .into_iter()
+                .find_map(lost_after);
+            let may_refuse =
+                may_refuse || (loss == Loss::OneArchive && lost_after >= Some(history.deletion.0));
             assert!(
                 may_refuse
                     && causes.iter().any(|cause| error.contains(cause))
