@@ -110,7 +110,9 @@ impl Undelete {
     /// A revision of the last deletion. The log is searched backwards, from one backup to the next.
     fn last_deletion(&self, copies: &Copies) -> Result<Revision, Failure> {
         let (key, mut to) = (self.key(), None);
-        for (_, base) in copies.bases.iter().rev() {
+        // A new backup may be ahead of the archive. The caller checks how far that reaches.
+        let end = copies.end().map_or(u64::MAX, |end| end.index);
+        for (_, base) in copies.bases.iter().rev().filter(|(_, base)| base.start_index <= end) {
             let mut versions = Vec::new();
             let problems = scan(copies, Some(base), to.replace(base), |block| {
                 let effects = block.batches.iter().flat_map(|batch| batch.effects());

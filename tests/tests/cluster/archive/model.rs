@@ -297,11 +297,15 @@ fn check(
             let lost_after = |(words, offset): (&str, i64)| {
                 Some(error.split_once(words)?.1.split(' ').next()?.parse::<i64>().ok()? - offset)
             };
+            // Likewise a backup may be ahead of all archives, and then a later deletion is possible.
+            let is_behind = arguments[0] == "undelete"
+                && lost_after(("the archive ends at revision ", 0)) >= Some(history.deletion.0);
             let lost_after = [("gap: the WAL entries after revision ", 0), ("gap: revisions ", 1)]
                 .into_iter()
                 .find_map(lost_after);
-            let may_refuse =
-                may_refuse || (loss == Loss::OneArchive && lost_after >= Some(history.deletion.0));
+            let may_refuse = may_refuse
+                || is_behind
+                || (loss == Loss::OneArchive && lost_after >= Some(history.deletion.0));
             assert!(
                 may_refuse
                     && causes.iter().any(|cause| error.contains(cause))
