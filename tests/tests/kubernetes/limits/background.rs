@@ -129,14 +129,18 @@ fn a_write_that_moves_calls_no_webhook_again_and_stores_what_they_saw() {
 fn a_repeated_write_does_not_take_the_uid_of_the_namespace_that_it_made() {
     let server = Server::start(&["--cores=1", "--enable-admission-plugins=NamespaceAutoProvision"]);
     let mut client = server.api.connect().patiently();
-    // One of these sizes outlasts its slice only after admission.
-    for count in (1000..9000).step_by(400) {
-        let labels: Map<_, _> = wide().into_iter().take(count).collect();
-        let namespace = format!("/api/v1/namespaces/n{count}");
+    // The rule runs after admission.
+    let rules = json!([{"rule": "self.all(a, self.all(b, a + b > 0))"}]);
+    let spec = json!({"type": "array", "maxItems": 250, "items": {"type": "integer"}, "x-kubernetes-validations": rules});
+    let mut definition = super::definition_of_things(&spec, &json!({}));
+    definition["spec"]["scope"] = json!("Namespaced");
+    super::define(&mut client, &definition);
+    for count in [1, 250] {
         let created = client.create(
-            &format!("{namespace}/configmaps"),
-            &json!({"metadata": {"name": "a", "labels": labels}}),
+            &format!("/apis/example.com/v1/namespaces/n{count}/things"),
+            &super::thing(vec![1; count].into()),
         );
-        assert_ne!(created["metadata"]["uid"], client.get(&namespace).json()["metadata"]["uid"]);
+        let namespace = client.get(&format!("/api/v1/namespaces/n{count}")).json();
+        assert_ne!(created["metadata"]["uid"], namespace["metadata"]["uid"]);
     }
 }
