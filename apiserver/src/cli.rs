@@ -245,6 +245,9 @@ pub(crate) struct ServeConfig {
     /// The values of all flags, without secrets, for `/flagz`.
     #[arg(skip)]
     pub(crate) values: Arc<BTreeMap<String, String>>,
+    /// The flags that the user has set, for a rebuild from a backup.
+    #[arg(skip)]
+    pub(crate) given: mainstay_join::recorded::Record,
 }
 
 impl ServeConfig {

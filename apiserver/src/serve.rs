@@ -201,6 +201,7 @@ fn run(
     if !is_empty {
         keep_etcd_out(&flags.data_dir);
     }
+    let started = time::OffsetDateTime::now_utc();
     etcd_certificates.as_deref().map(closed_listener::prepare).transpose()?;
     metrics::of_server().set_data_dir(&flags.data_dir);
     let (initial, join_port) = join::prepare(flags, kubernetes, &opened)?;
@@ -211,7 +212,7 @@ fn run(
         None => opened,
     };
     let certificates = credentials::needed(flags, kubernetes);
-    let plan = Plan::new(flags, kubernetes, certificates, server.election.is_some());
+    let plan = Plan::new(flags, kubernetes, certificates, server.election.is_some(), started);
     if let Some(flags) = kubernetes {
         choose_api(flags)?;
     }
@@ -252,8 +253,7 @@ fn run(
         backups,
         recorded_settings: kubernetes
             .filter(|_| flags.join.is_enabled())
-            .map(join::settings::chosen)
-            .map(mainstay_join::recorded::encode),
+            .map(join::settings::chosen),
         tracer,
         corruption: corruption::Checks::new(flags.corruption.checks(&flags.feature_gates)),
         kubernetes_bounds: flags.bounds.of_kubernetes(),

@@ -59,6 +59,13 @@ refuses "needs a length" --pod-cidr=10.244.0.0/25
 refuses "range of Services" --pod-cidr=10.0.0.0/8
 echo secret,user,1 >tokens
 printf '%s\n' "backup-dir: $work/backups" "backup-include-keys: true" "token-auth-file: $work/tokens" >>$config
+cat >>$config <<END
+service-account-issuer: [https://new.example, https://old.example]
+oidc-issuer-url: https://127.0.0.1:9443
+oidc-client-id: kubernetes
+oidc-required-claim: ["a=b,c", "d=e"]
+event-ttl: 2h
+END
 show mainstayctl init --tls-san=kubernetes.example.com --service-cluster-ip-range=10.43.0.0/16 --pod-cidr=10.244.0.0/16
 
 echo "backup-retention: 5" >>$config
@@ -67,6 +74,9 @@ ip route add default via 192.168.7.254 metric 50
 service restart
 kubectl get --raw /api | grep -F 192.168.1.1:6443
 retry 60 grep "backup of revision" server.log
+ip address del 192.168.1.1/24 dev one
+service restart
+kubectl get --raw /api | grep -F 192.168.7.1:6443
 lose_disk
 refuses "second cluster"
 
@@ -78,8 +88,17 @@ mv elsewhere tokens
 show mainstayctl init
 ! grep ^backup $config || fail "a drill on a copy writes to the original's backups"
 
-restore backups
+cp -a backups second
+restore second
+echo "backup-dir: $work/second/" >>$config
 show mainstayctl init
+grep ^backup-include-keys $config
+
+restore backups
+mainstayctl init 2>warnings
+grep "not restored.*: event-ttl$" warnings
+grep -Fx 'service-account-issuer: ["https://new.example","https://old.example"]' $config
+grep -Fx 'oidc-required-claim: ["a=b,c","d=e"]' $config
 for name in kubernetes.example.com 10.43.0.1; do kubectl --tls-server-name $name get --raw /version; done
 grep -x -- --cluster-cidr=10.244.0.0/16 /var/lib/mainstay-node/kube-controller-manager.flags
 retry 60 grep "backup of revision" server.log

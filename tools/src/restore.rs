@@ -84,9 +84,10 @@ impl Restore {
         let (database, parent, catalog) = self.database(&staging)?;
         let seen_revision = match self.bump_revision {
             0 => 0,
-            _ => {
-                catalog.as_ref().map_or(0, Catalog::highest_revision).max(self.keys.last_revision())
-            }
+            _ => catalog
+                .as_ref()
+                .map_or(Ok(0), Catalog::highest_revision)?
+                .max(self.keys.last_revision()),
         };
         let options =
             LoadOptions { without_auth: false, bump_revision: self.bump_revision, seen_revision };
@@ -111,6 +112,11 @@ impl Restore {
         if let Some(identity) = identity {
             let (member, cluster) = (identity.member_id, identity.cluster_id);
             let count = identity.members.len();
+            if count > 1 {
+                println!(
+                    "Restore all members before you start any: a running one's backups change the result."
+                );
+            }
             println!("member {member:x} of cluster {cluster:x}, which has {count} member(s)");
         }
         Ok(())
@@ -147,13 +153,14 @@ impl Restore {
             return Ok((Database::of_backup(&file, reading)?, history, history.and(beside)));
         }
         let catalog = self.source.catalog(&self.file)?;
-        let copies = self.source.choose(&catalog)?;
+        let target = self.target.given().unwrap_or(Target::Latest);
+        let copies = self.source.choose_for(&catalog, target)?;
         if self.target.given().is_none() && copies.has_archive() {
             return Err(Failure::other(format!(
                 "{file} holds a WAL archive: give --to-time or --to-revision, or one backup file"
             )));
         }
-        let rebuilt = self.target.given().unwrap_or(Target::Latest).rebuild(&copies, reading)?;
+        let rebuilt = target.rebuild(&copies, reading)?;
         println!("{rebuilt}");
         let scratch = Location::from(&staging.scratch());
         crate::export::save(rebuilt.state, &rebuilt.keys, &scratch)?;

@@ -1,8 +1,8 @@
 //! The settings that each member records in the store, so that every backup has them.
 
-use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::protocol::Settings;
+use serde::{Deserialize, Serialize};
 
 /// A member's key is this and its ID.
 pub const PREFIX: &str = "/mainstay/settings/";
@@ -43,7 +43,7 @@ pub const FILES: [&str; 7] = [
     "token-auth-file",
 ];
 
-/// The flags of backups, which only make sense together.
+/// The flags of backups, which all need `backup-dir`.
 pub const BACKUP: [&str; 8] = [
     "backup-allow-unencrypted-keys",
     "backup-archive",
@@ -55,38 +55,89 @@ pub const BACKUP: [&str; 8] = [
     "backup-retention",
 ];
 
-const OTHERS: [&str; 10] = [
+const OTHERS: [&str; 6] = [
     "election-timeout",
     "heartbeat-interval",
     "max-request-bytes",
     "max-txn-ops",
-    "oidc-groups-claim",
-    "oidc-groups-prefix",
-    "oidc-username-claim",
-    "oidc-username-prefix",
     "quota-backend-bytes",
     "tls-san",
 ];
 
-/// The flags that are recorded.
+/// Prefixes of the flags of authenticators and authorizers. A part of one may admit more than the whole.
+const ACCESS: [&str; 5] =
+    ["authentication-", "authorization-", "oidc-", "requestheader-", "service-account-"];
+
+/// Flags that `init` and the package choose anew for each machine.
+const OF_MACHINE: [&str; 8] = [
+    "advertise-address",
+    "cluster-init",
+    "config-file",
+    "data-dir",
+    "join",
+    "join-token",
+    "join-token-file",
+    "name",
+];
+
+/// The flags whose values are recorded, besides those that [decide on access](decides_access).
 pub fn names() -> impl Iterator<Item = &'static str> {
     VALUES.into_iter().chain(SETS).chain(FILES).chain(BACKUP).chain(OTHERS)
 }
 
+pub fn decides_access(name: &str) -> bool {
+    ACCESS.iter().any(|prefix| name.starts_with(prefix))
+}
+
+/// Whether the values of a recorded flag are paths of files.
+pub fn names_files(name: &str) -> bool {
+    name.ends_with("-file") || FILES.contains(&name)
+}
+
+/// Each flag has one value for each time that it was given.
+pub type Flags = BTreeMap<String, Vec<String>>;
+
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Record {
+    pub flags: Flags,
+    /// The names of the other flags that were set. Their values may be secret, or suit only one machine.
+    pub others: BTreeSet<String>,
+}
+
 #[derive(Serialize, Deserialize)]
-struct Record {
+struct Stored {
     format: u32,
-    flags: Settings,
+    #[serde(flatten)]
+    record: Record,
 }
 
-pub fn encode(flags: Settings) -> String {
-    serde_json::to_string(&Record { format: FORMAT, flags }).expect("settings are text")
-}
+impl Record {
+    pub fn add(&mut self, name: &str, value: &str) {
+        if decides_access(name) || names().any(|known| known == name) {
+            self.flags.entry(name.to_owned()).or_default().push(value.to_owned());
+        } else if !OF_MACHINE.contains(&name) {
+            self.others.insert(name.to_owned());
+        }
+    }
 
-/// Returns only flags of [`names`], so that a backup cannot configure anything else.
-pub fn decode(bytes: &[u8]) -> Option<Settings> {
-    let mut record =
-        serde_json::from_slice::<Record>(bytes).ok().filter(|it| it.format == FORMAT)?;
-    record.flags.retain(|name, _| names().any(|known| known == name));
-    Some(record.flags)
+    pub fn encode(&self) -> String {
+        serde_json::to_string(&Stored { format: FORMAT, record: self.clone() })
+            .expect("settings are text")
+    }
+
+    /// Keeps only the values that [`Record::add`] keeps, so that a backup cannot configure anything else.
+    pub fn decode(bytes: &[u8]) -> Option<Record> {
+        let Record { flags, others } =
+            serde_json::from_slice::<Stored>(bytes).ok().filter(|it| it.format == FORMAT)?.record;
+        let is_name =
+            |name: &String| name.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'-');
+        if !flags.keys().chain(&others).all(is_name) {
+            return None;
+        }
+        let mut record = Record { flags: Flags::new(), others };
+        for (name, values) in &flags {
+            values.iter().for_each(|value| record.add(name, value));
+        }
+        Some(record)
+    }
 }

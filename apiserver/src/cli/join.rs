@@ -29,6 +29,9 @@ pub(crate) struct JoinFlags {
     /// Port on which this member admits others, at the address of its first peer listener; 0 for none
     #[arg(long, value_name = "PORT", default_value_t = DEFAULT_PORT)]
     pub(crate) join_port: u16,
+    /// The address with which this member was admitted, if the default route's has replaced it.
+    #[arg(skip)]
+    pub(crate) lost_address: Option<std::net::IpAddr>,
 }
 
 impl JoinFlags {

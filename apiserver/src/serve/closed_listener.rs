@@ -6,13 +6,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use mainstay_engine::runtime::timer;
 use mainstay_net::pki::bundle::Expiry;
 use mainstay_net::pki::members::directory;
 use mainstay_net::pki::{self, PkiError};
 use time::OffsetDateTime;
 
-use super::credentials::CHECK_INTERVAL;
+use super::credentials::{CHECK_INTERVAL, until_check};
 use super::join;
 use super::plan::Plan;
 use crate::cli::{RequireCertificate, StoreConfig};
@@ -51,8 +50,11 @@ pub(super) fn prepare(directory: &Path) -> Result<(), PkiError> {
 }
 
 pub(super) async fn renew(directory: PathBuf, plan: Arc<Plan>) {
+    let mut checked = plan.started;
     loop {
-        timer::sleep(until_next_check(plan.flags.tls.cert_file.as_deref())).await;
+        let limit = until_next_check(plan.flags.tls.cert_file.as_deref());
+        until_check(checked, limit, std::future::pending::<()>()).await;
+        checked = OffsetDateTime::now_utc();
         let renewed = match plan.flags.join.is_enabled() {
             true => join::issue_certificates(&plan.flags),
             false => prepare(&directory),

@@ -23,6 +23,10 @@ use crate::host;
 /// How often certificates are checked. Generated ones are renewed a month before they expire.
 pub(super) const CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 
+/// How often the clock is compared, and the change that counts as a jump. Certificates are backdated by more.
+const CLOCK_POLL_INTERVAL: Duration = Duration::from_secs(5);
+const CLOCK_JUMP: Duration = Duration::from_secs(60);
+
 /// How often a task looks whether the system objects exist.
 const BOOTSTRAP_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -239,9 +243,32 @@ async fn unnamed_service_address(kube: Option<&Kube>, request: Option<&pki::Requ
     std::future::pending().await
 }
 
+/// Like `timer::timeout`, and also ends once the clock has jumped from `checked`, the time of the last
+/// check of certificates.
+pub(super) async fn until_check<T>(
+    checked: OffsetDateTime,
+    limit: Duration,
+    event: impl Future<Output = T>,
+) -> Option<T> {
+    let (mut event, mut expected) = (std::pin::pin!(event), checked);
+    let watching = async {
+        loop {
+            let result = timer::timeout(CLOCK_POLL_INTERVAL, event.as_mut()).await;
+            expected += CLOCK_POLL_INTERVAL;
+            if result.is_some()
+                || (OffsetDateTime::now_utc() - expected).unsigned_abs() > CLOCK_JUMP
+            {
+                return result;
+            }
+        }
+    };
+    timer::timeout(limit, watching).await.flatten()
+}
+
 /// Renews the generated certificates, and warns about all others before they expire. Listeners
 /// reload renewed files on their own.
 pub(super) async fn maintain(
+    started: OffsetDateTime,
     mut generated: Option<Arc<pki::Request>>,
     mut files: Vec<PathBuf>,
     kube: Option<Rc<Kube>>,
@@ -262,8 +289,9 @@ pub(super) async fn maintain(
                 tracing::warn!("{}; {remedy}", expiry.describe(file, now));
             }
         }
+        let checked = if check == 0 { started } else { now };
         let unnamed = unnamed_service_address(kube.as_deref(), generated.as_deref());
-        if let Some(address) = timer::timeout(CHECK_INTERVAL, unnamed).await
+        if let Some(address) = until_check(checked, CHECK_INTERVAL, unnamed).await
             && let Some(request) = &mut generated
         {
             Arc::make_mut(request).names.push(address.to_string());

@@ -16,6 +16,7 @@ use mainstay_etcd::archive::Archiver;
 use mainstay_etcd::auto_compaction::Retention;
 use mainstay_etcd::backup::Backups;
 use mainstay_etcd::{EtcdServer, EtcdServerOptions, auto_compaction, metrics};
+use mainstay_join::recorded::Record;
 use mainstay_kube::Kube;
 use mainstay_kube::storage::embedded::Embedded;
 use mainstay_net::listen_url::ListenAddress;
@@ -42,7 +43,7 @@ pub(super) struct CoreConfig {
     pub(super) retention: Option<Retention>,
     pub(super) backups: Option<Backups>,
     /// What a rebuild from a backup needs, for a member of a cluster with tokens.
-    pub(super) recorded_settings: Option<String>,
+    pub(super) recorded_settings: Option<Record>,
     /// Of the etcd API.
     pub(super) tracer: Option<Arc<Tracer>>,
     pub(super) corruption: corruption::Checks,
@@ -234,7 +235,12 @@ pub(super) async fn wait_for_bootstrap(kube: &Kube) {
 /// Background tasks that core 0 runs for all listeners.
 fn start_shared_background(config: &CoreConfig, kube: Option<std::rc::Rc<Kube>>) {
     let files = credentials::monitored(&config.plan.flags, config.plan.kubernetes.as_ref());
-    runtime::spawn_local(credentials::maintain(config.plan.pki.clone(), files, kube));
+    runtime::spawn_local(credentials::maintain(
+        config.plan.started,
+        config.plan.pki.clone(),
+        files,
+        kube,
+    ));
     if let Some(directory) = closed_listener::in_use(&config.plan.flags) {
         runtime::spawn_local(closed_listener::renew(directory, config.plan.clone()));
     }
@@ -292,9 +298,12 @@ fn start_backups(core: &Core, config: &CoreConfig) -> Option<Archiver> {
     let (link, options) = (archiver.as_ref().map(Archiver::link), config.options.clone());
     runtime::spawn_local(async move {
         if let Some(settings) = &settings {
-            super::join::settings::record(&store, settings).await;
+            super::join::settings::record(&store, &settings.encode()).await;
         }
         if let Some(backups) = backups {
+            // Members that differ only in flags that are not restored share their backups.
+            let settings =
+                settings.map(|it| Record { flags: it.flags, ..Record::default() }.encode());
             let backups = Backups { settings: settings.unwrap_or_default(), ..backups };
             backups.run(link.as_ref(), &store, &options, &shutdown).await;
         }

@@ -28,6 +28,8 @@ const POLL_MAX: Duration = Duration::from_millis(20);
 pub(super) struct Plan {
     pub(super) flags: StoreConfig,
     pub(super) kubernetes: Option<ServeConfig>,
+    /// The time before any certificate was checked. The clock may jump while the store is loaded.
+    pub(super) started: OffsetDateTime,
     /// The certificates to generate, if any.
     pub(super) pki: Option<Arc<pki::Request>>,
     /// The readiness check of a cluster member with such certificates.
@@ -52,8 +54,10 @@ impl Plan {
         kubernetes: Option<&ServeConfig>,
         pki: Option<pki::Request>,
         is_clustered: bool,
+        started: OffsetDateTime,
     ) -> Plan {
         Plan {
+            started,
             flags: flags.clone(),
             kubernetes: kubernetes.cloned(),
             keys_condition: (is_clustered && pki.is_some()).then(sync::condition),

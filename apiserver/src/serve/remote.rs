@@ -248,6 +248,7 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
         kube.start_background();
         super::memory::start(None, false);
         runtime::spawn_local(credentials::maintain(
+            OffsetDateTime::now_utc(),
             config.certificates,
             config.monitored,
             Some(kube.clone()),

@@ -10,7 +10,7 @@ use mainstay_tests::cluster::free_port;
 use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
 
-use crate::support::{has_programs, wait_for};
+use crate::support::{has_programs, shifted_clock, wait_for};
 
 const PROGRAMS: &[&str] = &["etcdctl", "curl", "openssl"];
 
@@ -370,12 +370,34 @@ fn a_peer_port_that_the_cluster_cannot_reach_is_named_before_the_member_is_added
 }
 
 #[test]
-fn a_certificate_that_is_not_yet_valid_is_replaced() {
+fn a_certificate_that_is_not_yet_valid_is_replaced_unless_its_ca_is_not_either() {
     let (directory, now) = (Directory::new(), SystemTime::now());
     let authority = MemberAuthority::create(directory.path(), now.into()).unwrap();
-    let [future, present, again] = [now + Duration::from_secs(86_400), now, now].map(|time| {
+    let day = Duration::from_secs(86_400);
+    let [future, present, behind, again] = [now + day, now, now - day, now].map(|time| {
         authority.issue(directory.path(), &[], time.into()).unwrap();
         fs::read(directory.path().join("etcd-pki/peer.crt")).unwrap()
     });
-    assert!(future != present && present == again);
+    assert!(future != present && present == behind && present == again);
+}
+
+#[test]
+fn certificates_are_checked_when_the_clock_jumps() {
+    if !has_programs("a wrong clock", &["cc"]) {
+        return;
+    }
+    let [one] = Machine::all("serve", ["one"]);
+    let mut command = one.server("--cluster-init");
+    command.env(
+        "LD_PRELOAD",
+        shifted_clock(one.directory.path(), r#"access("ahead", F_OK) ? 0 : 400 * 86400"#),
+    );
+    let _server = Mainstay::spawn(command);
+    let read = || {
+        ["pki/apiserver.crt", "etcd-pki/peer.crt"]
+            .map(|name| fs::read(one.data().join(name)).unwrap())
+    };
+    let before = read();
+    fs::write(one.directory.path().join("ahead"), "").unwrap();
+    wait_for("both are renewed", || read().iter().all(|it| !before.contains(it)));
 }

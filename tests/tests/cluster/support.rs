@@ -134,3 +134,25 @@ pub(crate) fn files(directory: &Path) -> Vec<PathBuf> {
         })
         .collect()
 }
+
+/// A library that shifts the wall clock by `OFFSET` seconds, and no other clock.
+const CLOCK: &str = "#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+int clock_gettime(clockid_t id, struct timespec *now) {
+    int result = syscall(SYS_clock_gettime, id, now);
+    if (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE) now->tv_sec += OFFSET;
+    return result;
+}";
+
+/// Builds [`CLOCK`] for `LD_PRELOAD`. `offset` is an expression in C.
+pub(crate) fn shifted_clock(directory: &Path, offset: &str) -> PathBuf {
+    let library = directory.join("clock.so");
+    let compile = r#"echo "$CLOCK" | cc -shared -fPIC "-DOFFSET=$OFFSET" -o "$TO" -x c -"#;
+    crate::runbook::run(
+        compile,
+        &[("CLOCK", CLOCK), ("OFFSET", offset), ("TO", library.to_str().unwrap())],
+    )
+    .unwrap();
+    library
+}

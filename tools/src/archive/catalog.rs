@@ -1,6 +1,6 @@
 //! The histories at a location, and the choice of one. This reads names and descriptions, and no data.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use clap::Args;
@@ -9,7 +9,7 @@ use mainstay_etcd::archive::Archive;
 use mainstay_etcd::backup::{Backup, Inventory};
 use mainstay_location::{Kind, Location};
 
-use super::{Copies, format_time};
+use super::{Copies, Target, format_time};
 use crate::failure::Failure;
 use crate::location::Decryption;
 
@@ -28,6 +28,10 @@ pub(crate) struct Catalog {
     pub(crate) inventory: Inventory,
     /// The archives to read, with their histories.
     pub(super) archives: Vec<(u64, Archive)>,
+    /// The other archives, if the user has named one. Only their backups are used.
+    pub(super) unnamed: Vec<(u64, Archive)>,
+    /// Histories whose last entries are in a child's archive of an earlier layout, with that child.
+    pub(super) continued_in: BTreeMap<u64, u64>,
     /// Whether the user has named one archive instead of the location.
     pub(super) is_one_archive: bool,
 }
@@ -46,9 +50,10 @@ impl SourceFlags {
         let is_one_archive = Archive::at(&given).is_some();
         let location = if is_one_archive { given.parent() } else { given.clone() };
         let mut catalog = Catalog { is_one_archive, ..Catalog::read(&location)? };
-        catalog
+        (catalog.archives, catalog.unnamed) = catalog
             .archives
-            .retain(|(_, archive)| !is_one_archive || archive.path.name() == given.name());
+            .into_iter()
+            .partition(|(_, archive)| !is_one_archive || archive.path.name() == given.name());
         if catalog.histories().is_empty() {
             return Err(Failure::other(format!(
                 "{given} has no WAL archive and no backup. A server writes them to its --backup-dir"
@@ -75,6 +80,35 @@ impl SourceFlags {
         }
     }
 
+    /// Like `choose`, and among several histories opens the one that alone reaches `target`.
+    pub(crate) fn choose_for(&self, catalog: &Catalog, target: Target) -> Result<Copies, Failure> {
+        let ids = catalog.histories();
+        if self.history_id.is_some() || ids.len() == 1 || target == Target::Latest {
+            return self.choose(catalog);
+        }
+        let opened = ids.into_iter().map(|id| Copies::open(catalog, id));
+        let mut found = opened.filter(|it| it.as_ref().map_or(true, |it| it.may_reach(target)));
+        match (found.next(), found.next()) {
+            (Some(only), None) => only,
+            (Some(_), Some(_)) => self.choose(catalog),
+            (None, _) => Err(Failure::other(format!(
+                "{target} is not in the archive of any history. With --history, the command says what one has:{}",
+                catalog.describe()
+            ))),
+        }
+    }
+
+    /// Opens the history that `--history` names, or else all that have an archive, oldest first.
+    pub(crate) fn each(&self, catalog: &Catalog) -> Result<Vec<Copies>, Failure> {
+        if self.history_id.is_some() || catalog.archives.is_empty() {
+            return Ok(vec![self.choose(catalog)?]);
+        }
+        let mut ids =
+            Vec::from_iter(BTreeSet::from_iter(catalog.archives.iter().map(|(id, _)| *id)));
+        ids.sort_by_cached_key(|id| catalog.backups_of(*id).first().map_or(i64::MAX, |it| it.time));
+        ids.into_iter().map(|id| Copies::open(catalog, id)).collect()
+    }
+
     /// Whether `--history` is absent, or matches this ID.
     pub(crate) fn admits(&self, id: u64) -> bool {
         self.history_id
@@ -87,7 +121,7 @@ impl Catalog {
     pub(crate) fn read(location: &Location) -> Result<Catalog, Failure> {
         let failed = Failure::at("reading", location);
         let (listed, mut archives) = (Inventory::read(location).map_err(&failed)?, Vec::new());
-        let mut inventory = listed.clone();
+        let (mut inventory, mut continued_in) = (listed.clone(), BTreeMap::new());
         for archive in &listed.archives {
             if let Some(id) = archive.history {
                 archives.push((id, archive.clone()));
@@ -104,14 +138,21 @@ impl Catalog {
             let continued: BTreeSet<_> =
                 listing.backups(&listed).map(|(_, one)| &one.name).collect();
             for backup in inventory.backups.iter_mut().filter(|one| continued.contains(&one.name)) {
-                backup.history.get_or_insert(id);
+                let own = *backup.history.get_or_insert(id);
+                continued_in.extend((own != id).then_some((own, id)));
             }
             archives.push((id, archive.clone()));
         }
         for backup in &mut inventory.backups {
             backup.history.get_or_insert(backup.cluster_id);
         }
-        Ok(Catalog { inventory, archives, is_one_archive: false })
+        Ok(Catalog {
+            inventory,
+            archives,
+            unnamed: Vec::new(),
+            continued_in,
+            is_one_archive: false,
+        })
     }
 
     pub(crate) fn histories(&self) -> BTreeSet<u64> {
@@ -133,10 +174,18 @@ impl Catalog {
     }
 
     /// The highest revision that any history is known to have used. In a bucket, names suffice for that.
-    pub(crate) fn highest_revision(&self) -> Revision {
-        let ends =
-            self.inventory.archives.iter().filter_map(|archive| archive.listing().ok()?.end().0);
-        ends.map(|end| end.revision).fold(self.inventory.highest_revision(), Revision::max)
+    pub(crate) fn highest_revision(&self) -> Result<Revision, Failure> {
+        self.inventory.archives.iter().try_fold(
+            self.inventory.highest_revision(),
+            |highest, archive| match archive
+                .listing()
+                .map_err(Failure::at("listing", &archive.path))?
+                .end()
+            {
+                (_, Some(error)) if error.is_inaccessible() => Err(Failure::other(error)),
+                (end, _) => Ok(end.map_or(highest, |end| end.revision.max(highest))),
+            },
+        )
     }
 
     /// A line for each history, with its times, its size and its origin.

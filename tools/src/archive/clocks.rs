@@ -66,9 +66,33 @@ pub(super) fn position_at(copies: &Copies, time_ms: i64) -> Result<Option<Positi
     ))
 }
 
+/// Says why a time is ambiguous, if the clock was set back across it. The archive cannot tell whether
+/// that clock was ahead before or behind afterwards.
+fn ambiguity(span: &Span, time_ms: i64) -> Option<String> {
+    let (mut first, mut last, mut is_past, mut is_set_back) = (None, 0, false, false);
+    for point in Reader::points(&span.listing) {
+        if point.complete_ms > time_ms {
+            is_past = true;
+            continue;
+        }
+        is_set_back |= is_past && point.complete_ms <= time_ms - SKEW_MS;
+        last = point.revision;
+        first = if is_past { first } else { Some(last) };
+    }
+    let first = first.map_or("its start".to_owned(), |revision| format!("revision {revision}"));
+    is_set_back.then(|| format!(
+        "the clock of {} was set back, so that time is near {first} and again near revision {last}. \
+         Give --to-revision; `mainstayctl history` lists the changes",
+        span.listing.archive.path
+    ))
+}
+
 impl Opinion<'_> {
-    /// Reads only the segments around the time.
+    /// Reads only the entries around the time.
     fn of(span: &Span, time_ms: i64) -> Opinion<'_> {
+        if let doubt @ Some(_) = ambiguity(span, time_ms) {
+            return Opinion { span, position: None, possible: 0..=Revision::MAX, doubt };
+        }
         let (early_ms, late_ms) = (time_ms - SKEW_MS, time_ms + SKEW_MS);
         let from = Reader::index_before(&span.listing, early_ms);
         let start = from.is_none().then(|| Reader::start_of(&span.listing)).flatten();

@@ -1,16 +1,16 @@
 //! The backups and archives of one history.
 
-use std::cmp::Reverse;
+use std::cmp::{Ordering, Reverse};
 use std::collections::HashMap;
 use std::fmt;
 
-use mainstay_engine::Revision;
+use mainstay_engine::{Record, Revision};
 use mainstay_etcd::archive::{Base, Point};
 use mainstay_etcd::backup::Backup;
 use mainstay_location::Location;
 
 use super::span::Span;
-use super::{Catalog, format_time};
+use super::{Catalog, Target, format_time, scan};
 use crate::failure::Failure;
 
 pub(crate) struct Copies {
@@ -24,6 +24,8 @@ pub(crate) struct Copies {
     pub(super) missing: Vec<(String, Revision)>,
     /// The one that reaches furthest is first.
     pub(super) spans: Vec<Span>,
+    /// The child whose archive has this history's last entries, and does not mark their end.
+    pub(super) continued_in: Option<u64>,
 }
 
 impl Copies {
@@ -32,15 +34,22 @@ impl Copies {
         let own = catalog.archives.iter().filter(|(id, _)| *id == history);
         let mut spans =
             own.map(|(_, archive)| Span::of(archive, inventory)).collect::<Result<Vec<_>, _>>()?;
-        check_one_log(&spans)?;
+        check_one_log(&Vec::from_iter(&spans))?;
         spans.sort_by_key(|span| Reverse(span.last_index));
         let mut bases: Vec<_> = spans.iter().flat_map(|span| span.bases.clone()).collect();
-        if let ([span], true) = (&spans[..], catalog.is_one_archive && bases.is_empty()) {
-            // Another member has taken all backups.
-            for archive in inventory.archives.iter().filter(|it| it.history == Some(history)) {
-                bases.extend(Span::of(archive, inventory)?.bases);
+        if let [span] = &spans[..] {
+            // Members take turns with backups. The user may have named one archive to avoid another
+            // that is unreadable or contradicts it.
+            let unnamed = catalog.unnamed.iter().filter(|(id, _)| *id == history);
+            let others: Vec<_> =
+                unnamed.filter_map(|(_, it)| Span::of(it, inventory).ok()).collect();
+            let mut all: Vec<_> = others.iter().chain([span]).collect();
+            all.sort_by_key(|it| (it.listing.archive.member_id, it.listing.archive.number));
+            if check_one_log(&all).is_ok() {
+                let leads_in = |index| span.continues(index) || index == span.last_index;
+                let theirs = others.iter().flat_map(|other| &other.bases);
+                bases.extend(theirs.filter(|(_, base)| leads_in(base.start_index)).cloned());
             }
-            bases.retain(|(_, base)| base.start_index <= span.last_index);
         }
         bases.sort_by_key(|(_, base)| (base.start_index, base.revision));
         let mut standalone = catalog.backups_of(history);
@@ -58,11 +67,29 @@ impl Copies {
             standalone,
             missing,
             spans,
+            continued_in: catalog.continued_in.get(&history).copied(),
         })
     }
 
     pub(crate) fn has_archive(&self) -> bool {
         !self.spans.is_empty()
+    }
+
+    /// Whether `target` lies between its first backup and its end. An unreadable end may be anywhere.
+    pub(super) fn may_reach(&self, target: Target) -> bool {
+        let compare = |revision: Revision, time_ms: i64| match target {
+            Target::Time(wanted) => time_ms.cmp(&wanted),
+            Target::Revision(wanted) => revision.cmp(&wanted),
+            Target::Latest => Ordering::Equal,
+        };
+        let bases = || self.bases.iter().map(|(_, base)| compare(base.revision, base.time_ms));
+        let ends_later = |span: &Span| {
+            span.end_error.is_some()
+                || span.end.is_some_and(|end| compare(end.revision, end.complete_ms).is_ge())
+        };
+        (bases().any(Ordering::is_le)
+            || self.spans.iter().any(|it| !it.unreadable_bases.is_empty()))
+            && (bases().any(Ordering::is_ge) || self.spans.iter().any(ends_later))
     }
 
     /// Returns the cluster ID in its archives, or fails if there is none.
@@ -73,6 +100,23 @@ impl Copies {
                 self.location, self.history
             ))
         })
+    }
+
+    /// The record that a revision wrote to a key, if the log has it after a backup.
+    pub(crate) fn written(&self, key: &[u8], revision: Revision) -> Option<Record> {
+        self.end().filter(|end| end.revision >= revision)?;
+        let from = self.bases.iter().rposition(|(_, base)| base.start_revision < revision)?;
+        let (base, mut found) =
+            (|number: usize| self.bases.get(number).map(|(_, base)| base), None);
+        scan(self, base(from), base(from + 1), |block| {
+            let effects = block.batches.iter().flat_map(|batch| batch.effects());
+            let mut changes =
+                effects.filter(|it| it.revision == revision).flat_map(|it| &it.changes);
+            if let Some(change) = changes.find(|change| change.record.key() == key) {
+                found = Some(change.record.clone());
+            }
+        });
+        found
     }
 
     /// The last readable point of any archive.
@@ -101,7 +145,7 @@ impl Copies {
 
 /// Fails if archives that claim one history have different entries. Earlier releases wrote such archives
 /// after a member had started from an older copy of its data. `spans` are by member and number.
-fn check_one_log(spans: &[Span]) -> Result<(), Failure> {
+fn check_one_log(spans: &[&Span]) -> Result<(), Failure> {
     let refuse = |left: &Span, right: &Span| {
         Err(Failure::other(format!(
             "these archives are of different histories with one ID. Give one of them instead of the backup directory:\n  {left}\n  {right}"
@@ -117,13 +161,13 @@ fn check_one_log(spans: &[Span]) -> Result<(), Failure> {
                     .zip(span.listing.starts().next())
                     .is_some_and(|(end, start)| start < end.index)
         };
-        if let Some(earlier) = spans[..number].iter().find(is_repeated) {
+        if let Some(earlier) = spans[..number].iter().copied().find(is_repeated) {
             return refuse(earlier, span);
         }
         for end in span.listing.named_ends().chain(span.end) {
             match ends.insert(end.index, (end, number)) {
                 Some((other, of)) if of != number && other.contradicts(end) => {
-                    return refuse(&spans[of], span);
+                    return refuse(spans[of], span);
                 }
                 _ => {}
             }

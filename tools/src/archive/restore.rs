@@ -155,6 +155,16 @@ impl Search<'_> {
             return Err(failure);
         }
         let best = best.ok_or_else(|| stopped.take().unwrap_or_else(|| self.no_backup()))?;
+        if let Some(child) = copies.continued_in {
+            let reason = format!(
+                "later changes may be in an archive that went on through --force-new-cluster. For those, \
+                 give --history {child:016x} with a time or a revision"
+            );
+            if !copies.has_archive() {
+                return Err(self.stopped(&best, reason));
+            }
+            eprintln!("warning: {reason}");
+        }
         let known = copies.backed_up_revision();
         if known > reached {
             let reason = format!("the backup of revision {known} is missing or damaged");

@@ -34,11 +34,13 @@ pub(super) fn script(data_dir: &Path, node: &str) -> Result<String, Failure> {
 /// Needs no running server.
 pub(super) fn renew(path: &Path, data_dir: &DataDir, node: &str) -> Result<(), Failure> {
     let (directory, now) = (Directory::open(path)?, OffsetDateTime::now_utc());
+    let authority = std::fs::read(data_dir.data_dir.join("pki/ca.crt")).unwrap_or_default();
     for program in ["kube-controller-manager", "kube-proxy", "kube-scheduler", "kubelet"] {
         let name = format!("{program}.kubeconfig");
         let server = match read(&path.join(&name)) {
             Some((_, expiry))
-                if expiry.not_before <= now && expiry.not_after - now > RENEW_BEFORE_EXPIRY =>
+                if !expiry.is_postdated(&authority, now)
+                    && expiry.not_after - now > RENEW_BEFORE_EXPIRY =>
             {
                 continue;
             }

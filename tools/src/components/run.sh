@@ -7,7 +7,7 @@
 #   run --renew  renews credentials that are due, and prints the programs that need a restart for that
 set -euo pipefail
 cd "$(dirname "$0")"
-readonly pause_max=30 stable_seconds=60 renew_seconds=${MAINSTAY_RENEW_SECONDS:-3600}
+readonly pause_max=30 stable_seconds=60 jump_seconds=60 renew_seconds=${MAINSTAY_RENEW_SECONDS:-3600}
 
 become() {
     local flags
@@ -64,9 +64,10 @@ set +e
 trap : PIPE
 trap 'kill "${pids[@]}" 2>/dev/null; wait' EXIT
 trap 'exit 0' INT TERM
-# Seconds are counted, because the clock may be set back.
-for ((ticks = 0; ; ticks++)); do
-    if ((ticks % renew_seconds == 0)); then
+# Seconds are counted, because the clock may be set back. A jump of it may invalidate credentials.
+for ((ticks = 0, before = 0; ; ticks++, before = now)); do
+    printf -v now '%(%s)T' -1
+    if ((ticks % renew_seconds == 0 || now < before || now > before + jump_seconds)); then
         for name in $(renew); do [ -z "${pids[$name]:-}" ] || kill "${pids[$name]}"; done
     fi
     for name in "${!starts[@]}"; do supervise "$name"; done

@@ -85,9 +85,10 @@ impl History {
         let mut versions = Versions::new(&subject, prints_one.then_some(self.revision));
         let searched = match (&self.backup_dir, &self.endpoints) {
             (Some(directory), _) => {
-                let copies = self.source.choose(&self.source.catalog(directory)?)?;
-                versions.add_archives(&copies)?;
-                eprintln!("{copies}");
+                for copies in self.source.each(&self.source.catalog(directory)?)? {
+                    versions.add_archives(&copies)?;
+                    eprintln!("{copies}");
+                }
                 "the archive".to_owned()
             }
             (None, Some(endpoint)) => server::read(endpoint, &self.access, &mut versions)?,
@@ -117,6 +118,7 @@ impl History {
         if self.output == Output::Text {
             writeln!(out, "{:<12} {:<24} {:<9} {:>8}  KEY", "REVISION", "TIME", "CHANGE", "BYTES")?;
         }
+        let mut history = versions.list.first().and_then(|version| version.origin.history);
         for version in &versions.list {
             let change = match version.change {
                 Change::Existing => "existing",
@@ -135,6 +137,11 @@ impl History {
                 });
                 writeln!(out, "{line}")?;
                 continue;
+            }
+            if let Some(id) = version.origin.history
+                && history.replace(id) != Some(id)
+            {
+                writeln!(out, "in cluster {cluster}: history {id:016x}")?;
             }
             let time = time.as_deref().unwrap_or("-");
             writeln!(out, "{revision:<12} {time:<24} {change:<9} {bytes:>8}  {key}")?;

@@ -23,7 +23,7 @@ pub(super) fn read(
         let client = Client::connect(endpoint, access).await?;
         let header = client.header().await?;
         let oldest = client.oldest_revision(1, header.revision).await?;
-        let origin = Origin { cluster_id: header.cluster_id, time_ms: None };
+        let origin = Origin { cluster_id: header.cluster_id, history: None, time_ms: None };
         for range in versions.subject.ranges() {
             let (key, range_end) = match range.clone() {
                 KeyRange::Single(key) => (key, Default::default()),

@@ -22,6 +22,7 @@ pub(super) enum Change {
 #[derive(Clone, Copy)]
 pub(super) struct Origin {
     pub(super) cluster_id: u64,
+    pub(super) history: Option<u64>,
     pub(super) time_ms: Option<i64>,
 }
 
@@ -40,8 +41,8 @@ pub(super) struct Versions<'a> {
     wanted: Option<Option<Revision>>,
     pub(super) list: Vec<Version>,
     pub(super) problems: Vec<Problem>,
-    /// The version of each key that may be printed. Only these keep their values.
-    candidates: BTreeMap<Bytes, Record>,
+    /// The version of each key that may be printed, by history. Only these keep their values.
+    candidates: BTreeMap<(Option<u64>, Bytes), Record>,
     /// A version may be in the archive and in several backups.
     seen: HashSet<(Revision, Bytes)>,
 }
@@ -55,24 +56,27 @@ impl Versions<'_> {
     /// Adds what a history's log and its oldest backup have.
     pub(super) fn add_archives(&mut self, copies: &Copies) -> Result<(), Failure> {
         let cluster_id = copies.require_archive()?;
-        let origin = |time_ms| Origin { cluster_id, time_ms: Some(time_ms) };
-        self.problems = scan(copies, copies.bases.first().map(|(_, base)| base), None, |block| {
-            let effects = block.batches.iter().flat_map(|batch| batch.effects());
-            for change in effects.flat_map(|effect| &effect.changes) {
-                self.add_change(origin(block.latest_ms), &change.record);
-            }
-        });
+        let origin =
+            |time_ms| Origin { cluster_id, history: Some(copies.history), time_ms: Some(time_ms) };
+        self.seen.clear();
+        let mut problems =
+            scan(copies, copies.bases.first().map(|(_, base)| base), None, |block| {
+                let effects = block.batches.iter().flat_map(|batch| batch.effects());
+                for change in effects.flat_map(|effect| &effect.changes) {
+                    self.add_change(origin(block.latest_ms), &change.record);
+                }
+            });
         if copies.bases.is_empty() {
-            self.problems.push(Problem::new(0, "no backup leads into the archive"));
+            problems.push(Problem::new(0, "no backup leads into the archive"));
         }
         let mut covered = copies.end().map_or(0, |end| end.revision);
         for (number, (path, base)) in copies.bases.iter().enumerate() {
             // After a gap, damage or its end, a backup may have versions that the archive lacks.
-            if number == 0 || !self.problems.is_empty() || base.revision > covered {
+            if number == 0 || !problems.is_empty() || base.revision > covered {
                 let visit = |record| self.add_existing(origin(base.time_ms), &record);
                 match read_backup(path, Some(base), Default::default(), visit) {
                     Ok(_) => covered = covered.max(base.revision),
-                    Err(error) => self.problems.push(Problem::new(0, error)),
+                    Err(error) => problems.push(Problem::new(0, error)),
                 }
             }
         }
@@ -81,8 +85,9 @@ impl Versions<'_> {
             let text = format!(
                 "the archive ends at revision {covered}, and a backup had revision {known}"
             );
-            self.problems.push(Problem::new(known, text));
+            problems.push(Problem::new(known, text));
         }
+        self.problems.append(&mut problems);
         Ok(())
     }
 
@@ -108,22 +113,32 @@ impl Versions<'_> {
             return;
         }
         let is_wanted = self.wanted.is_some_and(|wanted| wanted.is_none_or(|it| it == revision));
+        let place = (origin.history, key.clone());
         let is_newest =
-            self.candidates.get(&key).is_none_or(|known| known.mod_revision() < revision);
+            self.candidates.get(&place).is_none_or(|known| known.mod_revision() < revision);
         if is_wanted && is_newest && change != Change::Deleted {
-            self.candidates.insert(key.clone(), record.clone());
+            self.candidates.insert(place, record.clone());
         }
         self.list.push(Version { origin, revision, change, key, bytes: record.value().len() });
     }
 
-    /// Puts the oldest first.
+    /// Puts the oldest of each history first.
     pub(super) fn sort(&mut self) {
-        self.list.sort_by_key(|version| version.revision);
+        for own in self.list.chunk_by_mut(|left, right| left.origin.history == right.origin.history)
+        {
+            own.sort_by_key(|version| version.revision);
+        }
     }
 
     /// The version at `revision`, or else the last one that has a value.
     pub(super) fn chosen(&self, revision: Option<Revision>) -> Result<&Record, Failure> {
-        match (&self.candidates.values().collect::<Vec<_>>()[..], revision) {
+        let mut candidates: Vec<_> = self.candidates.values().collect();
+        // A history begins with its parent's versions.
+        candidates.dedup_by(|left, right| {
+            (left.key(), left.mod_revision(), left.value())
+                == (right.key(), right.mod_revision(), right.value())
+        });
+        match (&candidates[..], revision) {
             ([], None) => Err(Failure::other("only the deletion is known, and no earlier version")),
             ([], Some(revision)) => {
                 let is_earlier =
@@ -150,7 +165,7 @@ impl Versions<'_> {
                 }
             }
             (several, _) => Err(Failure::other(format!(
-                "{} versions match, of different keys. Give one key or name, or --revision",
+                "{} versions match, of different keys or histories. Give one key or name, --revision or --history",
                 several.len()
             ))),
         }

@@ -35,11 +35,33 @@ impl Config {
         Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
     }
 
+    /// The elements of a list of strings, or else the single value.
+    pub(super) fn list(&self, key: &str) -> Vec<String> {
+        match self.values.get(key) {
+            Some(Value::Array(list)) => {
+                list.iter().filter_map(Value::as_str).map(str::to_owned).collect()
+            }
+            _ => Vec::from_iter(self.get(key)),
+        }
+    }
+
+    /// Sets a flag that was given once or several times.
+    pub(super) fn set_list(&mut self, key: &str, values: &[String]) -> Result<(), String> {
+        match values {
+            [value] => self.set(key, Some(value)),
+            _ => self.replace(key, Some(values.into())),
+        }
+    }
+
     /// Sets a key, or removes it. Fails rather than change the meaning of anything else.
     pub(super) fn set(&mut self, key: &str, value: Option<&str>) -> Result<(), String> {
         if self.get(key).as_deref() == value {
             return Ok(());
         }
+        self.replace(key, value.map(Value::from))
+    }
+
+    fn replace(&mut self, key: &str, value: Option<Value>) -> Result<(), String> {
         let (mut text, mut expected, mut is_in_key) = (String::new(), self.values.clone(), false);
         for line in self.text.lines() {
             let is_content = !line.trim().is_empty() && !line.starts_with('#');
@@ -54,7 +76,7 @@ impl Config {
             }
         }
         expected.remove(key);
-        if let Some(value) = value.map(Value::from) {
+        if let Some(value) = value {
             text += &format!("{key}: {value}\n");
             expected.insert(key.to_owned(), value);
         }

@@ -7,8 +7,7 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use mainstay_join::protocol::Settings;
-use mainstay_join::recorded::BACKUP;
+use mainstay_join::recorded::{BACKUP, Flags};
 use mainstay_join::token::Token;
 use mainstay_net::atomic_file;
 use tempfile::NamedTempFile;
@@ -86,19 +85,20 @@ impl Machine {
         }
     }
 
-    /// Takes those of a cluster's settings that this machine lacks, and returns their names. A machine
-    /// that names a `backup-dir` of its own, even an empty one, takes none of the backup settings.
-    pub(super) fn adopt(&mut self, mut settings: Settings) -> Result<Vec<String>, Failure> {
-        let has_own_backups = self.config.has("backup-dir")
-            && self.config.get("backup-dir").as_ref() != settings.get("backup-dir");
-        settings.retain(|name, value| {
-            !(value.is_empty()
-                || self.config.get(name).is_some()
-                || has_own_backups && BACKUP.contains(&name.as_str()))
-        });
-        settings.iter().try_for_each(|(name, value)| self.set(name, Some(value)))?;
+    /// Takes each of a cluster's settings that this machine does not name, and returns their names. A
+    /// machine that is left without a `backup-dir` takes none of the backup settings.
+    pub(super) fn adopt(&mut self, mut settings: Flags) -> Result<Vec<String>, Failure> {
+        settings.retain(|name, values| !self.config.has(name) && !values.concat().is_empty());
+        if self.config.get("backup-dir").is_none() && !settings.contains_key("backup-dir") {
+            settings.retain(|name, _| !BACKUP.contains(&name.as_str()));
+        }
+        settings
+            .iter()
+            .try_for_each(|(name, values)| self.config.set_list(name, values))
+            .map_err(invalid)?;
         if let Some(bucket) = settings
             .get("backup-dir")
+            .and_then(|values| values.last())
             .filter(|it| it.contains("://") && !Path::new(ENVIRONMENT_FILE).exists())
         {
             eprintln!(

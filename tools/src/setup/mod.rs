@@ -156,9 +156,10 @@ impl Join {
             check_member(&machine.data_dir, Some(&token)).map_err(Failure::Other)?;
         } else {
             let cluster = Cluster::connect(&self.address, &token).map_err(Failure::Other)?;
-            machine.adopt(
-                cluster.call::<Settings>(protocol::DEFAULTS, &()).map_err(Failure::Other)?,
-            )?;
+            let settings: Settings =
+                cluster.call(protocol::DEFAULTS, &()).map_err(Failure::Other)?;
+            machine
+                .adopt(settings.into_iter().map(|(name, value)| (name, vec![value])).collect())?;
             machine.check(Some(&token))?;
             machine.set_token(Some(&token))?;
         }

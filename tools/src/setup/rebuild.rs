@@ -5,8 +5,7 @@ use std::path::Path;
 use std::{fs, io};
 
 use mainstay_engine::runtime::disk::lineage::{self, Origin};
-use mainstay_join::protocol::Settings;
-use mainstay_join::recorded::{self, BACKUP, FILES};
+use mainstay_join::recorded::{self, BACKUP, Record};
 use mainstay_location::Location;
 use mainstay_net::atomic_file;
 
@@ -17,25 +16,28 @@ const FILE: &str = "restored-settings.json";
 
 /// The members' records in a backup, by key, the newest last.
 #[derive(Default)]
-pub(crate) struct RecordedSettings(Vec<(Vec<u8>, Settings)>);
+pub(crate) struct RecordedSettings(Vec<(Vec<u8>, Record)>);
 
 impl RecordedSettings {
     /// Takes the versions of all keys in the order of their revisions.
     pub(crate) fn observe(&mut self, key: &[u8], value: &[u8]) {
         if key.starts_with(recorded::PREFIX.as_bytes()) {
             self.0.retain(|(known, _)| known != key);
-            self.0.extend(recorded::decode(value).map(|settings| (key.to_vec(), settings)));
+            self.0.extend(Record::decode(value).map(|settings| (key.to_vec(), settings)));
         }
     }
 
-    /// Writes the newest record, with the names of all. The backup settings are included only if they
-    /// name `source`: whoever restores from a copy of the backups must not write to the original.
+    /// Writes the newest record, with the names of all. It has `backup-dir` only if that
+    /// names `source`: whoever restores from a copy of the backups must not write to the original.
     pub(crate) fn leave_for_init(&self, data_dir: &Path, source: &Location) -> Result<(), Failure> {
-        let records = || self.0.iter().rev().map(|(_, settings)| settings);
+        let records = || self.0.iter().rev().map(|(_, record)| &record.flags);
         let Some(mut settings) = records().next().cloned() else { return Ok(()) };
-        let names: BTreeSet<_> =
-            records().filter_map(|it| it.get("tls-san")).flat_map(|list| list.split(',')).collect();
-        settings.insert("tls-san".to_owned(), Vec::from_iter(names).join(","));
+        let names: BTreeSet<_> = records()
+            .filter_map(|it| it.get("tls-san"))
+            .flatten()
+            .flat_map(|list| list.split(','))
+            .collect();
+        settings.insert("tls-san".to_owned(), vec![Vec::from_iter(names).join(",")]);
         let resolved = |location: &Location| Some(location.canonical().ok()?.to_string());
         let is_source = |text: &String| {
             Location::parse(text.as_ref())
@@ -43,22 +45,21 @@ impl RecordedSettings {
                 .and_then(|it| resolved(&it))
                 .is_some_and(|it| Some(it) == resolved(source))
         };
-        let writer = records().find(|it| it.get("backup-dir").is_some_and(is_source));
+        let writers = || records().filter_map(|it| Some((it, it.get("backup-dir")?.last()?)));
+        let writer = writers().find(|(_, place)| is_source(place)).or_else(|| writers().next());
         settings.retain(|name, _| !BACKUP.contains(&name.as_str()));
-        settings.extend(
-            writer
-                .cloned()
-                .into_iter()
-                .flatten()
-                .filter(|(name, _)| BACKUP.contains(&name.as_str())),
-        );
-        if let (None, Some(original)) = (writer, records().find_map(|it| it.get("backup-dir"))) {
+        let of_writer = writer.into_iter().flat_map(|(flags, _)| flags.clone());
+        settings.extend(of_writer.filter(|(name, _)| BACKUP.contains(&name.as_str())));
+        if let Some((_, original)) = writer.filter(|(_, place)| !is_source(place)) {
+            settings.remove("backup-dir");
             eprintln!(
                 "note: the cluster's backup-dir was {original:?}. This restore is from another place, so `mainstayctl init` will not set it"
             );
         }
-        let path = data_dir.join(FILE);
-        atomic_file::replace(&path, &recorded::encode(settings), 0o600, |_| Ok(()))
+        let all = self.0.iter().flat_map(|(_, record)| record.flags.keys().chain(&record.others));
+        let others = all.filter(|name| !settings.contains_key(*name)).cloned().collect();
+        let (path, record) = (data_dir.join(FILE), Record { flags: settings, others });
+        atomic_file::replace(&path, &record.encode(), 0o600, |_| Ok(()))
             .map_err(Failure::file("writing", &path))
     }
 }
@@ -70,19 +71,41 @@ pub(super) fn adopt(machine: &mut Machine, is_member: bool) -> Result<(), Failur
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
             return if is_member { Ok(()) } else { check_without_record(machine) };
         }
-        read => recorded::decode(&read.map_err(Failure::file("reading", &path))?),
+        read => Record::decode(&read.map_err(Failure::file("reading", &path))?),
     };
-    let settings = settings.ok_or_else(|| {
+    let Record { flags, others } = settings.ok_or_else(|| {
         Failure::other(format!("{} is damaged, or of a later release", path.display()))
     })?;
-    for name in machine.adopt(settings)? {
-        println!("From the backup: {name}: {:?}", machine.config.get(&name).unwrap_or_default());
+    for name in machine.adopt(flags.clone())? {
+        let values = Vec::from_iter(flags[&name].iter().map(|value| format!("{value:?}")));
+        println!("From the backup: {name}: {}", values.join(", "));
     }
-    let missing = |name: &&str| {
-        let file = machine.config.get(name).filter(|file| !machine.data_dir.join(file).exists())?;
-        Some(format!("\n  {name}: {file:?}"))
-    };
-    let missing: String = FILES.iter().filter_map(missing).collect();
+    let given =
+        flags.iter().filter(|(_, values)| !values.concat().is_empty()).map(|(name, _)| name);
+    let lacking = given.chain(&others).map(String::as_str).filter(|name| !machine.config.has(name));
+    let (of_access, lacking): (Vec<_>, Vec<_>) =
+        lacking.partition(|name| recorded::decides_access(name));
+    if !of_access.is_empty() {
+        return Err(Failure::other(format!(
+            "only some members had these settings, which decide on access. Give each a value in {CONFIG_FILE}, or \"\" for none: {}",
+            of_access.join(", ")
+        )));
+    }
+    if !lacking.is_empty() {
+        eprintln!(
+            "warning: the cluster had settings that are not restored. Set those that you need in {CONFIG_FILE}: {}",
+            lacking.join(", ")
+        );
+    }
+    let mut missing = String::new();
+    for name in flags.keys().filter(|name| recorded::names_files(name)) {
+        let absent = machine
+            .config
+            .list(name)
+            .into_iter()
+            .filter(|file| !machine.data_dir.join(file).exists());
+        missing.extend(absent.map(|file| format!("\n  {name}: {file:?}")));
+    }
     if !missing.is_empty() {
         return Err(Failure::other(format!(
             "the cluster needs files that no backup has. Copy them here, or name other paths in {CONFIG_FILE}:{missing}"

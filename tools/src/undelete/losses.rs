@@ -3,7 +3,8 @@
 use super::api::{Api, Error};
 use super::plan::{Item, list, text};
 
-/// Sentences that follow the object's name. They are found before it is created.
+/// Sentences that follow the object's name. They are found before it is created. A lookup that
+/// fails is one more sentence, and does not keep the object away.
 pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
     let (spec, status, mut found) = (&item.old["spec"], &item.old["status"], Vec::new());
     let get = |kind, name| match api.path(kind, "", name) {
@@ -27,12 +28,13 @@ pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
         }
         ("v1", "PersistentVolumeClaim") if !text(&spec["volumeName"]).is_empty() => {
             let name = text(&spec["volumeName"]);
-            found.push(match get(("v1", "PersistentVolume"), name)?.filter(|it| it["metadata"]["deletionTimestamp"].is_null()) {
-                None => format!("has lost its volume {name:?}, which was deleted. The claim stays pending until you restore that, or replace the claim"),
-                Some(volume) if volume["spec"]["persistentVolumeReclaimPolicy"] != "Retain" => {
+            found.push(match get(("v1", "PersistentVolume"), name).map(|found| found.filter(|it| it["metadata"]["deletionTimestamp"].is_null())) {
+                Err(error) => format!("may have lost its volume {name:?}, which cannot be checked: {error}"),
+                Ok(None) => format!("has lost its volume {name:?}, which was deleted. The claim stays pending until you restore that, or replace the claim"),
+                Ok(Some(volume)) if volume["spec"]["persistentVolumeReclaimPolicy"] != "Retain" => {
                     format!("may lose its volume {name:?}, whose reclaim policy is not Retain. Change that, and remove the volume's spec.claimRef.uid")
                 }
-                Some(_) => format!("is bound again once you remove spec.claimRef.uid from the volume {name:?}"),
+                Ok(Some(_)) => format!("is bound again once you remove spec.claimRef.uid from the volume {name:?}"),
             });
         }
         ("v1", "Pod") => {
@@ -54,8 +56,14 @@ pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
         ("v1", "Service") => {
             for address in list(&spec["clusterIPs"]).map(text).filter(|address| *address != "None")
             {
-                if get(("networking.k8s.io/v1", "IPAddress"), address)?.is_some() {
-                    found.push(format!("loses its address {address}, which is taken"));
+                match get(("networking.k8s.io/v1", "IPAddress"), address) {
+                    Ok(None) => {}
+                    Ok(Some(_)) => {
+                        found.push(format!("loses its address {address}, which is taken"))
+                    }
+                    Err(error) => found.push(format!(
+                        "may lose its address {address}, which cannot be checked: {error}"
+                    )),
                 }
             }
             if list(&status["loadBalancer"]["ingress"]).next().is_some() {

@@ -3,11 +3,12 @@
 use std::time::{Duration, Instant};
 
 use mainstay_engine::{Record, Revision};
+use mainstay_json::Value;
 use mainstay_machinery::object;
 
 use super::Undelete;
-use super::api::Api;
-use super::plan::text;
+use super::api::{Api, Error};
+use super::plan::{list, text};
 use crate::archive::{Copies, Rebuilt, Target, scan};
 use crate::failure::Failure;
 
@@ -15,21 +16,62 @@ use crate::failure::Failure;
 const ARCHIVE_WAIT: Duration = Duration::from_secs(10);
 const ARCHIVE_POLL: Duration = Duration::from_millis(500);
 
+/// How long to wait for a write to a Lease. A scheduler renews its own every two seconds, and
+/// kube-apiserver every ten.
+const RENEWAL_WAIT: Duration = Duration::from_secs(15);
+const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
+
+/// Repeats `attempt` until it finds something, fails, or `limit` has passed.
+fn poll<T, E>(
+    limit: Duration,
+    mut attempt: impl FnMut() -> Result<Option<T>, E>,
+) -> Result<Option<T>, E> {
+    let started = Instant::now();
+    loop {
+        match attempt() {
+            Ok(None) if started.elapsed() < limit => std::thread::sleep(ARCHIVE_POLL),
+            result => return result,
+        }
+    }
+}
+
+/// A Lease that was written at the cluster's present revision or later, with its revision.
+fn fresh_lease(api: &Api) -> Result<(Revision, Value), Error> {
+    let present = api.revision()?;
+    let fresh = |lease: &Value| {
+        let revision: Revision = text(&lease["metadata"]["resourceVersion"]).parse().ok()?;
+        (revision >= present && !lease["spec"]["renewTime"].is_null())
+            .then(|| (revision, lease.clone()))
+    };
+    let look =
+        || api.get(LEASES).map(|listed| list(&listed.unwrap_or_default()["items"]).find_map(fresh));
+    poll(RENEWAL_WAIT, look)?
+        .ok_or_else(|| Error::Other("no Lease in kube-system is being renewed".to_owned()))
+}
+
 impl Undelete {
     pub(super) fn state(&self, api: &Api) -> Result<Rebuilt, Failure> {
-        let own = api.history().map_err(Failure::other)?;
+        let is_named = self.source.history_id.is_some();
+        let own = match api.history().map_err(Failure::other)? {
+            None if !is_named => Some(self.recognize_history(api)?),
+            told => told,
+        };
         let mut copies = self.copies(own)?;
-        let rebuilt = match self.target.given() {
-            Some(target) => target.rebuild(&copies, Default::default())?,
+        match self.target.given() {
+            Some(target) => target.rebuild(&copies, Default::default()),
             None => {
                 copies.require_archive()?;
-                let is_own = own == Some(copies.history);
-                let present = if is_own { api.revision().map_err(Failure::other)? } else { 0 };
-                let (needed, started) = (present.max(copies.backed_up_revision()), Instant::now());
+                let present = match (own == Some(copies.history)).then(|| api.revision()) {
+                    Some(Err(Error::Refused(403, _))) if is_named => 0,
+                    asked => asked.unwrap_or(Ok(0)).map_err(Failure::other)?,
+                };
+                let needed = present.max(copies.backed_up_revision());
                 let reached = |copies: &Copies| copies.end().map_or(0, |end| end.revision);
-                while reached(&copies) < needed && started.elapsed() < ARCHIVE_WAIT {
-                    std::thread::sleep(ARCHIVE_POLL);
-                    copies = self.copies(own)?;
+                if reached(&copies) < needed {
+                    poll(ARCHIVE_WAIT, || {
+                        copies = self.copies(own)?;
+                        Ok::<_, Failure>((reached(&copies) >= needed).then_some(()))
+                    })?;
                 }
                 let rebuilt = self.before_deletion(&copies)?;
                 if reached(&copies) < needed {
@@ -40,13 +82,9 @@ impl Undelete {
                         rebuilt.state.reached.revision
                     )));
                 }
-                rebuilt
+                Ok(rebuilt)
             }
-        };
-        if own.is_none() && self.source.history_id.is_none() {
-            self.check_same_cluster(api, &rebuilt, copies.history)?;
         }
-        Ok(rebuilt)
     }
 
     /// Opens the history of `--history`, or else the cluster's `own`.
@@ -69,24 +107,37 @@ impl Undelete {
         }
     }
 
-    /// For a server that does not tell its history, such as kube-apiserver on `mainstay store`.
-    fn check_same_cluster(
-        &self,
-        api: &Api,
-        rebuilt: &Rebuilt,
-        history: u64,
-    ) -> Result<(), Failure> {
-        let present = api.get("/api/v1/namespaces/kube-system").map_err(Failure::other)?;
-        let stored =
-            rebuilt.state.get(b"/registry/namespaces/kube-system").map(|it| self.decode(it));
-        let is_same = stored.transpose()?.zip(present).is_some_and(|(stored, present)| {
-            object::at(&stored, &["metadata", "uid"]).map(text)
-                == present["metadata"]["uid"].as_str()
-        });
-        is_same.then_some(()).ok_or_else(|| {
+    /// For a role without `/metrics`, or kube-apiserver on `mainstay store`: finds the history that has
+    /// a current write of the cluster. A clone has the same uids, but renews its Leases at other times.
+    fn recognize_history(&self, api: &Api) -> Result<u64, Failure> {
+        let histories = self.source.catalog(&self.backup_dir)?.describe();
+        let unknown = |reason: String| {
             Failure::other(format!(
-                "the backups are of another cluster than --kubeconfig. To take objects from them anyway, give --history {history:016x}"
+                "the backups may be outdated or of another cluster than --kubeconfig: /metrics does not tell \
+             this user the history, and {reason}. To take objects from one anyway, name it with --history:{histories}"
             ))
+        };
+        let (revision, lease) = fresh_lease(api).map_err(|error| unknown(error.to_string()))?;
+        let key = format!("/registry/leases/kube-system/{}", text(&lease["metadata"]["name"]));
+        let search = || -> Result<_, Failure> {
+            for copies in self.source.each(&self.source.catalog(&self.backup_dir)?)? {
+                let Some(record) =
+                    copies.written(key.as_bytes(), revision).filter(|it| !it.is_tombstone())
+                else {
+                    continue;
+                };
+                let stored = self.decode(&record)?;
+                let is_equal = |path: &[&str; 2]| {
+                    object::at(&stored, path).map(text) == lease[path[0]][path[1]].as_str()
+                };
+                if [["metadata", "uid"], ["spec", "renewTime"]].iter().all(is_equal) {
+                    return Ok(Some(copies.history));
+                }
+            }
+            Ok(None)
+        };
+        poll(ARCHIVE_WAIT, search)?.ok_or_else(|| {
+            unknown(format!("no readable archive has the cluster's write of revision {revision}"))
         })
     }
 

@@ -4,7 +4,9 @@
 //! failed write, and the next segment has it again.
 
 use std::collections::VecDeque;
+use std::fs::File;
 use std::io::{BufReader, Read};
+use std::os::unix::fs::FileExt as _;
 use std::thread::JoinHandle;
 
 use mainstay_engine::effect::Batch;
@@ -81,7 +83,26 @@ impl Reader {
         Some(Segment::open(listing.segments.first()?.clone(), listing.archive.cluster_id).ok()?.1)
     }
 
-    /// The index before the last segment that ends by `time_ms` on its member's clock.
+    /// The points that names and intact headers give, in order. No entries are read.
+    pub fn points(listing: &Listing) -> impl Iterator<Item = Point> {
+        listing.segments.iter().flat_map(|segment| {
+            let start = || Some(Segment::open(segment.clone(), listing.archive.cluster_id).ok()?.1);
+            let plain = segment.path.local().filter(|_| segment.end.is_none());
+            let (file, mut offset) =
+                (plain.and_then(|path| File::open(path).ok()), SEGMENT_HEADER_BYTES as u64);
+            let block_ends = std::iter::from_fn(move || {
+                let mut bytes = [0; BLOCK_HEADER_BYTES];
+                file.as_ref()?.read_exact_at(&mut bytes, offset).ok()?;
+                let (header, _) = BlockHeader::decode(&bytes).ok()?;
+                offset += BLOCK_HEADER_BYTES as u64 + u64::from(header.payload_length);
+                Some(header.end)
+            });
+            segment.end.or_else(start).into_iter().chain(block_ends)
+        })
+    }
+
+    /// The index before the last segment that ends by `time_ms` on its member's clock. The caller
+    /// checks with [`Reader::points`] that this clock has passed the time only once.
     pub fn index_before(listing: &Listing, time_ms: i64) -> Option<u64> {
         let end_of = |number: usize| {
             let next = || {

@@ -17,7 +17,7 @@ pub(crate) fn prune(
 ) -> io::Result<()> {
     let listings = Archive::of_history(&Inventory::read(location)?, history)?;
     // A backup is written before its base file, and must therefore be listed after it.
-    let inventory = Inventory::read(location)?;
+    let inventory = Inventory::read(location)?.within_retention(history);
     let bases = listings.iter().flat_map(|listing| listing.bases(&inventory));
     // A backup whose base file is unreadable may need any segment.
     let needed_after = bases.map(|(_, base)| base.map_or(0, |base| base.start_index)).min();

@@ -157,6 +157,16 @@ impl Inventory {
         recorded.filter(move |(_, record)| record.history == history)
     }
 
+    /// Leaves out the backups that are never deleted and lie before the retention of `history`, such
+    /// as its parent's. They count until the history's first round has expired.
+    pub(crate) fn within_retention(mut self, history: u64) -> Inventory {
+        let oldest = self.of(history).next().filter(|(_, record)| record.round > 1);
+        if let Some(time) = oldest.map(|(backup, _)| backup.time) {
+            self.backups.retain(|backup| backup.history == Some(history) && backup.time >= time);
+        }
+        self
+    }
+
     /// The names and records of the backups that were verified and are gone.
     pub fn missing(&self) -> impl Iterator<Item = (&str, Record)> {
         let last =

@@ -103,6 +103,13 @@ impl Expiry {
         certificates(pem).iter().filter_map(expiry).collect()
     }
 
+    /// Whether a clock that was ahead has issued the certificate. While its `authority` is not valid
+    /// either, it is `now` that is behind, and a replacement would be worse.
+    #[doc(hidden)]
+    pub fn is_postdated(&self, authority: &[u8], now: OffsetDateTime) -> bool {
+        now < self.not_before && Expiry::of(authority).first().is_none_or(|ca| ca.not_before <= now)
+    }
+
     /// A sentence about the certificate, which is in `file`.
     pub fn describe(&self, file: &Path, now: OffsetDateTime) -> String {
         let (subject, date) = (&self.subject, self.not_after.date());

@@ -95,8 +95,8 @@ fn parameters(
     Ok(parameters)
 }
 
-/// Whether the certificate matches the key, is signed by the issuer, has all required names, is
-/// already valid and is not about to expire. Returns false for anything unparsable.
+/// Whether the certificate matches the key, is signed by the issuer, has all required names and is
+/// not about to expire. Returns false for anything unparsable.
 pub(super) fn is_current(
     certificate: &str,
     key: &str,
@@ -115,7 +115,6 @@ pub(super) fn is_current(
     let lasts = certificate.validity().not_after.to_datetime() - now > RENEW_BEFORE_EXPIRY;
     signed_by_issuer
         && lasts
-        && certificate.validity().not_before.to_datetime() <= now
         && certificate.public_key().raw == key.subject_public_key_info()
         && names(&certificate)
             .is_some_and(|names| spec.names.iter().all(|name| names.contains(name)))

@@ -252,9 +252,13 @@ fn signed(
 ) -> Result<(String, String), PkiError> {
     let certificate_path = directory.join(format!("{name}.crt"));
     let key_path = directory.join(format!("{name}.key"));
+    let authority = files::read(&directory.join("ca.crt"))?.unwrap_or_default();
     if let (Some(certificate), Some(key)) =
         (files::read_derived(&certificate_path)?, files::read_derived(&key_path)?)
         && certificate::is_current(&certificate, &key, spec, issuer, now)
+        && !bundle::Expiry::of(certificate.as_bytes())
+            .iter()
+            .any(|it| it.is_postdated(authority.as_bytes(), now))
     {
         return Ok((certificate, key));
     }

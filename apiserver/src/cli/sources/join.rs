@@ -68,7 +68,7 @@ pub(super) fn apply(settings: &mut Settings, role: Role) -> Result<(), String> {
 
 /// Where peers reach this machine: as the peer URLs say, or else `--advertise-address`, or else the
 /// address with which it was `admitted`, or else the default route.
-fn peer_address(settings: &Settings, admitted: Option<IpAddr>) -> Result<SocketAddr, String> {
+fn peer_address(settings: &mut Settings, admitted: Option<IpAddr>) -> Result<SocketAddr, String> {
     let urls = ["listen-peer-urls", "initial-advertise-peer-urls"]
         .map(|name| settings.elements(name))
         .concat();
@@ -83,14 +83,7 @@ fn peer_address(settings: &Settings, admitted: Option<IpAddr>) -> Result<SocketA
         .map(|host| if host == "localhost" { "127.0.0.1" } else { host })
         .filter_map(|host| host.trim_matches(['[', ']']).parse::<IpAddr>().ok())
         .find(|address| !address.is_unspecified());
-    // With --cluster-init, a member may be alone, and then follows its machine to a new address.
-    if let Some(lost) =
-        admitted.filter(|it| given.is_none() && settings.has("join") && !host::is_local(*it))
-    {
-        return Err(format!(
-            "the cluster knows this member at {lost}, which is not an address of this machine. Bring that address back, or set --advertise-address"
-        ));
-    }
+    settings.lost_address = admitted.filter(|it| given.is_none() && !host::is_local(*it));
     let address = given
         .or(admitted.filter(|it| host::is_local(*it)))
         .or_else(|| host::default_address(false))

@@ -113,11 +113,14 @@ pub(crate) fn parse(
         Role::Store => {
             let mut flags = Box::new(StoreConfig::from_arg_matches(&matches)?);
             flags.notices = notices;
+            flags.join.lost_address = settings.lost_address;
             Invocation::Store(flags)
         }
         Role::Serve => {
             let mut flags = Box::new(ServeConfig::from_arg_matches(&matches)?);
             flags.store.notices = notices;
+            flags.store.join.lost_address = settings.lost_address;
+            flags.given = settings.given;
             flags.values = flagz::values(&command, &matches, role).into();
             Invocation::Serve(flags)
         }
@@ -191,6 +194,9 @@ fn resolve(
         settings.set_default("emulated-version", release.to_string());
     }
     adapt::apply(settings, role)?;
+    for setting in &settings.list {
+        settings.given.add(&setting.name, &setting.value.to_string_lossy());
+    }
     defaults::apply(settings, program, role)?;
     settings.drop_default_switches(command);
     Ok(())

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
+use std::net::IpAddr;
 
 use clap::{Arg, ArgAction, Command};
+use mainstay_join::recorded::Record;
 
 use super::{Program, is_store_flag};
 
@@ -40,6 +42,10 @@ pub(super) struct Settings {
     pub(super) list: Vec<Setting>,
     /// Warnings to log once logging is configured.
     pub(super) notices: Vec<String>,
+    /// What the user has set, before any defaults.
+    pub(super) given: Record,
+    /// The address with which this member was admitted, if the default route's has replaced it.
+    pub(super) lost_address: Option<IpAddr>,
     /// Switches that clap accepts only without a value.
     bare: BTreeSet<String>,
 }

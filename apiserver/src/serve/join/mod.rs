@@ -107,6 +107,12 @@ pub(super) fn prepare(
             false => Ok((None, None)),
         };
     }
+    // A sole member follows its machine to a new address.
+    if let Some(lost) = flags.join.lost_address.filter(|_| has_peers && flags.join.join.is_some()) {
+        return Err(ServeError::Cluster(format!(
+            "the cluster knows this member at {lost}, which is not an address of this machine. Bring that address back, or set --advertise-address"
+        )));
+    }
     let (candidate, mut initial) = (candidate(flags, kubernetes)?, Initial::Alone);
     let authority = match &flags.join.join {
         Some(_) if opened.has_data().map_err(failed)? => {

@@ -7,7 +7,7 @@ use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
 use mainstay_join::limits::RETRY_INTERVAL;
 use mainstay_join::protocol::{Settings, digest};
-use mainstay_join::recorded::{self, BACKUP, FILES, SETS, VALUES};
+use mainstay_join::recorded::{self, BACKUP, FILES, Record, SETS, VALUES};
 use mainstay_machinery::release::Release;
 
 use crate::cli::{ServeConfig, StoreConfig};
@@ -64,16 +64,17 @@ pub(super) fn defaults(kubernetes: Option<&ServeConfig>) -> Settings {
     let Some(flags) = kubernetes else { return Settings::new() };
     // A folder may exist only on this machine.
     let is_in_bucket = value(flags, "backup-dir").to_lowercase().starts_with("s3://");
-    let mut settings = chosen(flags);
+    let mut settings: Settings =
+        chosen(flags).flags.into_iter().map(|(name, values)| (name, values.join(","))).collect();
     settings.retain(|name, _| is_in_bucket && BACKUP.contains(&name.as_str()));
     settings.extend(DEFAULTS.map(|name| (name.to_owned(), value(flags, name).to_owned())));
     settings
 }
 
 /// The recorded flags that do not have their default values.
-pub(in crate::serve) fn chosen(flags: &ServeConfig) -> Settings {
+pub(in crate::serve) fn chosen(flags: &ServeConfig) -> Record {
     let command = ServeConfig::augment_args(clap::Command::new("serve"));
-    let default = |name| {
+    let default = |name: &str| {
         let flag = command.get_arguments().find(|flag| flag.get_long() == Some(name));
         flag.iter()
             .flat_map(|flag| flag.get_default_values())
@@ -81,8 +82,9 @@ pub(in crate::serve) fn chosen(flags: &ServeConfig) -> Settings {
             .collect::<Vec<_>>()
             .join(",")
     };
-    let names = recorded::names().filter(|name| value(flags, name) != default(*name));
-    names.map(|name| (name.to_owned(), value(flags, name).to_owned())).collect()
+    let mut record = flags.given.clone();
+    record.flags.retain(|name, _| value(flags, name) != default(name));
+    record
 }
 
 /// Stores this member's encoded settings once there is a quorum, and deletes those of former members.

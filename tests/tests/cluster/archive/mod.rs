@@ -1,6 +1,7 @@
 //! The WAL archive, point-in-time restore and `mainstayctl history`.
 
 mod bucket;
+mod choice;
 mod credentials;
 mod faults;
 mod histories;

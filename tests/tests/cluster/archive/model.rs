@@ -16,19 +16,9 @@ use serde_json::{Value, json};
 
 use super::{Site, attempt, date, history_of, to_revision, wait_until_archived};
 use crate::runbook::run;
-use crate::support::{copy_directory, files, has_programs, put, wait_for};
+use crate::support::{copy_directory, files, has_programs, put, shifted_clock, wait_for};
 
 const SHOP: &str = "/api/v1/namespaces/shop";
-
-/// A library that shifts the wall clock by `OFFSET` seconds, and no other clock.
-const CLOCK: &str = "#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
-int clock_gettime(clockid_t id, struct timespec *now) {
-    int result = syscall(SYS_clock_gettime, id, now);
-    if (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE) now->tv_sec += OFFSET;
-    return result;
-}";
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Step {
@@ -91,12 +81,7 @@ impl Model {
         let site = Site::new();
         // More would make the member's certificates invalid for the test's clients.
         let offset = pick(&mut random, [-280, 280].into_iter());
-        let library = site.directory.path().join("clock.so");
-        let compile = format!(
-            "echo \"$CLOCK\" | cc -shared -fPIC -DOFFSET={offset} -o '{}' -x c -",
-            text(&library)
-        );
-        run(&compile, &[("CLOCK", CLOCK)]).unwrap();
+        let library = shifted_clock(site.directory.path(), &offset.to_string());
         let shifted = format!(
             "case \"$*\" in *--name=m{}*) export LD_PRELOAD='{}';; esac",
             random.below(3),
@@ -419,7 +404,7 @@ fn every_command_gives_what_the_model_says_or_refuses_with_the_cause() {
         (Mainstay::serve(&data, &["--cores=1"]), data.join("admin.kubeconfig"));
     for arguments in [
         &["restore", "--to-revision=latest", "--data-dir", text(&damaged)][..],
-        &["history", "/model/1", "--backup-dir"],
+        &["history", "/model/", "--prefix", "-ovalue", "--backup-dir"],
         &["undelete", "shop", "--kubeconfig", text(&kubeconfig), "--backup-dir"],
     ] {
         let error = attempt(&[arguments, &[text(&site.backups)]].concat()).unwrap_err();

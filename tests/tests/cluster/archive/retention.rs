@@ -111,3 +111,15 @@ fn a_disk_that_is_put_back_between_two_backups_begins_a_history() {
     let base = site.files("base").into_iter().find(|path| text(path).contains(&history)).unwrap();
     assert_eq!(restored(base.parent().unwrap(), "--to-revision=latest"), lost);
 }
+
+#[test]
+fn a_backup_that_is_never_deleted_does_not_keep_the_archive() {
+    let site = Site::new();
+    assert!(site.start().stop().success());
+    site.files("record").iter().for_each(|record| fs::remove_file(record).unwrap());
+    let [backup, segment] = ["db", "wal"].map(|extension| site.files(extension).remove(0));
+    let server =
+        site.start_with(Mainstay::store, &["--backup-interval=1s", "--backup-retention=1"]);
+    wait_for("the segment expires", || put(&server.etcd, "key", "1") > 0 && !segment.exists());
+    assert!(backup.exists());
+}

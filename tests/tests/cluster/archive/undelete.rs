@@ -9,8 +9,8 @@ use mainstay_tests::process::{Mainstay, binary, mainstayctl};
 use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
 
-use super::{Site, wait_until_archived};
-use crate::support::{has_programs, wait_for};
+use super::{Site, date, history_of, printed, wait_until_archived};
+use crate::support::{copy_directory, has_programs, wait_for};
 
 fn create_shop(kubectl: &Kubectl) {
     let run = |line: &str| kubectl.ok(&line.split(' ').collect::<Vec<_>>());
@@ -264,4 +264,51 @@ fn a_version_that_is_no_longer_served_is_converted() {
     for (spec, path) in before {
         assert_eq!(api.get(&path).json()["spec"], spec);
     }
+}
+
+#[test]
+fn a_limited_role_gets_only_a_history_that_is_verified_or_named() {
+    if !kubectl::is_present() {
+        return kubectl::skipped("undelete");
+    }
+    let site = Site::new();
+    let ((server, api), kubectl) = (start_shop(&site), Kubectl::new(&site.data));
+    let run = |line: &str| kubectl.ok(&line.split(' ').collect::<Vec<_>>());
+    let allow = |name: &str, resources: &str| {
+        run(&format!("create clusterrole {name} --verb=* --resource={resources}"));
+        run(&format!("create clusterrolebinding {name} --clusterrole={name} --user=ops"));
+    };
+    allow("objects", "namespaces,services,configmaps,serviceaccounts,endpoints");
+    run("create -nshop service clusterip web --tcp=80");
+    run("delete namespace shop");
+    wait_until_archived(&server.etcd, look_at(&server.etcd).revision);
+    let [kubeconfig, outdated] = ["ops", "outdated"].map(|name| site.directory.path().join(name));
+    copy_directory(&site.backups, &outdated);
+    std::fs::write(
+        &kubeconfig,
+        printed(&["kubeconfig", "--user=ops", "--data-dir", text(&site.data)]),
+    )
+    .unwrap();
+    let [current, outdated] = [&site.backups, &outdated].map(|it| {
+        ["undelete", "shop", "--kubeconfig", text(&kubeconfig), "--backup-dir", text(it)]
+    });
+    assert!(refused(&current).contains("name it with --history"));
+    let planned =
+        tool(&[&current[..], &["--dry-run", "--history", &history_of(&server.etcd)]].concat());
+    assert!(planned.contains("service/web may lose its address"), "{planned}");
+
+    allow("leases", "leases");
+    let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
+    api.connect().create(leases, &json!({"metadata": {"name": "scheduler"}}));
+    std::thread::scope(|scope| {
+        let commands = [scope.spawn(|| refused(&outdated)), scope.spawn(|| tool(&current))];
+        while !commands.iter().all(|command| command.is_finished()) {
+            let renewal = json!({"spec": {"renewTime": date("now", "+%FT%T.%6NZ")}});
+            api.merge(&format!("{leases}/scheduler"), &renewal);
+            std::thread::sleep(std::time::Duration::from_millis(500));
+        }
+        let [refusal, report] = commands.map(|command| command.join().unwrap());
+        assert!(refusal.contains("no readable archive has"), "{refusal}");
+        assert!(report.contains("service/web created"), "{report}");
+    });
 }
