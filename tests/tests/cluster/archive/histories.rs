@@ -175,7 +175,13 @@ impl Model {
                 );
             }
         }
-        self.run(step, if step == Step::Force { &["--force-new-cluster"] } else { &[] });
+        let flags: &[&str] = match step {
+            Step::Force => &["--force-new-cluster"],
+            // The learner takes over only if the voter is late by its own, shorter interval.
+            Step::Join => &["--backup-interval=3s"],
+            _ => &[],
+        };
+        self.run(step, flags);
         let description =
             fs::read_to_string(self.site.backups.join(format!("histories/{}.json", self.current)))
                 .unwrap();
