@@ -115,9 +115,11 @@ fn a_disk_that_is_put_back_between_two_backups_begins_a_history() {
 #[test]
 fn a_backup_that_is_never_deleted_does_not_keep_the_archive() {
     let site = Site::new();
-    assert!(site.start().stop().success());
+    let server = site.start();
+    put(&server.etcd, "key", "after the backup");
+    assert!(server.stop().success());
     site.files("record").iter().for_each(|record| fs::remove_file(record).unwrap());
-    let [backup, segment] = ["db", "wal"].map(|extension| site.files(extension).remove(0));
+    let [backup, segment] = ["db", "wal"].map(|extension| site.files(extension).pop().unwrap());
     let server =
         site.start_with(Mainstay::store, &["--backup-interval=1s", "--backup-retention=1"]);
     wait_for("the segment expires", || put(&server.etcd, "key", "1") > 0 && !segment.exists());
