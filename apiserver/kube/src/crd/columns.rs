@@ -1,7 +1,9 @@
 //! The table columns of custom resources.
 
+use std::sync::{Arc, OnceLock};
+
 use mainstay_cel::string_format::is_date_time;
-use mainstay_json::{Value, json};
+use mainstay_json::{Map, Value, json};
 use mainstay_machinery::codec::json_text;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -11,53 +13,63 @@ use mainstay_resources::table::RowCell;
 use super::json_path::JsonPath;
 use super::str_field;
 
-/// One of `additionalPrinterColumns`.
+/// One of `additionalPrinterColumns`. Every executor has a clone.
 #[derive(Debug, Clone)]
-pub struct Column {
-    name: String,
-    /// `string`, `integer`, `number`, `boolean`, `date`
-    kind: String,
-    format: String,
-    description: String,
-    priority: i64,
-    path: Option<JsonPath>,
+pub struct Column(Arc<Source>);
+
+#[derive(Debug)]
+struct Source {
+    /// As the definition has it.
+    fields: Value,
+    /// The first table parses it, within the limits of its request.
+    path: OnceLock<Option<JsonPath>>,
 }
 
 impl Column {
     pub(super) fn read(column: &Value) -> Column {
-        let path = str_field(column, "jsonPath");
-        let description = match str_field(column, "description") {
-            "" => format!("Custom resource definition column (in JSONPath format): {path}"),
-            text => text.to_owned(),
-        };
-        Column {
-            name: str_field(column, "name").to_owned(),
-            kind: str_field(column, "type").to_owned(),
-            format: str_field(column, "format").to_owned(),
-            description,
-            priority: column.get("priority").and_then(Value::as_i64).unwrap_or(0),
-            path: JsonPath::parse(path),
-        }
+        Column(Arc::new(Source { fields: column.clone(), path: OnceLock::new() }))
     }
 
     /// The default column of a version without `additionalPrinterColumns`.
     pub(super) fn age() -> Column {
-        const PATH: &str = ".metadata.creationTimestamp";
-        Column {
-            name: "Age".to_owned(),
-            kind: "date".to_owned(),
-            format: String::new(),
-            description: description_of("creationTimestamp"),
-            priority: 0,
-            path: JsonPath::parse(PATH),
+        Column::read(&json!({
+            "name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp",
+            "description": description_of("creationTimestamp"),
+        }))
+    }
+
+    fn text(&self, name: &str) -> &str {
+        str_field(&self.0.fields, name)
+    }
+
+    fn path(&self) -> Option<&JsonPath> {
+        // No core waits while a background thread parses.
+        if self.0.path.get().is_none() {
+            let _first = self.0.path.set(JsonPath::parse(self.text("jsonPath")));
         }
+        self.0.path.get()?.as_ref()
+    }
+
+    fn definition(&self) -> Value {
+        let description = match self.text("description") {
+            "" => format!(
+                "Custom resource definition column (in JSONPath format): {}",
+                self.text("jsonPath")
+            )
+            .into(),
+            _ => self.0.fields["description"].clone(),
+        };
+        let [name, kind, format] =
+            ["name", "type", "format"].map(|name| (name, self.text(name).into()));
+        let priority = self.0.fields["priority"].as_i64().unwrap_or(0).into();
+        Map::from([("description", description), format, name, ("priority", priority), kind]).into()
     }
 
     fn cell(&self, object: &Value) -> RowCell {
-        let Some(first) = self.path.as_ref().and_then(|path| path.find(object)) else {
+        let Some(first) = self.path().and_then(|path| path.find(object)) else {
             return RowCell::Fixed(Value::Null);
         };
-        RowCell::Fixed(match (self.kind.as_str(), first) {
+        RowCell::Fixed(match (self.text("type"), first) {
             ("integer", Value::Number(number)) => number
                 .as_i64()
                 .or(number.as_f64().map(|n| n as i64))
@@ -98,12 +110,7 @@ pub fn definitions(columns: &[Column]) -> Value {
         "name": "Name", "type": "string", "format": "name", "description": description_of("name"),
         "priority": 0,
     })];
-    list.extend(columns.iter().map(|column| {
-        json!({
-            "name": column.name, "type": column.kind, "format": column.format,
-            "description": column.description, "priority": column.priority,
-        })
-    }));
+    list.extend(columns.iter().map(Column::definition));
     list.into()
 }
 

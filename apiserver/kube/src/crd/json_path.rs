@@ -193,6 +193,7 @@ impl Operand {
 fn parse_steps(text: &str) -> Option<Vec<Step>> {
     let (mut steps, mut rest) = (Vec::new(), text);
     loop {
+        mainstay_request::step();
         rest = rest.trim_start_matches([' ', '@', '$']);
         // A column's path stands in braces, and only the first expression is displayed.
         if rest.is_empty() || rest.starts_with('}') {

@@ -31,6 +31,21 @@ fn number(name: &str) -> Option<u64> {
     std::env::var(format!("MAINSTAY_TEST_{name}")).ok().map(|text| text.parse().unwrap())
 }
 
+/// How many times slower a server is than a release build on the reference machine.
+fn slowdown_of(server: &Server) -> f64 {
+    let (pid, mut admin) = (server.process.pid(), server.api.connect().patiently());
+    let labels = shapes::members(240_000, "\"\"");
+    let body = format!(r#"{{"metadata":{{"name":"a","labels":{labels}}}}}"#);
+    wait_until_idle(pid);
+    let reference = cpu_time_of(pid, || {
+        let created = admin.ask("POST", &format!("{MAPS}?dryRun=All"), "", Some(body));
+        assert_eq!(created.status, 201);
+    });
+    let slowdown = reference.div_duration_f64(REFERENCE).max(1.0);
+    eprintln!("the reference request takes {reference:?}");
+    slowdown
+}
+
 /// One server, and the random choices of one test.
 struct Run {
     server: Server,
@@ -66,16 +81,7 @@ impl Run {
         let seed = chosen.unwrap_or(DEFAULT_SEED);
         eprintln!("seed {seed}; MAINSTAY_TEST_SEED chooses another, and larger input");
         let server = Server::start(&[&["--cores=1"], flags].concat());
-        let (pid, mut admin) = (server.process.pid(), server.api.connect().patiently());
-        let labels = shapes::members(240_000, "\"\"");
-        let body = format!(r#"{{"metadata":{{"name":"a","labels":{labels}}}}}"#);
-        wait_until_idle(pid);
-        let reference = cpu_time_of(pid, || {
-            let created = admin.ask("POST", &format!("{MAPS}?dryRun=All"), "", Some(body));
-            assert_eq!(created.status, 201);
-        });
-        let slowdown = reference.div_duration_f64(REFERENCE).max(1.0);
-        eprintln!("the reference request takes {reference:?}");
+        let (pid, slowdown) = (server.process.pid(), slowdown_of(&server));
         let (random, (requests, log_bytes)) = (Random::new(seed).into(), Default::default());
         Run {
             server,

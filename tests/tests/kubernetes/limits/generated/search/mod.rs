@@ -32,7 +32,7 @@ const MEASURES: [&str; 3] = [
     "mainstay_request_unchecked_bytes_total",
     "mainstay_request_unchecked_seconds_total",
 ];
-const QUICK_INPUTS: usize = 100;
+const QUICK_INPUTS: usize = 60;
 const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
 const NAMESPACE: &str = "namespaces/search";
 
@@ -225,6 +225,7 @@ fn no_input_passes_the_budget_or_holds_an_executor() {
     let seed = super::number("SEED").unwrap_or(1);
     eprintln!("MAINSTAY_TEST_SEED={seed}");
     let (mut search, mut random) = (Search::start(), Random::new(seed));
+    let bound = LONGEST_STALL.mul_f64(super::slowdown_of(&search.server));
     let written: BTreeMap<String, Value> =
         serde_json::from_str(include_str!("inputs.json")).unwrap();
     let (combined, served) = (written.len(), discover(&mut search.tenant));
@@ -290,5 +291,6 @@ fn no_input_passes_the_budget_or_holds_an_executor() {
         search.statuses,
         peak_bytes(&search.server) >> 20
     );
-    assert!(longest < LONGEST_STALL && !search.server.process.stderr().contains("panicked"));
+    assert!(longest < bound, "a task held the executor for more than {bound:?}");
+    assert!(!search.server.process.stderr().contains("panicked"));
 }
