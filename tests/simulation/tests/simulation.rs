@@ -100,11 +100,13 @@ mod clusters {
         assert!(total.answered > 0 && total.elections > 0 && faults.crashes > 0);
     }
 
-    /// The leader's disk fills while a follower has no room for the snapshot that it is being sent.
+    /// The leader is lost while a follower has no room for its snapshot. The next leader needs that
+    /// follower's vote, and then gives it the snapshot.
     #[test]
     fn member_without_room_for_a_snapshot_still_votes() {
-        let (_, faults) = check(Scenario { seed: 1_003_878, ..Scenario::default() });
-        assert!(faults.full_disks >= 2, "the seed has another history: {faults:?}");
+        let (report, faults) = check(Scenario { seed: 1_003_878, ..Scenario::default() });
+        let history = (faults.full_disks, faults.one_way, report.installed);
+        assert_eq!(history, (1, 1, 1), "the seed has another history");
     }
 
     /// Runs a script with a few seeds. Every drill checks that its situation arose.
