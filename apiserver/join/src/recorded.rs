@@ -68,7 +68,7 @@ const OTHERS: [&str; 6] = [
 const ACCESS: [&str; 5] =
     ["authentication-", "authorization-", "oidc-", "requestheader-", "service-account-"];
 
-/// Flags that `init` and the package choose anew for each machine.
+/// Flags that `init` and the package choose for each machine.
 const OF_MACHINE: [&str; 8] = [
     "advertise-address",
     "cluster-init",

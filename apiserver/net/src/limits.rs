@@ -247,7 +247,7 @@ pub(crate) const LARGEST_USER_MS: u64 = 100;
 #[doc(hidden)]
 pub const RESERVATION_PAUSES: [Duration; 20] = [Duration::from_millis(50); 20];
 
-/// The memory that a request may always have. Creating a pod takes less than half of it.
+/// The memory that a request may always have, so that probes and Leases go on while memory is short.
 pub(crate) const UNRESERVED_REQUEST_BYTES: usize = 256 << 10;
 
 /// Work on a stored object may take this many times the memory of a creation, so that whatever was stored
@@ -255,7 +255,7 @@ pub(crate) const UNRESERVED_REQUEST_BYTES: usize = 256 << 10;
 pub(crate) const STORED_OBJECT_SHARES: usize = 3;
 
 /// The work, as `mainstay_request` counts it, that a request may do without a pause on a thread that serves
-/// clients: about two milliseconds.
+/// clients. It is meant to take a few milliseconds; a limit on CPU time ends a slower slice.
 pub(crate) const SLICE_WORK: usize = 4 << 20;
 
 /// How long a new connection of a user who is being refused stays open: enough for a probe or the

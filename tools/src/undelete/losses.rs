@@ -39,7 +39,7 @@ pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
         }
         ("v1", "Pod") => {
             if spec["nodeName"] != item.new["spec"]["nodeName"] {
-                found.push(format!("was on the node {}, and is scheduled anew", spec["nodeName"]));
+                found.push(format!("was on the node {}, and is scheduled again", spec["nodeName"]));
             }
             if list(&spec["volumes"])
                 .any(|it| !it["emptyDir"].is_null() || !it["ephemeral"].is_null())
@@ -71,7 +71,7 @@ pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
             }
         }
         (_, "ResourceClaim") if item.new["status"].is_null() && !status["allocation"].is_null() => {
-            found.push("loses its devices, and is allocated anew".to_owned());
+            found.push("loses its devices, and is allocated again".to_owned());
         }
         _ => {}
     }

@@ -100,7 +100,7 @@ impl Fragment {
             Fragment { added, omitted, ..Fragment::compressed(&format.write(section, members)) }
         };
         let slot = &source.fragments()[format.index()][section as usize];
-        // A second round makes the fragment anew, unless another request has just done so.
+        // A second round makes the fragment again, unless another request has just done so.
         loop {
             let (found, is_known) =
                 (slot.get_or_make(&CACHE, make), |name: &u64| known.contains(name));
