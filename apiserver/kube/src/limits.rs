@@ -322,10 +322,9 @@ pub(crate) const CACHED_MESSAGE_BYTES: usize = 48 * 1024 * 1024;
 pub(crate) const BUDGET_PER_CACHED_MESSAGE_BYTE: u64 = 128;
 pub(crate) const CACHED_MESSAGE_BYTES_MAX: usize = 4 * CACHED_MESSAGE_BYTES;
 
-/// Stored bytes of the objects that admission reads on every write (namespaces, service accounts,
-/// quotas, classes), cached in decoded form per core: a few thousand objects. Decoded objects are
-/// several times larger.
-pub(crate) const CACHED_OBJECT_BYTES: usize = 4 * 1024 * 1024;
+/// The memory of the objects that admission reads on every write (namespaces, service accounts,
+/// quotas, classes), cached in decoded form per core: a few thousand objects.
+pub(crate) const CACHED_OBJECT_BYTES: usize = 16 * 1024 * 1024;
 
 /// Stored bytes of recently written objects, cached in decoded form for their next update: a
 /// dozen pods in the quarter for new entries. An object that has left the CPU's caches costs more to reuse or free than to parse.

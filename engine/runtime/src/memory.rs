@@ -3,10 +3,12 @@
 //! The server sets the budget at startup and reports its use periodically. Caches and client buffers
 //! size themselves by both. Without a budget nothing is scaled down.
 
+pub(crate) mod heap;
 mod limit;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
+pub use heap::allocated_bytes;
 pub use limit::system_limit_bytes;
 
 use crate::context::ServerLocal;

@@ -13,6 +13,8 @@ use std::ptr;
 
 use mainstay_request::allocation::{charge, credit};
 
+use crate::memory::heap;
+
 /// The largest cached block: request futures, most objects, TLS records and the chunks of a list.
 const LARGEST_BYTES: usize = 64 << 10;
 /// The alignment of cached blocks. Larger alignments bypass the cache.
@@ -115,8 +117,11 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
         let (class, layout) = classed(layout);
         charge(layout.size());
         let cached = STACKS.with(|stacks| stacks.get(class?)?.pop());
-        // SAFETY: the layout is at least as large as the caller's, which is not empty.
-        cached.unwrap_or_else(|| unsafe { self.0.alloc(layout) })
+        cached.unwrap_or_else(|| {
+            heap::add(layout.size().cast_signed());
+            // SAFETY: the layout is at least as large as the caller's, which is not empty.
+            unsafe { self.0.alloc(layout) }
+        })
     }
 
     #[inline(never)]
@@ -125,6 +130,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
         let (class, layout) = classed(layout);
         credit(layout.size());
         if STACKS.with(|stacks| stacks.get(class?)?.push(block)).is_none() {
+            heap::add(-layout.size().cast_signed());
             // SAFETY: the inner allocator returned it for this layout.
             unsafe { self.0.dealloc(block, layout) };
         }
@@ -135,6 +141,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         let (_, layout) = classed(layout);
         charge(layout.size());
+        heap::add(layout.size().cast_signed());
         // SAFETY: as in `alloc`. The inner allocator knows which pages are already zero.
         unsafe { self.0.alloc_zeroed(layout) }
     }
@@ -148,6 +155,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
             (None, None) => {
                 credit(layout.size());
                 charge(bytes);
+                heap::add(bytes.cast_signed() - layout.size().cast_signed());
                 // SAFETY: both layouts go to the inner allocator unchanged.
                 unsafe { self.0.realloc(block, layout, bytes) }
             }

@@ -34,7 +34,7 @@ pub fn in_this_context<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
     let context = Context::current();
     move || {
         context.enter();
-        work()
+        crate::memory::heap::in_batches(work)
     }
 }
 

@@ -7,6 +7,7 @@ use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 
 use mainstay_raft::{EntryKind, Membership, Snapshot};
+use mainstay_runtime::thread::in_this_context;
 
 use super::disk::lineage::{self, Lineage, Origin};
 use super::disk::{
@@ -364,7 +365,7 @@ fn replay_on_shards<E>(
             // No key is in shard `count`, so the serial core gets only the controls.
             let number = placement.shard_of_core(core).unwrap_or(count);
             let (sender, portions) = sync_channel::<Portion>(PORTIONS_READY);
-            scope.spawn(move || follow(shard, (number, count), portions));
+            scope.spawn(in_this_context(move || follow(shard, (number, count), portions)));
             shard_senders.push(sender);
         }
         let mut portion = Vec::new();

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use mainstay_engine::runtime::cache::Cache;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::allocation;
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 use super::ObjectReader;
@@ -73,8 +74,10 @@ impl ObjectReader {
         if let Some(object) = self.cache.objects.borrow_mut().get(stored) {
             return Ok(object);
         }
-        let object = Rc::new(self.decode(entry, stored)?);
-        self.cache.objects.borrow_mut().put(stored, object.clone());
+        let (object, bytes) = allocation::measure(|| self.decode(entry, stored).map(Rc::new));
+        let object = object?;
+        // Another allocator than the server's measures nothing.
+        self.cache.objects.borrow_mut().put(stored, object.clone(), bytes.max(stored.value.len()));
         Ok(object)
     }
 
@@ -94,7 +97,7 @@ impl ObjectReader {
         {
             debug_assert_eq!(self.decode(entry, stored).as_ref().ok(), Some(&object));
             let written = Written { object, value: stored.value.clone() };
-            self.cache.written.borrow_mut().put(stored, written);
+            self.cache.written.borrow_mut().put(stored, written, stored.value.len());
         }
     }
 
@@ -147,8 +150,8 @@ impl<V> RevisionCache<V> {
         self.values.allowance().count(found).map(|(_, value)| value)
     }
 
-    fn put(&mut self, stored: &Stored, value: V) {
-        self.values.insert(self.hash(stored), (stored.revision, value), stored.value.len());
+    fn put(&mut self, stored: &Stored, value: V, bytes: usize) {
+        self.values.insert(self.hash(stored), (stored.revision, value), bytes);
     }
 }
 

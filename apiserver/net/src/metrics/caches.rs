@@ -1,6 +1,7 @@
 //! The size and the use of each cache, and the memory of each owner.
 
 use mainstay_runtime::cache::{self, Usage};
+use mainstay_runtime::memory;
 
 use super::Encoder;
 use super::MetricType::{Counter, Gauge};
@@ -22,6 +23,9 @@ pub(super) fn encode(encoder: &mut Encoder) {
     let mut owners = cache::holdings();
     owners.insert("caches", caches.values().map(|usage| usage.bytes as usize).sum());
     owners.insert("clients", crate::client_memory::total_bytes());
+    if let Some(allocated_bytes) = memory::allocated_bytes() {
+        owners.insert("allocator", (memory::used_bytes() as usize).saturating_sub(allocated_bytes));
+    }
     encoder.family("mainstay_memory_owned_bytes", Gauge, "Memory by its owner.");
     for (owner, bytes) in owners {
         encoder.sample(&[("owner", owner)], bytes);

@@ -8,6 +8,7 @@ mod heads;
 mod memory;
 mod metered;
 mod ordinary_work;
+mod owners;
 mod patterns;
 mod slow_clients;
 mod stalls;

@@ -14,6 +14,8 @@ use std::ops::RangeInclusive;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 
+use mainstay_runtime::thread::in_this_context;
+
 use super::file::{Extent, SnapshotFile};
 use crate::mvcc::Settled;
 use crate::placement;
@@ -76,10 +78,12 @@ pub fn load(
     let keys = layout.footer.records as usize / count;
     thread::scope(|scope| {
         for (shard, streams) in shards.iter_mut().zip(streams) {
-            scope.spawn(move || shard.load(merge(streams), keys));
+            scope.spawn(in_this_context(move || shard.load(merge(streams), keys)));
         }
-        let readers: Vec<_> =
-            readers.into_iter().map(|reader| scope.spawn(move || reader.run())).collect();
+        let readers: Vec<_> = readers
+            .into_iter()
+            .map(|reader| scope.spawn(in_this_context(move || reader.run())))
+            .collect();
         readers.into_iter().try_for_each(|reader| match reader.join() {
             Ok(result) => result,
             Err(panic) => std::panic::resume_unwind(panic),
