@@ -54,9 +54,11 @@ pub struct RequestState {
     journal: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
-/// Makes long work leave the calling thread, because it serves clients.
+/// Makes long work leave the calling thread, because it serves clients. A test can shorten the slice,
+/// so that ordinary requests are interrupted at all their steps.
 pub fn keep_thread_responsive() {
-    mainstay_request::set_slice_of_thread(limits::SLICE_WORK);
+    let of_test = std::env::var("MAINSTAY_TEST_SLICE_WORK").ok().and_then(|work| work.parse().ok());
+    mainstay_request::set_slice_of_thread(of_test.unwrap_or(limits::SLICE_WORK));
 }
 
 #[inline]
