@@ -114,6 +114,16 @@ pub fn raise(stop: Stop) {
     }
 }
 
+/// Interrupts a limited section whose request is past its deadline or abandoned. Steps do that only in
+/// long computations, so this is for the end of a long wait.
+pub fn check_now() {
+    if Section::current().is_limited() {
+        let bytes = STATE.with(|state| state.bytes.get());
+        with_owner(|owner| owner.map_or(Ok(()), |owner| owner.check(bytes, true)))
+            .unwrap_or_else(raise);
+    }
+}
+
 /// Counts the text of an error. Returns how much the current section had collected before, and 0
 /// outside one.
 pub fn count_error_bytes(bytes: usize) -> usize {

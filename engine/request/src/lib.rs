@@ -21,7 +21,7 @@ mod tests;
 
 #[doc(hidden)]
 pub use self::{
-    check::{Interval, Stop, count_error_bytes, raise, step, steps},
+    check::{Interval, Stop, check_now, count_error_bytes, raise, step, steps},
     lazy::Lazy,
     owner::{Owner, carry, enter, with_owner, without_request},
     section::{Section, Unmetered, set_slice_of_thread},

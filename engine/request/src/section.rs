@@ -67,6 +67,13 @@ impl Section {
         before
     }
 
+    /// Precedes a change. Interrupts work that nobody waits for any more, and otherwise lets the rest of the
+    /// current section run to its end. Returns the old rule.
+    pub fn commit() -> Section {
+        check::check_now();
+        Section::COMMITTED.replace_current()
+    }
+
     /// Runs `work` under this rule, and lets an interruption unwind further.
     #[inline]
     pub(crate) fn within<T>(&mut self, work: impl FnOnce() -> T) -> T {

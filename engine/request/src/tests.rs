@@ -78,7 +78,7 @@ fn nested_attempts_share_a_slice() {
 fn a_commit_protects_the_later_polls_of_its_section() {
     let work = pin!(std::future::poll_fn(|_| match Section::current() {
         Section::LIMITED => {
-            Section::COMMITTED.replace_current();
+            Section::commit();
             Poll::Pending
         }
         _ => Poll::Ready(measure(grow).1),

@@ -15,7 +15,8 @@ use crate::allocator::Allocator;
 use crate::catalog::Entry;
 use crate::lister::{Read, View};
 use crate::storage::{
-    Attempts, SharedKey, SideWrite, Stored, Transaction, Write, Written, storage_error,
+    Attempts, SharedKey, SideWrite, StorageError, Stored, Transaction, Write, Written,
+    storage_error,
 };
 use crate::write_context::{WriteContext, server_context};
 
@@ -87,17 +88,23 @@ impl GenericRegistry {
         }
         let write = self.write_of(commit, new.as_deref()).await?;
         let value = write.value.clone();
-        let before = Section::current();
         let written = match attempts.has_permit() {
             true => Box::pin(attempts.submit(&self.storage, vec![Transaction::of(write)]))
                 .await
                 .remove(0),
-            false => self.storage.write(write).await,
+            false => self.write_alone(write).await,
         };
+        Ok(commit.result(value, written.map_err(storage_error)?))
+    }
+
+    /// Makes a write without a permit. One that conflicts has changed nothing, so its request can still be stopped.
+    pub(super) async fn write_alone(&self, write: Write) -> Result<Written, StorageError> {
+        let before = Section::current();
+        let written = self.storage.write(write).await;
         if matches!(written, Ok(Written::Lost(_))) {
             before.replace_current();
         }
-        Ok(commit.result(value, written.map_err(storage_error)?))
+        written
     }
 
     async fn namespace_again(

@@ -199,7 +199,7 @@ impl GenericRegistry {
             value: bytes,
             ttl_seconds: self.seconds_to_live(&target.entry),
         };
-        match self.storage.write(write).await.map_err(storage_error)? {
+        match self.write_alone(write).await.map_err(storage_error)? {
             Written::Done(revision) => Ok(Some(revision)),
             Written::Lost(_) => Ok(None),
         }

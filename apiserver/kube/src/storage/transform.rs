@@ -275,7 +275,7 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
     }
 
     fn transact(&self, write: Write, side_writes: Vec<SideWrite>) -> Outcome<'_, Written> {
-        Section::COMMITTED.replace_current();
+        Section::commit();
         match self.transform.changes_writes() {
             true => Box::pin(self.commit(Transaction { write, side_writes })),
             false => self.inner.transact(write, side_writes),
@@ -283,7 +283,7 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
     }
 
     fn transact_in_order(&self, mut transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
-        Section::COMMITTED.replace_current();
+        Section::commit();
         if !self.transform.changes_writes() {
             return self.inner.transact_in_order(transactions);
         }

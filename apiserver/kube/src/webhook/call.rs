@@ -9,6 +9,7 @@ use http::{HeaderValue, Request};
 use mainstay_engine::runtime::thread;
 use mainstay_json::Value;
 use mainstay_net::client::{Bounds, Client, Route};
+use mainstay_request::{Section, check_now};
 
 use super::{Network, ServiceAddress, WebhookClient, WebhookLocation, response};
 use crate::egress::Clients;
@@ -54,7 +55,10 @@ impl WebhookClient {
     ) -> Result<Value, String> {
         let query = match sends_timeout {
             true => {
-                let seconds = timeout.min(time_left()).as_millis().div_ceil(1000).max(1);
+                // Work that goes on after its deadline must not let a webhook give up early, since a failure
+                // policy of `Ignore` would then admit the object.
+                let left = if Section::current().is_limited() { time_left() } else { timeout };
+                let seconds = timeout.min(left).as_millis().div_ceil(1000).max(1);
                 format!("?timeout={seconds}s")
             }
             false => String::new(),
@@ -95,6 +99,7 @@ impl WebhookClient {
             }
         };
         journal::record(&call);
+        check_now();
         *uid = call.uid;
         let response = call.response.map_err(|reason| failed(&reason))?;
         let reading = pin!(thread::compute(move || response::read(&response)));

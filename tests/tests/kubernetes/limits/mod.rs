@@ -1,5 +1,6 @@
 //! No client and no amount of data takes the server down.
 
+mod abandoned;
 mod background;
 mod definitions;
 mod generated;

@@ -183,7 +183,7 @@ impl<'a> Attempts<'a> {
         storage: &Rc<dyn Storage>,
         mut transactions: Vec<Transaction>,
     ) -> Outcomes {
-        let before = Section::COMMITTED.replace_current();
+        let before = Section::commit();
         let outcomes = if self.has_permit() {
             let outcomes = Box::pin(self.submit_in_group(storage, transactions)).await;
             if matches!(outcomes.last(), Some(Ok(Written::Lost(_)))) {

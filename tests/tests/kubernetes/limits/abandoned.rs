@@ -1,0 +1,62 @@
+//! A write changes nothing after its timeout, or after its client has disconnected.
+
+use std::sync::{Arc, Mutex};
+
+use mainstay_tests::wait::wait_for;
+use mainstay_tests::webhook::{Webhook, base64, verdict};
+use serde_json::json;
+
+use super::{MAPS, config_map, metric};
+use crate::support::{MERGE, Server};
+
+#[test]
+fn a_write_that_waits_for_a_webhook_ends_with_its_request() {
+    let delay = Arc::new(Mutex::new(()));
+    let of_webhook = delay.clone();
+    let webhook = Webhook::start(&["127.0.0.1"], move |_, review| {
+        drop(of_webhook.lock());
+        verdict(review, true, &json!({}))
+    });
+    let server = Server::start(&["--cores=1", "--controllers=-*"]);
+    let mut client = server.api.connect();
+    let stored = ["a", "b"].map(|name| client.create(MAPS, &config_map(name, 1)));
+    let hook = json!({
+        "name": "a.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "failurePolicy": "Ignore",
+        "clientConfig": {"url": format!("https://127.0.0.1:{}", webhook.port), "caBundle": base64(&webhook.authority)},
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "default"}},
+        "rules": [{"operations": ["*"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"]}],
+    });
+    client.create(
+        "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+        &json!({"metadata": {"name": "a"}, "webhooks": [hook]}),
+    );
+    let merge = format!("Content-Type: {MERGE}\r\n");
+    let stopped = || metric(&server, "mainstay_requests_stopped_total");
+    for (method, name, lines, body) in [
+        ("POST", "", "", config_map("c", 1)),
+        ("PUT", "/a", "", config_map("a", 2)),
+        ("PATCH", "/a", &merge, config_map("a", 2)),
+        ("DELETE", "/a", "", json!({})),
+        ("DELETE", "", "", json!({})),
+    ] {
+        for query in ["?timeout=500ms", ""] {
+            let (before, calls, delayed) =
+                (stopped(), webhook.asked().len(), delay.lock().unwrap());
+            let (mut writer, body) = (server.api.connect(), body.to_string());
+            writer.begin(method, &format!("{MAPS}{name}{query}"), lines, body.len()).unwrap();
+            writer.send(body).unwrap();
+            if query.is_empty() {
+                wait_for("the webhook is called", || webhook.asked().len() > calls);
+                drop(writer);
+                // The core has seen the disconnection when it has served a later connection.
+                assert_eq!(server.api.connect().get(MAPS).status, 200);
+            } else {
+                assert_eq!(writer.answer().unwrap().status, 504);
+            }
+            drop(delayed);
+            wait_for(&format!("{method} {name}{query} is stopped"), || stopped() > before);
+            assert_eq!(["a", "b"].map(|name| client.get(&format!("{MAPS}/{name}")).json()), stored);
+            assert_eq!(client.get(&format!("{MAPS}/c")).status, 404);
+        }
+    }
+}
