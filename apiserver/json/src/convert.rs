@@ -34,6 +34,12 @@ impl From<serde_json::Value> for Value {
     }
 }
 
+/// The step stops a loop that copies one long string many times.
+fn copied(text: &str) -> Value {
+    mainstay_request::step();
+    Value::String(text.into())
+}
+
 macro_rules! from {
     ($($type:ty: $value:ident => $result:expr;)*) => {$(
         impl From<$type> for Value {
@@ -55,11 +61,11 @@ from!(
     // JSON has no NaN or infinity.
     f64: value => Number::from_f64(value).map_or(Value::Null, Value::Number);
     Number: value => Value::Number(value);
-    &str: value => Value::String(value.into());
-    &String: value => Value::String(value.into());
-    String: value => Value::String(value.into());
+    &str: value => copied(value);
+    &String: value => copied(value);
+    String: value => copied(&value);
     Text: value => Value::String(value);
-    Cow<'_, str>: value => Value::String(value.into());
+    Cow<'_, str>: value => copied(&value);
     Map: value => Value::Object(value);
 );
 

@@ -25,6 +25,7 @@ struct Comparison<'m> {
 impl Comparison<'_> {
     fn equal<'a>(&mut self, one: &Value<'a>, two: &Value<'a>) -> Result<bool, EvaluationError> {
         self.meter.work(1)?;
+        count_comparison(one, two);
         Ok(match (one, two) {
             (Value::Null, Value::Null) | (Value::Optional(None), Value::Optional(None)) => true,
             (Value::Bool(one), Value::Bool(two)) => one == two,
@@ -133,6 +134,16 @@ impl Comparison<'_> {
     }
 }
 
+/// Comparing long strings takes time and allocates nothing.
+fn count_comparison(one: &Value<'_>, two: &Value<'_>) {
+    let bytes = match (one, two) {
+        (Value::String(one), Value::String(two)) => one.len().min(two.len()),
+        (Value::Bytes(one), Value::Bytes(two)) => one.len().min(two.len()),
+        _ => 0,
+    };
+    mainstay_request::steps(1 + bytes / 256);
+}
+
 /// Orders two numbers of any types; `None` if one is not a number, `Some(None)` for NaN.
 fn numbers(one: &Value<'_>, two: &Value<'_>) -> Option<Option<Ordering>> {
     let whole = |value: &Value<'_>| match value {
@@ -170,6 +181,7 @@ pub(crate) fn compare<'a>(
     one: &Value<'a>,
     two: &Value<'a>,
 ) -> Result<Option<Ordering>, EvaluationError> {
+    count_comparison(one, two);
     Ok(Some(match (one, two) {
         (Value::Bool(one), Value::Bool(two)) => one.cmp(two),
         (Value::String(one), Value::String(two)) => (**one).cmp(&**two),

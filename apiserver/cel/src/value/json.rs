@@ -105,6 +105,7 @@ impl Value<'_> {
 }
 
 fn to_json(value: &Value<'_>, left: &mut usize, depth: u32) -> Result<Json, EvaluationError> {
+    mainstay_request::step();
     *left = left.checked_sub(1).ok_or_else(EvaluationError::too_many_elements)?;
     let depth = depth.checked_sub(1).ok_or_else(EvaluationError::too_deep)?;
     Ok(match value {

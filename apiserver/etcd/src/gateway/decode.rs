@@ -26,6 +26,8 @@ impl DecodeError {
 
 /// Converts the single JSON value in `text`. The JSON parser bounds the depth.
 pub(super) fn message(text: &[u8], shape: &Shape) -> Result<Vec<u8>, DecodeError> {
+    // The reader takes no steps within a string or an unknown field.
+    mainstay_request::steps(text.len() / 2);
     parser::parse(text).map_err(|error| DecodeError(syntax(&error.to_string())))?;
     let mut encoded = Vec::new();
     object(&mut Reader::new(text), shape, &mut encoded)?;

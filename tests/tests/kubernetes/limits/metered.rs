@@ -198,3 +198,30 @@ fn a_watch_sends_events_that_defaults_enlarge_a_few_at_a_time() {
     );
     assert!(peak_bytes(&server) < 150 << 20, "{} bytes", peak_bytes(&server));
 }
+
+#[test]
+fn a_policy_that_copies_a_string_for_each_item_is_stopped() {
+    const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies";
+    let server = start_with_tenants();
+    let mut client = server.api.connect_as("tenant", &[]).patiently();
+    let expression = "[JSONPatch{op: 'add', path: '/spec/containers/0/args', \
+        value: object.spec.containers[0].args.map(a, object.metadata.annotations.a)}]";
+    let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]});
+    client.create(
+        POLICIES,
+        &json!({"metadata": {"name": "a"}, "spec": {
+            "reinvocationPolicy": "Never", "matchConstraints": {"resourceRules": [rule]},
+            "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": expression}}],
+        }}),
+    );
+    client.create(
+        &POLICIES.replace("ies", "ybindings"),
+        &json!({"metadata": {"name": "a"}, "spec": {"policyName": "a"}}),
+    );
+    let pod = json!({
+        "metadata": {"name": "a", "annotations": {"a": "x".repeat(200_000)}},
+        "spec": {"containers": [{"name": "a", "image": "a", "args": vec!["a"; 4000]}]},
+    });
+    assert_eq!(client.post(PODS, &pod).status, 413);
+    assert!(peak_bytes(&server) < BUDGET_BYTES);
+}

@@ -33,7 +33,11 @@ const MEASURES: [&str; 3] = [
     "mainstay_request_unchecked_seconds_total",
 ];
 const QUICK_INPUTS: usize = 60;
-const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
+/// The collections of policies, by the name of their document in an input.
+const POLICIES: [(&str, &str); 2] = [
+    ("policy", "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies"),
+    ("mutation", "/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies"),
+];
 const NAMESPACE: &str = "namespaces/search";
 
 /// The most that one request has added to each of the [`MEASURES`].
@@ -69,7 +73,9 @@ impl Search {
         let mut tenant = server.api.connect_as("tenant", &[]).patiently();
         tenant.create("/api/v1/namespaces", &json!({"metadata": {"name": "search"}}));
         let binding = json!({"metadata": {"name": "a"}, "spec": {"policyName": "a", "validationActions": ["Deny"]}});
-        tenant.create(&POLICIES.replace("ies", "ybindings"), &binding);
+        for (_, policies) in POLICIES {
+            tenant.create(&policies.replace("ies", "ybindings"), &binding);
+        }
         for batch in 0..80 {
             let put = |key| json!({"request_put": {"key": base64(&format!("kkk{batch}-{key}")), "value": "dg=="}});
             let body = json!({"success": Vec::from_iter((0..125).map(put))}).to_string();
@@ -135,12 +141,14 @@ impl Search {
 
     fn admit_pod(&mut self, input: &Value) {
         let named = |spec: &Value| json!({"metadata": {"name": "a"}, "spec": spec});
-        let (limits, mut policy) =
-            (format!("/api/v1/{NAMESPACE}/limitranges"), input["policy"].clone());
+        let limits = format!("/api/v1/{NAMESPACE}/limitranges");
         let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]});
-        policy["matchConstraints"] = json!({"resourceRules": [rule]});
         self.send("POST", &limits, "", &named(&input["limits"]));
-        self.send("POST", POLICIES, "", &named(&policy));
+        for (document, policies) in POLICIES {
+            let mut policy = input[document].clone();
+            policy["matchConstraints"] = json!({"resourceRules": [rule]});
+            self.send("POST", policies, "", &named(&policy));
+        }
         self.send(
             "POST",
             &format!("/api/v1/{NAMESPACE}/pods?dryRun=All"),
@@ -148,7 +156,9 @@ impl Search {
             &named(&input["object"]),
         );
         self.remove(&format!("{limits}/a"));
-        self.remove(&format!("{POLICIES}/a"));
+        for (_, policies) in POLICIES {
+            self.remove(&format!("{policies}/a"));
+        }
     }
 
     /// The object is stored before its schema applies, and is read in another version.
