@@ -80,7 +80,7 @@ async fn inform(
             }
         };
         if let Some(event) = timer::timeout(wait, next).await {
-            handler.handle(event);
+            handler.handle(event).await;
             follower.applied(informer.delivered_revision());
         }
     }
@@ -100,7 +100,7 @@ struct Handler<'a> {
 }
 
 impl Handler<'_> {
-    fn handle(&mut self, event: Event) {
+    async fn handle(&mut self, event: Event) {
         match event {
             Event::Listing => {
                 self.unlisted = self.client.catalog().definitions().into_iter().collect()
@@ -108,7 +108,7 @@ impl Handler<'_> {
             Event::Listed(items) => {
                 for stored in items {
                     self.unlisted.remove(&name_of(&stored.key));
-                    self.set(&stored);
+                    self.set(&stored).await;
                 }
             }
             Event::Synced => {
@@ -120,6 +120,7 @@ impl Handler<'_> {
                     match value {
                         Some(value) => {
                             self.set(&Stored { key, value, revision, stale: false, first: false })
+                                .await
                         }
                         None => self.remove(&name_of(&key)),
                     }
@@ -128,20 +129,29 @@ impl Handler<'_> {
         }
     }
 
-    fn set(&mut self, stored: &Stored) {
+    async fn set(&mut self, stored: &Stored) {
         let name = name_of(&stored.key);
         let (client, entry) = (self.client, self.entry.clone());
-        let decode = || client.lister().decode(&entry, stored).map_err(|error| error.to_string());
+        let decode = async || {
+            // A definition is served even if there is no room for it in the background.
+            let decoded = client.lister().decode_any(&entry, stored).await;
+            decoded
+                .or_else(|_| client.lister().decode(&entry, stored))
+                .map_err(|error| error.to_string())
+        };
         let (parsed, mut decoded) = (self.parsed.of(stored), None);
-        let rows = parsed.get_or_init(|| Ok(Rows::of(decoded.insert(decode()?))));
-        match rows {
+        let building = async { Ok(Rows::of(decoded.insert(decode().await?).clone()).await) };
+        match parsed.get_or_build(building).await {
             Ok(rows) => {
                 let (copy, memory) = Holding::measure(schema::OWNER, || rows.all.clone());
                 client.catalog().set_rows(&name, &stored.revision.to_string(), || copy);
-                if let Some(controller) = &mut self.controller
-                    && let Ok(definition) = decoded.map_or_else(decode, Ok)
-                {
-                    controller.set(&name, definition);
+                if let Some(controller) = &mut self.controller {
+                    if decoded.is_none() {
+                        decoded = decode().await.ok();
+                    }
+                    if let Some(definition) = decoded {
+                        controller.set(&name, definition);
+                    }
                 }
                 self.served.insert(name, (parsed.clone(), memory));
             }

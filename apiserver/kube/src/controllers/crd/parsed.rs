@@ -5,15 +5,36 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use bytes::Bytes;
+use mainstay_engine::runtime::blocking;
 use mainstay_engine::runtime::cache::Holding;
 use mainstay_machinery::object::Object;
+use mainstay_request::Section;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::crd::{Row, definition, schema};
 use crate::storage::Stored;
 
 /// The resources of one version of a CRD, or why it is unreadable.
-pub(super) type Parsed = OnceLock<Result<Rows, String>>;
+#[derive(Default)]
+pub(super) struct Parsed {
+    rows: OnceLock<Result<Rows, String>>,
+    /// The other cores wait for this lock without blocking their threads.
+    building: futures_util::lock::Mutex<()>,
+}
+
+impl Parsed {
+    pub(super) async fn get_or_build(
+        &self,
+        build: impl Future<Output = Result<Rows, String>>,
+    ) -> &Result<Rows, String> {
+        let _building = self.building.lock().await;
+        if let Some(rows) = self.rows.get() {
+            return rows;
+        }
+        let rows = build.await;
+        self.rows.get_or_init(|| rows)
+    }
+}
 
 /// When no core serves these resources any more, their cached data is freed.
 pub(super) struct Rows {
@@ -22,8 +43,13 @@ pub(super) struct Rows {
 }
 
 impl Rows {
-    pub(super) fn of(definition: &Object) -> Rows {
-        let (all, _memory) = Holding::measure(schema::OWNER, || definition::rows(definition));
+    /// A large definition is not offloaded, because it would wait there for the server's other long work.
+    pub(super) async fn of(definition: Object) -> Rows {
+        let build = move || Holding::measure(schema::OWNER, || definition::rows(&definition));
+        let (all, _memory) = match Section::attempt(&build) {
+            Some(built) => built,
+            None => blocking(build).await,
+        };
         Rows { all, _memory }
     }
 }
