@@ -83,7 +83,11 @@ impl<'a> WatchEvent<'a> {
 
     /// Whether the new object may be terminating.
     pub fn may_be_terminating(&self) -> bool {
-        self.new.is_some_and(|bytes| may_have(bytes, "deletionTimestamp"))
+        // Several controllers ask this of every pod, and building a finder costs as much as the search.
+        static FIELD: Lazy<Finder<'static>> = Lazy::new(|| Finder::new("deletionTimestamp"));
+        self.new.is_some_and(|bytes| {
+            bytes.starts_with(value::PROTOBUF_PREFIX) || FIELD.find(bytes).is_some()
+        })
     }
 }
 
