@@ -92,6 +92,14 @@ fn a_hundred_nodes_lose_no_request_and_no_event_in_fifty_moves() {
     let (cluster, apis) = workload::start(&[]);
     let directory = Directory::new();
     let report = directory.path().join("report.json");
+    let server_errors = || {
+        let metrics = apis[0].connect().get("/metrics").text();
+        let requests = metrics.lines().filter(|line| line.starts_with("apiserver_request_total"));
+        let errors = requests.filter(|line| line.contains(r#"code="5"#) && !line.ends_with(" 0"));
+        Vec::from_iter(errors.map(str::to_owned))
+    };
+    // A member fails its readiness probe with 500 until it has started.
+    let of_startup = server_errors();
     let mut nodes = Command::new(mainstay_bench());
     nodes
         .args(["cluster", "--nodes=100", "--duration=40s", "--pod-churn=20"])
@@ -125,13 +133,7 @@ fn a_hundred_nodes_lose_no_request_and_no_event_in_fifty_moves() {
         assert_eq!(run["counts"][count], 0, "{count}");
     }
     // The benchmark repeats a request that fails with `Retry-After`.
-    let metrics = apis[0].connect().get("/metrics");
-    for line in metrics.text().lines().filter(|line| line.starts_with("apiserver_request_total")) {
-        assert!(
-            !line.contains(r#"code="5"#) || line.ends_with(" 0") || line.contains("readyz"),
-            "{line}"
-        );
-    }
+    assert_eq!(server_errors(), of_startup);
 }
 
 #[test]
