@@ -523,6 +523,12 @@ impl FieldError {
         FieldError { kind, field, detail }
     }
 
+    /// What two errors have in common if they are the same, although only one of them was shortened.
+    #[doc(hidden)]
+    pub fn identity(&self) -> (u8, [String; 2]) {
+        (self.kind as u8, [self.field.clone(), self.detail.clone()].map(shortened))
+    }
+
     /// Whether the value is malformed, so that further rules cannot be evaluated on it.
     pub fn is_structural(&self) -> bool {
         matches!(

@@ -75,10 +75,9 @@ fn changed_spec_errors(spec: &FieldRef<'_>, old_spec: &FieldRef<'_>) -> Errors {
     // Pruning by a schema that is missing or not structural would remove data.
     let starts_pruning = preserves(old_spec) && !preserves(spec);
     if !errors.is_empty() && !starts_pruning && !adds_unchecked_rules(spec, old_spec) {
-        let identity = |error: &FieldError| (error.field.clone(), error.message());
         let existing = spec_errors(old_spec, &mut Waivers::new(&waived, &[]));
-        let existing: HashSet<_> = existing.iter().map(identity).collect();
-        errors.retain(|error| !existing.contains(&identity(error)));
+        let existing: HashSet<_> = existing.iter().map(FieldError::identity).collect();
+        errors.retain(|error| !existing.contains(&error.identity()));
     }
     errors
 }
