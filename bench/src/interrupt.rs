@@ -10,6 +10,11 @@ pub fn requested() -> bool {
     REQUESTED.load(Ordering::Relaxed)
 }
 
+/// Fails if a stop has been requested.
+pub(crate) fn check() -> Result<(), String> {
+    if requested() { Err("stopped by a signal".to_owned()) } else { Ok(()) }
+}
+
 /// Requests an orderly stop, as the first signal does.
 pub(crate) fn request() {
     REQUESTED.store(true, Ordering::Relaxed);

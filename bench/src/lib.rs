@@ -24,3 +24,4 @@ pub mod result;
 mod scaling;
 pub mod start;
 pub mod sys;
+mod tail;

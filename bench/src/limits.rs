@@ -259,3 +259,17 @@ pub(crate) const TIMELINE_POINTS_MAX: u32 = 300;
 pub(crate) const INTERVAL_MIN: Duration = Duration::from_millis(100);
 /// The longest duration in a simulation, which keeps all time arithmetic in range.
 pub(crate) const DURATION_MAX: Duration = Duration::from_secs(30 * 24 * 3600);
+
+/// The longest key of a load. Kubernetes' keys have a few hundred bytes at most.
+pub(crate) const KEY_BYTES_MAX: usize = 64 * 1024;
+/// The end of each server's log that a result keeps. A comparison holds that of every run.
+pub(crate) const SAVED_LOG_BYTES: u64 = 64 * 1024;
+/// A delayed disk counts a longer transfer as several operations, as cloud volumes do.
+pub(crate) const DISK_OPERATION_BYTES: u32 = 256 * 1024;
+/// The unused time that a delayed disk may make up for, so that a light load meets no limit.
+pub(crate) const DISK_BURST: Duration = Duration::from_millis(20);
+/// How long one backup, compaction or other request beside a scenario's load may take.
+pub(crate) const PHASE_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// The longest phase of a scenario, so that all phases fit into [`DURATION_MAX`].
+pub(crate) const PHASE_MAX: Duration = Duration::from_secs(24 * 3600);

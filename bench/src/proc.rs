@@ -97,6 +97,18 @@ pub(crate) fn thread_cpu_times(pid: u32) -> BTreeMap<u32, Duration> {
     threads.filter_map(time).collect()
 }
 
+/// The CPU time of the running threads of this process whose names begin with `prefix`.
+pub(crate) fn own_threads_cpu_time(prefix: &str) -> Duration {
+    let is_named = |thread: u32| {
+        std::fs::read_to_string(format!("/proc/self/task/{thread}/comm"))
+            .is_ok_and(|name| name.starts_with(prefix))
+    };
+    thread_cpu_times(std::process::id())
+        .into_iter()
+        .filter_map(|(thread, time)| is_named(thread).then_some(time))
+        .sum()
+}
+
 /// The memory that the machine can give to processes without swapping.
 pub(crate) fn available_memory() -> Option<u64> {
     Some(labelled(&std::fs::read_to_string("/proc/meminfo").ok()?, "MemAvailable:")? * 1024)

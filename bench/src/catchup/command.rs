@@ -1,5 +1,6 @@
 //! The `mainstay-bench catchup` command.
 
+use crate::report::members;
 use crate::report::output;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -42,20 +43,27 @@ pub(crate) fn execute(options: &CatchUpArgs) -> Result<ExitCode, String> {
         rate: options.rate,
         outcomes: Vec::new(),
     };
-    let mut flushes = Vec::new();
+    let (mut flushes, mut clusters, mut json) = (Vec::new(), Vec::new(), serde_json::Value::Null);
     for peer in &peers {
-        let (outcome, counted) = measure::measure_cluster(&testbed, peer, options, &fill, &load)?;
+        let (outcome, counted, cluster) =
+            measure::measure_cluster(&testbed, peer, options, &fill, &load)?;
         report.outcomes.push(outcome);
         flushes.push(counted);
+        clusters.push(cluster);
+        json = serde_json::json!(report);
+        json["conditions"] = serde_json::json!(testbed.record());
+        for (number, flushes) in flushes.iter().enumerate() {
+            json["outcomes"][number]["flushes"] = serde_json::json!(flushes);
+        }
+        members::add_to(&mut json, &clusters);
+        output::checkpoint(&options.json, &json)?;
     }
     let record = testbed.record();
-    print!("{}", report::text_with(&report, &flushes, Some(&record)));
-    output::write(&options.output, || report::page_with(&report, &flushes, Some(&record)))?;
-    let mut json = serde_json::json!(report);
-    json["conditions"] = serde_json::json!(record);
-    for (number, flushes) in flushes.iter().enumerate() {
-        json["outcomes"][number]["flushes"] = serde_json::json!(flushes);
-    }
+    print!("{}", report::text_with(&report, &clusters, &flushes, Some(&record)));
+    output::write(&options.output, || {
+        report::page_with(&report, &clusters, &flushes, Some(&record))
+    })?;
+
     output::write_json(&options.json, &json)?;
     Ok(ExitCode::SUCCESS)
 }

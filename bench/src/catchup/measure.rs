@@ -11,10 +11,13 @@ use crate::compare::peer::Peer;
 use crate::compare::testbed::Testbed;
 #[doc(hidden)]
 pub use crate::compat::catchup_measure::*;
+use crate::load::grpc::Endpoint;
 use crate::load::job::Job;
 use crate::load::recorder::Metrics;
 use crate::load::run::{self, Finished, Observer, Plan};
 use crate::load::worker::key_shape;
+use crate::report::members::Members;
+use crate::result::endpoints::ByEndpoint;
 use crate::result::figures::Latencies;
 use crate::{interrupt, limits};
 
@@ -79,7 +82,7 @@ pub(crate) fn measure_cluster(
     options: &CatchUpArgs,
     fill: &Plan,
     load: &Plan,
-) -> Result<(Outcome, Option<u64>), String> {
+) -> Result<(Outcome, Option<u64>, Members), String> {
     let mut fleet = Fleet::start_on(testbed, peer, "catchup", options.members)?;
     let (mut fill, mut load) = (fill.clone(), load.clone());
     fill.endpoints = fleet.endpoints()?;
@@ -100,11 +103,12 @@ pub(crate) fn measure_cluster(
         let finished = loading.join().map_err(|_| "the load panicked".to_owned())?;
         let finished = finished.map_err(|error| error.to_string())?;
         if finished.interrupted {
-            return Err("stopped; no report was written".to_owned());
+            return Err("stopped by a signal".to_owned());
         }
         joined.map(|joined| (joined, finished))
     });
     let (joined, finished) = joined.map_err(|error| format!("{}: {error}", peer.name))?;
+    let members = Members { by_endpoint: watcher.by_endpoint, logs: fleet.logs() };
     fleet.stop();
     let begun = watcher.begun.ok_or("the load never began")?;
     let since = |at: Instant| at.saturating_duration_since(begun).as_secs_f64();
@@ -122,12 +126,12 @@ pub(crate) fn measure_cluster(
         points: watcher.points,
         marks: [since(joined.added), since(joined.caught_up)],
     };
-    Ok((outcome, joined.flushes))
+    Ok((outcome, joined.flushes, members))
 }
 
 fn check(peer: &Peer, filled: &Finished) -> Result<(), String> {
     match filled.measures.error_count() {
-        _ if filled.interrupted => Err("stopped; no report was written".to_owned()),
+        _ if filled.interrupted => Err("stopped by a signal".to_owned()),
         0 => Ok(()),
         count => Err(format!("{}: {count} requests failed while filling", peer.name)),
     }
@@ -165,9 +169,7 @@ fn wait(fleet: &Fleet, member: usize, deadline: Instant) -> Result<Instant, Stri
         {
             return Ok(Instant::now());
         }
-        if interrupt::requested() {
-            return Err("stopped; no report was written".to_owned());
-        }
+        interrupt::check()?;
         if !(0..fleet.size()).all(|member| fleet.is_alive(member)) || Instant::now() > deadline {
             return Err(format!(
                 "the new member has not caught up: it is at {found:?}, the leader at {target:?}; \
@@ -192,13 +194,21 @@ struct PhaseObserver<'a> {
     /// The phase when the interval began.
     last: usize,
     latencies: [Metrics; 3],
+    by_endpoint: ByEndpoint,
     points: Vec<Point>,
 }
 
 impl<'a> PhaseObserver<'a> {
     fn new(phase: &'a Phase) -> Self {
         let latencies = [(); 3].map(|()| Metrics::default());
-        Self { phase, begun: None, last: BEFORE, latencies, points: Vec::new() }
+        Self {
+            phase,
+            begun: None,
+            last: BEFORE,
+            by_endpoint: ByEndpoint::default(),
+            latencies,
+            points: Vec::new(),
+        }
     }
 }
 
@@ -217,6 +227,10 @@ impl Observer for PhaseObserver<'_> {
             seconds: (start + length).as_secs_f64(),
             p99_ms: Latencies::of(&measures.latencies).p99_us / 1e3,
         });
+    }
+
+    fn endpoint(&mut self, endpoint: &Endpoint, metrics: &Metrics) {
+        self.by_endpoint.record(endpoint.authority(), metrics);
     }
 
     fn has_enough(&self) -> bool {

@@ -7,6 +7,7 @@ use crate::compare::comparison::{PeerInfo, Unit};
 use crate::compare::machine::MachineInfo;
 use crate::conditions::Record;
 use crate::report::html::{self, Card, Cell};
+use crate::report::members::{self, Members};
 use crate::report::plot::{Axis, Plot, Series};
 use crate::result::summary::grouped;
 
@@ -97,11 +98,12 @@ fn rows(
 /// The table for a terminal.
 #[must_use]
 pub fn text(report: &Report) -> String {
-    text_with(report, &[], None)
+    text_with(report, &[], &[], None)
 }
 
 pub(super) fn text_with(
     report: &Report,
+    clusters: &[Members],
     flushes: &[Option<u64>],
     record: Option<&Record>,
 ) -> String {
@@ -110,6 +112,9 @@ pub(super) fn text_with(
         &html::server_columns(&report.peers),
         rows(report, flushes, record),
     ));
+    lines.extend(
+        members::lines(&report.peers, clusters).map(|(name, line)| format!("{name} at {line}")),
+    );
     lines.extend(record.iter().flat_map(|record| record.lines()));
     lines.join("\n") + "\n"
 }
@@ -117,11 +122,12 @@ pub(super) fn text_with(
 /// The page.
 #[must_use]
 pub fn page(report: &Report) -> String {
-    page_with(report, &[], None)
+    page_with(report, &[], &[], None)
 }
 
 pub(super) fn page_with(
     report: &Report,
+    clusters: &[Members],
     flushes: &[Option<u64>],
     record: Option<&Record>,
 ) -> String {
@@ -137,6 +143,7 @@ pub(super) fn page_with(
     html::paragraph(&mut out, &method);
     html::cards(&mut out, &[chart(&report.outcomes)]);
     html::table(&mut out, &html::server_columns(&report.peers), rows(report, flushes, record));
+    html::definitions(&mut out, members::lines(&report.peers, clusters));
     html::foot(&mut out, &report.facts, &report.peers);
     out
 }

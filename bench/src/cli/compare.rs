@@ -4,20 +4,39 @@ use super::etcd::WorkloadName;
 use super::parse_duration;
 use super::peers::PeerArgs;
 use crate::conditions::ConditionOptions;
-use clap::Args;
+use crate::tail::phase::Phase;
+use clap::{Args, ValueEnum};
 use std::path::PathBuf;
 use std::time::Duration;
+
+/// What happens to the servers during a load.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Scenario {
+    Tail,
+}
 
 /// Options of `mainstay-bench compare`.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct CompareArgs {
     #[command(flatten)]
     pub(crate) peers: PeerArgs,
+    /// Keep a steady load on filled servers through each of --phases, for --duration each. The
+    /// defaults become 3 members, 96 clients, and txn-put at 500 a second.
+    #[arg(long, value_enum, conflicts_with = "kube")]
+    pub(crate) scenario: Option<Scenario>,
+    /// The phases of --scenario, which keep this order [default: all].
+    #[arg(long, value_enum, value_delimiter = ',', requires = "scenario")]
+    pub(crate) phases: Vec<Phase>,
+    /// The keys of 2 KiB with which --scenario fills the servers.
+    #[arg(long, default_value_t = 100_000, requires = "scenario", value_name = "COUNT", value_parser = clap::value_parser!(u64).range(1..=crate::limits::KEY_SPACE_MAX))]
+    pub(crate) fill_keys: u64,
     /// Client counts.
     #[arg(long, value_delimiter = ',', default_value = "1,64,1000")]
+    #[arg(default_value_if("scenario", "tail", "96"))]
     pub(crate) clients: Vec<usize>,
     /// Workloads.
     #[arg(long, value_enum, value_delimiter = ',', default_value = "put,lease-flood")]
+    #[arg(default_value_if("scenario", "tail", "txn-put"))]
     pub(crate) workloads: Vec<WorkloadName>,
     /// Compare API servers instead, under these mixes of `mainstay-bench kube`; `everyday` stands for
     /// all everyday requests.
@@ -41,6 +60,7 @@ pub(crate) struct CompareArgs {
     pub(crate) rounds: usize,
     /// Members of each cluster; server costs are summed over them.
     #[arg(long, default_value_t = 1)]
+    #[arg(default_value_if("scenario", "tail", "3"))]
     pub(crate) members: usize,
     /// Parent directory of the temporary data directories; selects the disk under test.
     #[arg(long, default_value = ".")]

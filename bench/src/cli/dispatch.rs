@@ -113,6 +113,7 @@ pub fn run() -> Result<ExitCode, String> {
         Command::Replay(args) => crate::replay::command::execute(&args),
         Command::Compare(args) => {
             check_peer_flags(&args.peers.peer, &given)?;
+            given.refuse(args.scenario.is_some(), &["idle"], "with --scenario")?;
             crate::compare::command::execute(&args)
         }
         Command::Data(args) => {
@@ -148,6 +149,12 @@ mod tests {
     fn flags_without_effect_are_refused_by_name() {
         for (line, expected) in [
             ("etcd --watchers 5", "--watchers has no effect on the workload put"),
+            ("etcd --txn-ops 2", "--txn-ops has no effect"),
+            ("etcd --prev-kv", "--prev-kv has no effect"),
+            ("etcd --key-size 8", "take 20 bytes"),
+            ("etcd --workload txn-put --txn-ops 129", "limit of 128"),
+            ("etcd --workload txn-put --txn-ops 9 --key-space 8", "--key-space"),
+            ("etcd --workload watch --old-revisions 0", "at least 1"),
             ("etcd --serializable", "--serializable"),
             ("etcd --no-prepare", "--no-prepare"),
             ("etcd --workload list --list", "--list"),

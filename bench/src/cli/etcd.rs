@@ -6,10 +6,11 @@ use super::run::RunArgs;
 use super::{check_prefix, check_times, parse_duration, within};
 use crate::limits;
 use crate::load::grpc::Endpoint;
-use crate::load::job::{Driver, Job};
+use crate::load::job::{Driver, Job, Variation};
 use crate::load::lease_object::lease_value;
 use crate::load::mixed::{EtcdMix, RequestKind};
 use crate::load::run::{End, Kind, Plan};
+use crate::load::worker::key_shape;
 use crate::load::workload::lease_shape;
 use clap::{Args, ValueEnum};
 use std::time::Duration;
@@ -81,6 +82,12 @@ pub(crate) struct EtcdArgs {
     /// Length of values in bytes (lease-flood writes Lease objects of about 500 bytes).
     #[arg(long, default_value_t = 512)]
     pub(crate) value_size: usize,
+    /// Length of keys in bytes, including --prefix [default: as short as possible].
+    #[arg(long, value_name = "BYTES")]
+    key_size: Option<usize>,
+    /// txn-put: number of keys that each transaction writes.
+    #[arg(long, default_value_t = 1, value_name = "COUNT")]
+    txn_ops: usize,
     /// Number of keys (nodes, for lease-flood).
     #[arg(long, default_value_t = 10_000)]
     pub(crate) key_space: u64,
@@ -102,6 +109,15 @@ pub(crate) struct EtcdArgs {
     /// watch: number of watchers per gRPC stream.
     #[arg(long, default_value_t = 1)]
     pub(crate) watchers_per_stream: usize,
+    /// watch: give each watcher one key instead of the prefix. Watchers beyond --key-space share keys.
+    #[arg(long)]
+    distinct_keys: bool,
+    /// watch: ask for the previous value with each event.
+    #[arg(long)]
+    prev_kv: bool,
+    /// watch: make this many puts first, and let the watchers catch up on them during the run.
+    #[arg(long, value_name = "COUNT", conflicts_with = "compact_every")]
+    old_revisions: Option<u64>,
     /// Do not write the keys before the run, for workloads that expect them to exist.
     #[arg(long)]
     pub(crate) no_prepare: bool,
@@ -183,21 +199,39 @@ impl EtcdArgs {
             );
         }
         let (mut reads, mut uses_keys) = (matches!(plan.kind, Kind::Range { .. }), true);
+        let has_txns =
+            mix.as_ref().map_or(plan.kind == Kind::TxnPut, |mix| mix.has(&[RequestKind::TxnPut]));
         if let Some((mix, text)) = mix.zip(self.mix.clone()) {
             (reads, uses_keys) =
                 (mix.has(&[RequestKind::Range, RequestKind::List]), mix.uses_keys());
             job.plan.prepare &= uses_keys;
+            job.inputs.insert("serializable".to_owned(), (reads && self.serializable).into());
             // Leaked once per workload on the command line.
             (job.name, job.driver) = (text.leak(), Driver::EtcdMix(mix));
         }
+        let has_plain_keys = uses_keys && workload != WorkloadName::LeaseFlood;
+        within("txn-ops", self.txn_ops, limits::TXN_OPERATIONS)?;
+        job.variation = Variation {
+            key_size: self.key_size.filter(|_| has_plain_keys),
+            txn_ops: (has_txns && self.txn_ops > 1).then_some(self.txn_ops as u64),
+            distinct_keys: is_watch && self.distinct_keys,
+            prev_kv: is_watch && self.prev_kv,
+            old_revisions: self.old_revisions.filter(|_| is_watch),
+        };
+        check_variation(&job)?;
         let ignored = vec![
+            ("key_size", !has_plain_keys),
+            ("txn_ops", !has_txns),
+            ("distinct_keys", !is_watch),
+            ("prev_kv", !is_watch),
+            ("old_revisions", !is_watch),
             ("serializable", !reads),
             ("list", workload != WorkloadName::Range),
             ("limit", workload != WorkloadName::Range),
             ("watchers", !is_watch),
             ("watchers_per_stream", !is_watch),
             ("no_prepare", is_watch || workload == WorkloadName::Put || !uses_keys),
-            ("value_size", workload == WorkloadName::LeaseFlood || !uses_keys),
+            ("value_size", !has_plain_keys),
             ("key_space", !uses_keys),
             ("prefix", !uses_keys),
         ];
@@ -233,6 +267,26 @@ impl EtcdArgs {
             }
         })
     }
+}
+
+fn check_variation(Job { plan, variation, .. }: &Job) -> Result<(), String> {
+    if let Some(size) = variation.key_size {
+        within("key-size", size, limits::KEY_BYTES_MAX)?;
+        let least = key_shape(plan).length();
+        if size < least {
+            return Err(format!(
+                "--key-size {size}: the prefix and the number take {least} bytes; shorten --prefix"
+            ));
+        }
+    }
+    if variation.txn_ops.is_some_and(|puts| puts > plan.key_space) {
+        return Err("--txn-ops must not exceed --key-space: each put needs its own key".to_owned());
+    }
+    within(
+        "old-revisions",
+        variation.old_revisions.unwrap_or(1) as usize,
+        limits::KEY_SPACE_MAX as usize,
+    )
 }
 
 #[cfg(test)]

@@ -97,6 +97,13 @@ impl KubeArgs {
         let plan = self.plan_of(load.mix.clone())?;
         let mut job =
             Job { driver: Driver::Kube(Arc::new(load), Scope::default()), ..Job::of(&plan) };
+        let file = std::path::Path::new(&self.mix);
+        if file.extension().is_some() && file.is_file() {
+            let mut checksum = flate2::Crc::new();
+            checksum
+                .update(&std::fs::read(file).map_err(|error| format!("{}: {error}", self.mix))?);
+            job.inputs.insert("file_checksum".to_owned(), checksum.sum().into());
+        }
         let as_nodes = matches!(job.plan.kind, Kind::Kube(mix) if mix.as_nodes);
         if as_nodes && given.has("objects") {
             // Each client is one node; the other nodes are silent.

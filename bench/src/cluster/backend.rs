@@ -12,6 +12,8 @@ pub(super) trait Backend: 'static {
     type Session: 'static;
     type Source: Source;
     type Scope: Scope;
+    /// The client that sends a request.
+    type Sender;
 
     /// The part of the server that this shard uses, and where it writes in it.
     fn scope(&self) -> (Self::Scope, BTreeSet<Area>);
@@ -44,12 +46,28 @@ pub(super) trait Backend: 'static {
     /// How the node is authenticated, for the report.
     fn identity(&self, session: &Self::Session) -> &'static str;
 
+    /// Chooses the client for a request, regardless of how fast its endpoint is.
+    fn sender(&self, session: &Self::Session, request: Request) -> Self::Sender;
+
+    /// The address that a client is connected to, if the server has several.
+    fn endpoint(&self, sender: &Self::Sender) -> Option<String>;
+
     /// Sends a request, and returns the object's new revision if the response has it.
+    async fn send_by(
+        &self,
+        sender: &Self::Sender,
+        session: &Self::Session,
+        request: Request,
+    ) -> Result<Option<u64>, CallError>;
+
+    /// Sends a request whose endpoint is not recorded.
     async fn send(
         &self,
         session: &Self::Session,
         request: Request,
-    ) -> Result<Option<u64>, CallError>;
+    ) -> Result<Option<u64>, CallError> {
+        self.send_by(&self.sender(session, request), session, request).await
+    }
 
     /// The watches of a node's kubelet and kube-proxy. Those with a resource are checked: against
     /// the node's own pods or Node, or against all EndpointSlices.

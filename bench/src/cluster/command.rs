@@ -29,8 +29,10 @@ use crate::kube::encoder::Format;
 use crate::load::runtime::block_on;
 use crate::report::output;
 use crate::result::cost::CostSource;
+use crate::result::identity::{Origin, Settings};
 use crate::result::summary::printable;
 use crate::{interrupt, limits, sys};
+use serde_json::json;
 use std::process::ExitCode;
 use std::rc::Rc;
 use std::time::{Duration, Instant, SystemTime};
@@ -48,16 +50,18 @@ pub(crate) fn run(options: &ClusterOptions, given: &Given) -> Result<ExitCode, S
         scenario: options.scenario,
         shape: options.shape(),
         objectives: options.objectives(),
+        settings: settings(options),
         shards: vec![options.running.shard.number],
         shard_count: options.running.shard.count,
         conditions: None,
         servers: Vec::new(),
     };
     let finished = match options.peer.is_empty() {
-        true => on_running_server(options, given).map(|server| report.servers.push(server)),
+        true => on_running_server(options, given, |server| checkpoint(options, &report, server))
+            .map(|server| report.servers.push(server)),
         false => {
             let testbed = Testbed::new(&options.conditions, &options.dir, options.members)?;
-            let finished = on_started_servers(options, &testbed, &mut report.servers);
+            let finished = on_started_servers(options, &testbed, &mut report);
             report.conditions = Some(testbed.record());
             finished
         }
@@ -73,8 +77,22 @@ pub(crate) fn run(options: &ClusterOptions, given: &Given) -> Result<ExitCode, S
     Ok(if passed && !interrupt::requested() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
+fn settings(options: &ClusterOptions) -> Settings {
+    let has_endpoints = options.api == Api::Etcd && options.peer.is_empty();
+    let members = if has_endpoints { options.running.endpoints.len() } else { options.members };
+    let settings = [
+        ("duration_seconds", json!(options.duration().as_secs_f64())),
+        ("warm_up_seconds", json!(options.warmup.as_secs_f64())),
+        ("compact_every_seconds", json!(options.compaction().map(|period| period.as_secs_f64()))),
+        ("members", json!(members)),
+        ("identity", json!(format!("{:?}", options.identity).to_lowercase())),
+        ("seed", json!(options.seed)),
+    ];
+    settings.map(|(name, value)| (name.to_owned(), value)).into()
+}
+
 fn prepare_only(options: &ClusterOptions, given: &Given) -> Result<ExitCode, String> {
-    let server = on_running_server(options, given)?;
+    let server = on_running_server(options, given, |_| Ok(()))?;
     server.notes.iter().for_each(|note| eprintln!("mainstay-bench: {}", printable(note)));
     let Measurement { nodes, pods, setup_seconds, aborted, .. } = &server.measurements[0];
     if let Some(aborted) = aborted {
@@ -102,7 +120,22 @@ fn passed(server: &ServerResult, scenario: Scenario) -> bool {
     }
 }
 
-fn on_running_server(options: &ClusterOptions, given: &Given) -> Result<ServerResult, String> {
+/// Saves a report together with the sizes that a further server has finished.
+fn checkpoint(
+    options: &ClusterOptions,
+    report: &ClusterReport,
+    server: &ServerResult,
+) -> Result<(), String> {
+    let mut report = report.clone();
+    report.servers.push(server.clone());
+    output::checkpoint(&options.json, &report)
+}
+
+fn on_running_server(
+    options: &ClusterOptions,
+    given: &Given,
+    save: impl Fn(&ServerResult) -> Result<(), String>,
+) -> Result<ServerResult, String> {
     let running = &options.running;
     let (members, target) = match options.api {
         Api::Etcd => (running.etcd.endpoints(&running.endpoints, given)?, None),
@@ -117,9 +150,10 @@ fn on_running_server(options: &ClusterOptions, given: &Given) -> Result<ServerRe
     };
     let costs = cost_source(&running.server_pids, &running.metrics_urls, &members)?;
     let name = members.iter().map(|member| member.authority()).collect::<Vec<_>>().join(", ");
-    let peer = PeerInfo { name, version: String::new(), command: String::new() };
+    let version = crate::load::scrape::version(&members).unwrap_or_default();
+    let peer = PeerInfo { name, version, command: String::new() };
     let address = Address { members, target, costs };
-    search(options, peer, |size| {
+    search(options, peer, save, |size| {
         simulate(options, size, address.clone(), FaultInjector::new(address.costs.clone()).0)
     })
 }
@@ -127,7 +161,7 @@ fn on_running_server(options: &ClusterOptions, given: &Given) -> Result<ServerRe
 fn on_started_servers(
     options: &ClusterOptions,
     testbed: &Testbed,
-    results: &mut Vec<ServerResult>,
+    report: &mut ClusterReport,
 ) -> Result<(), String> {
     let (etcd_bin, peer) = (options.etcd_bin.clone(), options.peer.clone());
     let peers = locate_peers(&PeerArgs { etcd_bin, mainstay_bin: None, peer })?;
@@ -148,14 +182,17 @@ fn on_started_servers(
             let address =
                 Address { members, target, costs: CostSource::Processes(servers.processes()) };
             let (injector, supervisor) = FaultInjector::new(address.costs.clone());
-            std::thread::scope(|scope| {
+            let (measurement, notes) = std::thread::scope(|scope| {
                 let simulation = scope.spawn(|| simulate(options, size, address, injector));
                 supervisor.run(&mut servers, options.scenario);
                 simulation.join().unwrap_or_else(|_| Err("the simulation panicked".to_owned()))
-            })
+            })?;
+            Ok((Measurement { logs: servers.logs(), ..measurement }, notes))
         };
-        let result = search(options, facts, on_new_server);
-        results.push(result.map_err(|error| format!("{}: {error}", peer.name))?);
+        report.conditions = Some(testbed.record());
+        let result =
+            search(options, facts, |server| checkpoint(options, report, server), on_new_server);
+        report.servers.push(result.map_err(|error| format!("{}: {error}", peer.name))?);
     }
     Ok(())
 }
@@ -189,11 +226,17 @@ type Measured = Result<(Measurement, Vec<String>), String>;
 fn search(
     options: &ClusterOptions,
     peer: PeerInfo,
+    save: impl Fn(&ServerResult) -> Result<(), String>,
     mut measure: impl FnMut(Size) -> Measured,
 ) -> Result<ServerResult, String> {
     let deadline = Instant::now() + options.time_limit;
-    let mut result =
-        ServerResult { peer, notes: Vec::new(), measurements: Vec::new(), search: None };
+    let mut result = ServerResult {
+        peer,
+        origin: Origin::default(),
+        notes: Vec::new(),
+        measurements: Vec::new(),
+        search: None,
+    };
     let mut search = Search::new(options.max_nodes, options.precision.into());
     let (mut next, mut cut_short) = (Some(options.nodes), None);
     while let Some(nodes) = next.take() {
@@ -222,6 +265,7 @@ fn search(
             _ => {}
         }
         result.measurements.push(measurement);
+        save(&result)?;
         if next.is_some() && Instant::now() > deadline {
             (next, cut_short) = (None, Some("--time-limit was reached".to_owned()));
         }

@@ -14,7 +14,7 @@ use crate::load::etcd_client::{
     COMPACT, EtcdClient, LEASE_REVOKE, Pages, RANGE, TXN, header_revision, if_unchanged,
     number_message, prefix_end,
 };
-use crate::load::grpc::{CallError, Endpoint, FrameReader, Method, frame};
+use crate::load::grpc::{CallError, Channel, Endpoint, FrameReader, Method, frame};
 use crate::load::wire::{self, Field, Fields, put_bytes, put_number};
 use bytes::Bytes;
 use std::cell::{Cell, RefCell};
@@ -46,9 +46,12 @@ const OUT_OF_RANGE: u32 = 11;
 
 pub(super) struct EtcdBackend {
     endpoints: Vec<Endpoint>,
-    client: Rc<EtcdClient>,
-    /// Ranges get their own connection, so that large pages do not delay writes in the client.
-    reader: Rc<EtcdClient>,
+    /// One for each endpoint. Requests take them in turn, as in etcd's client.
+    clients: Vec<Rc<EtcdClient>>,
+    /// Counts the requests of `clients` and of `readers`.
+    turns: [Cell<usize>; 2],
+    /// Ranges get their own connections, so that large pages do not delay writes in the client.
+    readers: Vec<Rc<EtcdClient>>,
     prefix: String,
     objects: Rc<Objects>,
     /// The modification revision of each key, as an API server's cache knows it.
@@ -66,11 +69,12 @@ impl EtcdBackend {
         objects: Rc<Objects>,
         recorder: &Rc<Recorder>,
     ) -> Self {
-        let client = || Rc::new(EtcdClient::new(endpoints, limits::SETUP_REQUEST_TIMEOUT));
+        let clients = || EtcdClient::for_each(endpoints, limits::SETUP_REQUEST_TIMEOUT);
         Self {
             endpoints: endpoints.to_vec(),
-            client: client(),
-            reader: client(),
+            clients: clients(),
+            turns: Default::default(),
+            readers: clients(),
             prefix: format!("{prefix}cluster/"),
             objects,
             revisions: RefCell::default(),
@@ -94,25 +98,31 @@ impl EtcdBackend {
     }
 
     /// The response to a read of one key, at `revision` unless that is 0.
-    async fn get(&self, key: &str, revision: u64) -> Result<Bytes, CallError> {
+    async fn get(&self, client: &EtcdClient, key: &str, revision: u64) -> Result<Bytes, CallError> {
         let mut range = Vec::new();
         put_bytes(&mut range, 1, key.as_bytes());
         put_number(&mut range, 4, revision);
-        self.client.call(RANGE, &range).await
+        client.call(RANGE, &range).await
     }
 
     fn marker_key(&self) -> String {
         self.key(Object::Marker.kind().2, Object::Marker.location())
     }
 
-    async fn put(&self, object: Object, change: Change) -> Result<u64, CallError> {
+    async fn put(
+        &self,
+        client: &EtcdClient,
+        object: Object,
+        change: Change,
+    ) -> Result<u64, CallError> {
         let value = self.objects.object(object, change);
-        self.update(object.kind().2, object.location(), Some(value)).await
+        self.update(client, object.kind().2, object.location(), Some(value)).await
     }
 
     /// Writes or deletes a key if its revision is the known one, and retries after a conflict.
     async fn update(
         &self,
+        client: &EtcdClient,
         directory: &str,
         location: (u32, String),
         value: Option<Vec<u8>>,
@@ -133,7 +143,7 @@ impl EtcdBackend {
         for _ in 0..limits::CONFLICT_RETRIES_MAX {
             let mut request = if_unchanged(&key, expected, &operation);
             put_bytes(&mut request, 3, &read);
-            let response = wire::write_response(&self.client.call(TXN, &request).await?)?;
+            let response = wire::write_response(&client.call(TXN, &request).await?)?;
             if response.succeeded {
                 match deletes || is_event {
                     true => self.revisions.borrow_mut().remove(&key),
@@ -147,19 +157,24 @@ impl EtcdBackend {
         Err(CallError::Conflicts(limits::CONFLICT_RETRIES_MAX))
     }
 
-    async fn put_pod(&self, pod: Pod, phase: Option<Phase>) -> Result<u64, CallError> {
+    async fn put_pod(
+        &self,
+        client: &EtcdClient,
+        pod: Pod,
+        phase: Option<Phase>,
+    ) -> Result<u64, CallError> {
         let mut value = self.objects.pod(pod, true);
         value.extend(
             phase.map(|phase| self.objects.pod_status(pod, phase)).unwrap_or_default().bytes(),
         );
-        self.update("pods", self.pod_location(pod), Some(value)).await
+        self.update(client, "pods", self.pod_location(pod), Some(value)).await
     }
 
-    async fn list(&self, list: List) -> Result<(), CallError> {
+    async fn list(&self, client: &EtcdClient, list: List) -> Result<(), CallError> {
         let directory = if list == List::Nodes { "minions" } else { "pods" };
         let limit = if list == List::PodPage { limits::LIST_PAGE } else { CACHE_PAGE };
         let mut pages = Pages::of_prefix(&format!("{}{directory}/", self.prefix), limit);
-        while pages.next(&self.reader).await?.is_some() && list != List::PodPage {}
+        while pages.next(client).await?.is_some() && list != List::PodPage {}
         Ok(())
     }
 }
@@ -173,6 +188,7 @@ impl Backend for EtcdBackend {
     type Session = u64;
     type Source = EtcdSource;
     type Scope = KeyScope;
+    type Sender = Rc<EtcdClient>;
 
     fn scope(&self) -> (KeyScope, BTreeSet<Area>) {
         let (number, namespace) = (self.objects.layout.shard.number, self.objects.namespace(0));
@@ -189,7 +205,11 @@ impl Backend for EtcdBackend {
     }
 
     async fn probe(&self) -> Result<(), CallError> {
-        self.event_lease.set(self.client.grant(EVENT_TTL_SECONDS).await?);
+        // The clients would pass over an endpoint that is down, and the verdict would cover it.
+        for endpoint in &self.endpoints {
+            Channel::open(endpoint).await?;
+        }
+        self.event_lease.set(self.clients[0].grant(EVENT_TTL_SECONDS).await?);
         Ok(())
     }
 
@@ -202,12 +222,12 @@ impl Backend for EtcdBackend {
     }
 
     async fn create(&self, object: Object) -> Result<(), CallError> {
-        self.compactable.set(self.put(object, Change::default()).await?);
+        self.compactable.set(self.put(&self.clients[0], object, Change::default()).await?);
         Ok(())
     }
 
     async fn marker(&self) -> Result<Option<serde_json::Value>, CallError> {
-        let response = self.get(&self.marker_key(), 0).await?;
+        let response = self.get(&self.clients[0], &self.marker_key(), 0).await?;
         let Some(pair) = wire::message(&response, 2)? else { return Ok(None) };
         Ok(serde_json::from_slice(wire::message(pair, 5)?.unwrap_or_default()).ok())
     }
@@ -217,7 +237,7 @@ impl Backend for EtcdBackend {
         for directory in DIRECTORIES.into_iter().filter(|directory| *directory != "events") {
             let prefix = self.shard_prefix(directory);
             let mut pages = Pages::of_keys(&prefix);
-            while let Some(page) = pages.next(&self.reader).await? {
+            while let Some(page) = pages.next(&self.readers[0]).await? {
                 for (key, revision) in page
                     .into_iter()
                     .filter(|(key, _)| key.get(prefix.len()..).is_some_and(is_of_shard))
@@ -234,11 +254,11 @@ impl Backend for EtcdBackend {
     }
 
     async fn revision(&self) -> Result<u64, CallError> {
-        header_revision(&self.get(&self.marker_key(), 0).await?)
+        header_revision(&self.get(&self.clients[0], &self.marker_key(), 0).await?)
     }
 
     async fn retains(&self, revision: u64) -> Result<bool, CallError> {
-        match self.get(&self.marker_key(), revision).await {
+        match self.get(&self.clients[0], &self.marker_key(), revision).await {
             Err(CallError::Status { code: OUT_OF_RANGE, .. }) => Ok(false),
             result => result.map(|_| true),
         }
@@ -252,53 +272,75 @@ impl Backend for EtcdBackend {
         "behind one API server's connection"
     }
 
-    async fn send(&self, &node: &u64, request: Request) -> Result<Option<u64>, CallError> {
+    fn sender(&self, _: &u64, request: Request) -> Rc<EtcdClient> {
+        let (clients, turn) = match request {
+            Request::List(_) => (&self.readers, &self.turns[1]),
+            _ => (&self.clients, &self.turns[0]),
+        };
+        clients[turn.replace(turn.get() + 1) % clients.len()].clone()
+    }
+
+    fn endpoint(&self, client: &Rc<EtcdClient>) -> Option<String> {
+        (self.endpoints.len() > 1).then(|| client.endpoint().authority().to_owned())
+    }
+
+    async fn send_by(
+        &self,
+        client: &Rc<EtcdClient>,
+        &node: &u64,
+        request: Request,
+    ) -> Result<Option<u64>, CallError> {
         let (objects, name) = (&self.objects, (0, node_name(node)));
         let lease = || Some(objects.lease(node, SOME_UID));
         let (directory, name, value) = match request {
             Request::Register => {
                 let value = objects.node(node, OffsetDateTime::now_utc().unix_timestamp());
-                self.update("minions", name.clone(), Some(value)).await?;
+                self.update(client, "minions", name.clone(), Some(value)).await?;
                 ("leases", name, lease())
             }
             Request::RenewLease => ("leases", name, lease()),
             Request::NodeStatus(at) => ("minions", name, Some(objects.node(node, at))),
             Request::CreatePod(pod) | Request::CreateBoundPod(pod) | Request::Bind(pod) => {
-                return self.put_pod(pod, None).await.map(Some);
+                return self.put_pod(client, pod, None).await.map(Some);
             }
             Request::PodStatus(pod, phase) => {
-                return self.put_pod(pod, Some(phase)).await.map(Some);
+                return self.put_pod(client, pod, Some(phase)).await.map(Some);
             }
             Request::EvictPod(pod) => {
-                return self.put_pod(pod, Some(Phase::Running)).await.map(Some);
+                return self.put_pod(client, pod, Some(Phase::Running)).await.map(Some);
             }
             Request::RemovePod(pod) => ("pods", self.pod_location(pod), None),
             Request::Event(pod, reason) => {
                 let location = (objects.layout.namespace_of(pod), Objects::event_name(pod, reason));
                 ("events", location, Some(objects.event(pod, reason)))
             }
-            Request::Update(object, change) => return self.put(object, change).await.map(Some),
+            Request::Update(object, change) => {
+                return self.put(client, object, change).await.map(Some);
+            }
             // For a token, an API server reads the pod.
             Request::GetPod(pod) | Request::Token(pod) => {
-                return self.get(&self.key("pods", self.pod_location(pod)), 0).await.map(|_| None);
+                return self
+                    .get(client, &self.key("pods", self.pod_location(pod)), 0)
+                    .await
+                    .map(|_| None);
             }
             Request::Get(object) => {
                 return self
-                    .get(&self.key(object.kind().2, object.location()), 0)
+                    .get(client, &self.key(object.kind().2, object.location()), 0)
                     .await
                     .map(|_| None);
             }
             Request::Compact => {
                 let revision = self.compactable.replace(self.revision().await?);
-                return match self.client.call(COMPACT, &number_message(revision)).await {
+                return match client.call(COMPACT, &number_message(revision)).await {
                     // Someone else has compacted further.
                     Err(CallError::Status { code: OUT_OF_RANGE, .. }) => Ok(None),
                     result => result.map(|_| None),
                 };
             }
-            Request::List(list) => return self.list(list).await.map(|()| None),
+            Request::List(list) => return self.list(client, list).await.map(|()| None),
         };
-        self.update(directory, name, value).await.map(Some)
+        self.update(client, directory, name, value).await.map(Some)
     }
 
     fn node_watches(&self, _: &u64) -> Vec<(EtcdSource, Option<Watched>)> {
@@ -306,8 +348,8 @@ impl Backend for EtcdBackend {
     }
 
     fn controller_watches(&self) -> Vec<(EtcdSource, Option<Watched>)> {
-        let source = |directory| EtcdSource {
-            client: self.reader.clone(),
+        let source = |(directory, client)| EtcdSource {
+            client,
             prefix: format!("{}{directory}/", self.prefix),
         };
         let last = if self.objects.layout.shape.is_load_test() {
@@ -317,6 +359,7 @@ impl Backend for EtcdBackend {
         };
         DIRECTORIES
             .into_iter()
+            .zip(self.readers.iter().cloned().cycle())
             .map(source)
             .zip(Watched::ALL.map(Some))
             .take(last as usize + 1)
@@ -325,7 +368,7 @@ impl Backend for EtcdBackend {
 
     async fn clean_up(&self) -> Result<(), CallError> {
         if let lease @ 1.. = self.event_lease.take() {
-            self.client.call(LEASE_REVOKE, &number_message(lease)).await?;
+            self.clients[0].call(LEASE_REVOKE, &number_message(lease)).await?;
         }
         Ok(())
     }

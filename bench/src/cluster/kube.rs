@@ -222,7 +222,7 @@ impl KubeBackend {
         }
     }
 
-    async fn list(&self, list: List) -> Result<(), CallError> {
+    async fn list(&self, client: &Client, list: List) -> Result<(), CallError> {
         let path = match list {
             List::PodPage => {
                 format!("{}?limit={}", self.objects.collection(0, "v1", "pods"), limits::LIST_PAGE)
@@ -230,67 +230,53 @@ impl KubeBackend {
             List::Pods => format!("{PODS}?resourceVersion=0"),
             List::Nodes => format!("{NODES}?resourceVersion=0"),
         };
-        let client = self.component("");
-        let beginning = self.api(&client).drain(&ApiRequest::get(&path)).await?;
+        let beginning = self.api(client).drain(&ApiRequest::get(&path)).await?;
         protobuf::list_metadata(&beginning).map(drop).ok_or(NO_VERSION)
     }
 
-    /// The sender and contents of a request that is a single HTTP request.
-    fn describe(
-        &self,
-        session: &KubeSession,
-        request: Request,
-    ) -> (Rc<Client>, Method, String, Vec<u8>) {
-        let (objects, kubelet) = (&self.objects, || session.kubelet.clone());
+    /// The contents of a request that is a single HTTP request.
+    fn describe(&self, session: &KubeSession, request: Request) -> (Method, String, Vec<u8>) {
+        let objects = &self.objects;
         match request {
             Request::NodeStatus(at) => {
                 let at = OffsetDateTime::from_unix_timestamp(at).expect("a time of the present");
                 let path = format!("{NODES}/{}/status{HEARTBEAT}", node_name(session.node));
-                (kubelet(), Method::PATCH, path, node_status_patch(at).into())
+                (Method::PATCH, path, node_status_patch(at).into())
             }
             Request::CreatePod(pod) | Request::CreateBoundPod(pod) => {
                 let body = objects.pod(pod, request == Request::CreateBoundPod(pod));
-                (self.component(REPLICA_SETS), Method::POST, self.beside(pod, "pods"), body)
+                (Method::POST, self.beside(pod, "pods"), body)
             }
             Request::Bind(pod) => {
                 let path = self.pod_path(pod, "/binding");
-                (self.component(SCHEDULER), Method::POST, path, objects.binding(pod))
+                (Method::POST, path, objects.binding(pod))
             }
             Request::PodStatus(pod, phase) => {
                 let path = self.pod_path(pod, "/status");
-                (kubelet(), Method::PATCH, path, objects.pod_status(pod, phase).into())
+                (Method::PATCH, path, objects.pod_status(pod, phase).into())
             }
             Request::Event(pod, reason) => {
-                let sender =
-                    if reason == "Scheduled" { self.component(SCHEDULER) } else { kubelet() };
-                (sender, Method::POST, self.beside(pod, "events"), objects.event(pod, reason))
+                (Method::POST, self.beside(pod, "events"), objects.event(pod, reason))
             }
             Request::EvictPod(pod) => {
-                let sender = self.component(REPLICA_SETS);
-                (sender, Method::DELETE, self.pod_path(pod, ""), objects.delete_options(30))
+                (Method::DELETE, self.pod_path(pod, ""), objects.delete_options(30))
             }
             Request::RemovePod(pod) => {
-                (kubelet(), Method::DELETE, self.pod_path(pod, ""), objects.delete_options(0))
+                (Method::DELETE, self.pod_path(pod, ""), objects.delete_options(0))
             }
-            Request::GetPod(pod) => (kubelet(), Method::GET, self.pod_path(pod, ""), Vec::new()),
+            Request::GetPod(pod) => (Method::GET, self.pod_path(pod, ""), Vec::new()),
             Request::Token(pod) => {
                 let path = self.beside(pod, "serviceaccounts/default/token");
-                (kubelet(), Method::POST, path, objects.token_request(pod))
+                (Method::POST, path, objects.token_request(pod))
             }
             Request::Update(object, change) => {
-                let (controller, subresource) = match object {
-                    Object::Deployment(_) => (DEPLOYMENTS, "/status"),
-                    Object::ReplicaSet(_) => (REPLICA_SETS, "/status"),
-                    _ => (ENDPOINT_SLICES, ""),
+                let subresource = match object {
+                    Object::Deployment(_) | Object::ReplicaSet(_) => "/status",
+                    _ => "",
                 };
                 let ((collection, name), body) =
                     (objects.path(object), objects.object(object, change));
-                (
-                    self.component(controller),
-                    Method::PUT,
-                    format!("{collection}/{name}{subresource}"),
-                    body,
-                )
+                (Method::PUT, format!("{collection}/{name}{subresource}"), body)
             }
             Request::Register
             | Request::RenewLease
@@ -362,6 +348,7 @@ impl KubeBackend {
 impl Backend for KubeBackend {
     type Session = KubeSession;
     type Source = KubeSource;
+    type Sender = Rc<Client>;
     type Scope = ObjectScope;
 
     fn scope(&self) -> (ObjectScope, BTreeSet<Area>) {
@@ -515,32 +502,51 @@ impl Backend for KubeBackend {
         }
     }
 
-    async fn send(
+    fn sender(&self, session: &KubeSession, request: Request) -> Rc<Client> {
+        self.component(match request {
+            Request::CreatePod(_)
+            | Request::CreateBoundPod(_)
+            | Request::EvictPod(_)
+            | Request::Update(Object::ReplicaSet(_), _) => REPLICA_SETS,
+            Request::Bind(_) | Request::Event(_, "Scheduled") => SCHEDULER,
+            Request::Update(Object::Deployment(_), _) => DEPLOYMENTS,
+            Request::Update(..) => ENDPOINT_SLICES,
+            Request::List(_) => "",
+            _ => return session.kubelet.clone(),
+        })
+    }
+
+    fn endpoint(&self, client: &Rc<Client>) -> Option<String> {
+        (self.settings.members.len() > 1).then(|| client.link().current_address())
+    }
+
+    async fn send_by(
         &self,
+        client: &Rc<Client>,
         session: &KubeSession,
         request: Request,
     ) -> Result<Option<u64>, CallError> {
         let stored = match request {
             Request::Register => return Box::pin(self.register(session)).await.map(|()| None),
-            Request::List(list) => return Box::pin(self.list(list)).await.map(|()| None),
+            Request::List(list) => return Box::pin(self.list(client, list)).await.map(|()| None),
             Request::Get(object) => {
                 return Box::pin(self.mount(session, object)).await.map(|()| None);
             }
             Request::RenewLease => return self.renew_lease(session).await.map(Some),
             _ => {
-                let (client, method, path, body) = self.describe(session, request);
+                let (method, path, body) = self.describe(session, request);
                 let sent = match method {
                     Method::PATCH => ApiRequest::patch(&path, body),
                     method => ApiRequest::protobuf(method, &path, body),
                 };
                 match request {
                     Request::GetPod(_) | Request::Token(_) => {
-                        self.after_binding(async || self.api(&client).call(&sent).await).await?
+                        self.after_binding(async || self.api(client).call(&sent).await).await?
                     }
                     Request::CreateBoundPod(pod) => {
-                        self.api(&client).create_or_get(&sent, &self.pod_path(pod, "")).await?
+                        self.api(client).create_or_get(&sent, &self.pod_path(pod, "")).await?
                     }
-                    _ => self.api(&client).call(&sent).await?,
+                    _ => self.api(client).call(&sent).await?,
                 }
             }
         };

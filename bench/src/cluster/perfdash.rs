@@ -48,6 +48,7 @@ fn measurement(all: &mut PerfData, labels: &Labels, one: &Measurement, objective
         };
         all.latency(&labels, metric, &row.latency, row.completed);
     }
+    all.endpoints(labels, &one.by_endpoint);
     all.value(labels, "slos_held", f64::from(u8::from(one.verdict.holds)), "boolean");
     if let Some(cost) = &one.costs.server {
         all.value(labels, "cpu", cost.cpu_cores, "cores");

@@ -12,6 +12,7 @@ use crate::result::histogram::SavedHistogram;
 use crate::result::saved::TimePoint;
 use hdrhistogram::Histogram;
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -39,6 +40,8 @@ pub(super) struct Window {
     writes: Vec<Interval>,
     events: Vec<Interval>,
     pub(super) counts: Counts,
+    /// The requests for single objects, by address.
+    pub(super) by_endpoint: BTreeMap<String, Metrics>,
     /// How late the load generator started each operation.
     pub(super) lag: Metrics,
     pub(super) longest_lease_gap: Option<Duration>,
@@ -112,6 +115,7 @@ impl Recorder {
             writes: intervals.clone(),
             events: intervals,
             counts: Counts::default(),
+            by_endpoint: BTreeMap::new(),
             lag: Metrics::default(),
             longest_lease_gap: None,
         }));
@@ -136,6 +140,27 @@ impl Recorder {
 
     pub(super) fn lag(&self, due: Instant) {
         self.with(|window| window.lag.success(due.elapsed()));
+    }
+
+    /// Records a request. Lists do not count for their endpoint, whose tail they would dominate.
+    pub(super) fn request<T>(
+        &self,
+        endpoint: Option<String>,
+        row: Row,
+        due: Instant,
+        result: &Result<T, CallError>,
+    ) {
+        self.outcome(row, due, result);
+        let Some(endpoint) = endpoint.filter(|_| row.1 != Class::List) else { return };
+        self.with(|window| {
+            if window.span.contains(&due) {
+                let metrics = window.by_endpoint.entry(endpoint).or_default();
+                match result {
+                    Ok(_) => metrics.success(due.elapsed()),
+                    Err(error) => metrics.failure(&error.to_string()),
+                }
+            }
+        });
     }
 
     pub(super) fn outcome<T>(&self, row: Row, due: Instant, result: &Result<T, CallError>) {

@@ -7,11 +7,14 @@ use super::verdict::{Objectives, Verdict};
 use crate::cli::simulation::{Api, Scenario};
 use crate::compare::comparison::PeerInfo;
 use crate::compare::machine::MachineInfo;
+use crate::compare::server::Logs;
 use crate::conditions::Record;
 use crate::limits;
 use crate::result::cost::Costs;
+use crate::result::endpoints::ByEndpoint;
 use crate::result::figures::Latencies;
 use crate::result::histogram::SavedHistogram;
+use crate::result::identity::{Origin, Settings};
 use crate::result::saved::TimePoint;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -25,6 +28,9 @@ pub(crate) struct ClusterReport {
     pub(crate) scenario: Scenario,
     pub(crate) shape: Shape,
     pub(crate) objectives: Objectives,
+    /// The other parameters; empty in files of older versions.
+    #[serde(default)]
+    pub(crate) settings: Settings,
     /// The shards that this report covers, from 1, and how many the run had.
     pub(crate) shards: Vec<u64>,
     pub(crate) shard_count: u64,
@@ -39,6 +45,9 @@ pub(crate) struct ClusterReport {
 pub(crate) struct ServerResult {
     #[serde(flatten)]
     pub(crate) peer: PeerInfo,
+    /// Set when the result is read from a file.
+    #[serde(skip)]
+    pub(crate) origin: Origin,
     pub(crate) notes: Vec<String>,
     /// One per cluster size, in the order in which they ran.
     pub(crate) measurements: Vec<Measurement>,
@@ -134,6 +143,11 @@ pub(crate) struct Measurement {
     pub(crate) began_unix_seconds: f64,
     pub(crate) window_seconds: f64,
     pub(crate) rows: Vec<RowResult>,
+    #[serde(default)]
+    pub(crate) by_endpoint: ByEndpoint,
+    /// Known if the benchmark started the servers.
+    #[serde(default, skip_serializing_if = "Logs::is_empty")]
+    pub(crate) logs: Logs,
     pub(crate) counts: Counts,
     pub(crate) write_timeline: Vec<TimePoint>,
     pub(crate) watch_timeline: Vec<TimePoint>,
@@ -246,6 +260,7 @@ impl Measurement {
         self.setup_seconds = self.setup_seconds.max(other.setup_seconds);
         self.aborted = self.aborted.take().or_else(|| other.aborted.clone());
         self.add_observations(other);
+        self.by_endpoint.merge(&other.by_endpoint);
         if let Some((fault, other)) = self.fault.as_mut().zip(other.fault.as_ref()) {
             let later = |one: Option<f64>, other: Option<f64>| Some(one?.max(other?));
             fault.recovered_seconds = later(fault.recovered_seconds, other.recovered_seconds);

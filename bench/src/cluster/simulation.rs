@@ -143,8 +143,9 @@ impl<B: Backend> Simulation<B> {
         due: Instant,
     ) -> Result<Option<u64>, CallError> {
         let timeout = self.timeouts[usize::from(request.row().1 == Class::List)];
-        let result = within(timeout, self.backend.send(&node.session, request)).await;
-        self.recorder.outcome(request.row(), due, &result);
+        let sender = self.backend.sender(&node.session, request);
+        let result = within(timeout, self.backend.send_by(&sender, &node.session, request)).await;
+        self.recorder.request(self.backend.endpoint(&sender), request.row(), due, &result);
         if request == Request::RenewLease {
             // Before its first renewal, a node counts as one that has kept its schedule.
             let scheduled = due.checked_sub(self.layout().shape.lease_interval).unwrap_or(due);
@@ -176,12 +177,14 @@ impl<B: Backend> Simulation<B> {
     pub(super) async fn renew_token(&self, node: &Node<B>, due: Instant) {
         let pod = self.take_turn(node, &node.turns[1]);
         let request = Request::Token(pod);
-        let result = within(self.timeouts[0], self.backend.send(&node.session, request)).await;
+        let sender = self.backend.sender(&node.session, request);
+        let result =
+            within(self.timeouts[0], self.backend.send_by(&sender, &node.session, request)).await;
         // A server is right to refuse the token of a pod that has been replaced meanwhile.
         if self.is_running(pod)
             || !matches!(result, Err(CallError::Refused { status: 403 | 404 | 409, .. }))
         {
-            self.recorder.outcome(request.row(), due, &result);
+            self.recorder.request(self.backend.endpoint(&sender), request.row(), due, &result);
         }
     }
 

@@ -230,6 +230,7 @@ pub(super) fn details(
             count(counts.watches_down)
         ),
     ));
+    details.extend(measurement.by_endpoint.lines().map(|line| ("endpoint", line)));
     if measurement.compacted == Some(true) {
         details.push(("history", "compacted during the window".to_owned()));
     }

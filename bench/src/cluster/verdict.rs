@@ -80,6 +80,7 @@ impl Objectives {
                 microseconds(lag_us)
             ));
         }
+        warnings.extend(measurement.by_endpoint.warnings());
         warnings.extend(caveats(measurement));
         let (holds, short_window) = (violations.is_empty(), measurement.has_short_window());
         let outcome = Some(measurement.outcome_if(holds));

@@ -14,6 +14,7 @@ use crate::load::grpc::CallError;
 use crate::load::pacer::{Pacer, Schedule};
 use crate::load::runtime::within;
 use crate::result::cost::CostMeter;
+use crate::result::endpoints::ByEndpoint;
 use crate::result::figures::Latencies;
 use crate::{interrupt, limits};
 use std::rc::Rc;
@@ -142,6 +143,7 @@ impl<B: Backend> Simulation<B> {
             window.longest_lease_gap.map(|gap| gap.as_secs_f64());
         measurement.window_seconds = window.length().as_secs_f64();
         measurement.rows = window.rows();
+        measurement.by_endpoint = ByEndpoint::of(&window.by_endpoint);
         measurement.counts = window.counts;
         measurement.counts.watches_down = self.recorder.disconnected.count();
         [measurement.write_timeline, measurement.watch_timeline] = window.timelines();

@@ -7,11 +7,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use clap::ValueEnum;
 
-use super::comparison::{Comparison, PeerInfo, Unit};
+use super::comparison::{Comparison, PeerInfo, Run, Unit};
 use super::machine::{self, MachineInfo};
 use super::measure::{self, Measured, Request};
-use super::page;
 use super::peer::{MemberConfig, Peer, PeerKind};
+use super::results::Results;
 use super::testbed::Testbed;
 use crate::cli::connection::EtcdConnection;
 use crate::cli::{self, compare::CompareArgs, peers::PeerArgs};
@@ -20,7 +20,9 @@ use crate::kube::resource_load::EVERYDAY;
 use crate::load::job::Job;
 use crate::load::run::End;
 use crate::report::{self, output};
+use crate::result::saved::{RunResult, SavedRun};
 use crate::result::summary::{grouped, microseconds, printable};
+use crate::tail;
 use crate::{interrupt, limits};
 
 /// Rough time for starting, preparing and stopping a server, for the estimate only.
@@ -56,19 +58,25 @@ const RESERVED: [&str; 19] = [
 pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
     let peers = locate_peers(&options.peers)?;
     check_peers(&peers, !options.kube.is_empty())?;
-    let plans = plans(options)?;
+    let mut plans = plans(options)?;
+    let scenario =
+        options.scenario.map(|_| tail::Scenario::new(options, &mut plans)).transpose()?;
     let page_path = Some(options.output.clone());
     output::check_writable([&page_path, &options.json, &options.perfdash])?;
     let has_rates = plans.iter().any(|job| job.plan.rate != plans[0].plan.rate);
-    let mut results = Vec::new();
+
     cli::check_members(options.members, 1)?;
     let schedule = schedule(peers.len(), plans.len(), options.rounds);
     if schedule.is_empty() || schedule.len() > limits::RUNS_MAX {
         return Err(format!("{} runs, expected 1 to {}", schedule.len(), limits::RUNS_MAX));
     }
     let testbed = Testbed::new(&options.conditions, &options.dir, options.members)?;
-    let peers = testbed.tune(peers, !options.kube.is_empty())?;
-    let each = options.idle + options.warmup + options.duration + OVERHEAD;
+    let mut peers = testbed.tune(peers, !options.kube.is_empty())?;
+    if scenario.is_some() {
+        peers = peers.into_iter().map(Peer::with_large_quota).collect();
+    }
+    let windows = scenario.as_ref().map_or(1, |scenario| scenario.phases.len() as u32);
+    let each = options.idle + options.warmup + options.duration * windows + OVERHEAD;
     eprintln!(
         "{} runs of about {} s: {} minutes",
         schedule.len(),
@@ -79,7 +87,7 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
         true => peer_info(peer, options.members),
         false => api_server_info(peer),
     };
-    let mut comparison = Comparison {
+    let comparison = Comparison {
         facts: MachineInfo::collect(&options.dir),
         peers: peers.iter().map(info_of).collect(),
         members: options.members,
@@ -90,71 +98,68 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
         rounds: options.rounds,
         runs: Vec::new(),
     };
-    for (number, scheduled) in schedule.iter().enumerate() {
-        if interrupt::requested() {
-            return Err("stopped; no report was written".to_owned());
-        }
-        let request = Request {
-            peer: &peers[scheduled.peer],
-            plan: plans[scheduled.plan].plan.clone(),
-            round: scheduled.round,
-            idle: options.idle,
-            members: options.members,
-            parent: &options.dir,
-        };
-        let Measured { mut run, result, .. } =
-            measure::measure_job(&testbed, &request, &plans[scheduled.plan])?;
-        if let Some(rate) = run.figures.parameters().rate.filter(|_| has_rates) {
-            run.workload += &format!(" at {}/s", grouped(rate, 0));
-        }
-        if run.figures.interrupted {
-            return Err("stopped; no report was written".to_owned());
-        }
-        let to_peers =
-            result.details.peer_bytes_per_operation.map(|bytes| Unit::Bytes.format(bytes));
-        eprintln!(
-            "{:>4}/{} round {} {:<12} {:>5} clients  {:<10} {:>10}/s  p50 {:>8} ({:>5} floor)  p99 {:>8}  {:>6.1} us CPU each, {} to disk{}{}{}",
-            number + 1,
-            schedule.len(),
-            scheduled.round + 1,
-            run.workload,
-            run.clients,
-            run.peer,
-            grouped(run.figures.operations_per_second, 0),
-            microseconds(run.figures.latency.p50_us),
-            floor::multiple(run.figures.latency.p50_us, result.details.floor_us),
-            microseconds(run.figures.latency.p99_us),
-            run.cpu_us_per_operation,
-            Unit::Bytes.format(run.written_bytes_per_operation),
-            to_peers.map(|bytes| format!(", {bytes} to peers")).unwrap_or_default(),
-            result.details.by_role.map(|roles| roles.text()).unwrap_or_default(),
-            match run.figures.error_count() {
-                0 => String::new(),
-                count => format!("  {} ERRORS", grouped(count as f64, 0)),
+    let mut results = Results::new(comparison);
+    let finished = schedule.iter().enumerate().try_for_each(|(number, scheduled)| {
+        interrupt::check()?;
+        let (peer, job, round) = (&peers[scheduled.peer], &plans[scheduled.plan], scheduled.round);
+        let position = format!("{:>4}/{} round {}", number + 1, schedule.len(), round + 1);
+        let earlier = results.saved.len();
+        if let Some(scenario) = &scenario {
+            eprintln!("{position} {} on {}", job.name, peer.name);
+            for phase in scenario.measure(&testbed, peer, job)? {
+                results.add_phase(scheduled.peer, round, phase);
             }
-        );
-        for warning in report::page::warnings(&result.saved()) {
-            eprintln!("      {}", printable(&warning));
+        } else {
+            let CompareArgs { idle, members, dir: ref parent, .. } = *options;
+            let request = Request { peer, plan: job.plan.clone(), round, idle, members, parent };
+            let Measured { mut run, result, .. } = measure::measure_job(&testbed, &request, job)?;
+            if run.figures.interrupted {
+                return interrupt::check();
+            }
+            if let Some(rate) = job.plan.rate.filter(|_| has_rates) {
+                run.workload += &format!(" at {}/s", grouped(rate, 0));
+            }
+            print_progress(&position, &run, &result);
+            results.add_run(scheduled.peer, run, result);
         }
-        comparison.runs.push(run);
-        results.push(result);
+        let new: Vec<_> = results.saved[earlier..].iter().collect();
+        let warnings =
+            new.iter().flat_map(|run| report::page::warnings(run)).map(|text| format!("  {text}"));
+        for line in report::page::breakdown_lines(&new).into_iter().chain(warnings) {
+            eprintln!("    {}", printable(&line));
+        }
+        results.checkpoint(options, &testbed.record())
+    });
+    if !results.saved.is_empty() {
+        results.write(options, &testbed.record())?;
     }
-    let saved: Vec<_> = results.iter().map(|result| result.saved()).collect();
-    eprint!("{}", report::rates::text(&saved));
-    let record = testbed.record();
-    record.lines().iter().for_each(|line| eprintln!("{line}"));
-    output::write(&page_path, || page::page_with(&comparison, &saved, Some(&record)))?;
-    println!("{}", options.output.display());
-    let mut json = serde_json::json!(comparison);
-    json["conditions"] = serde_json::json!(record);
-    for (number, result) in results.iter().enumerate() {
-        json["runs"][number]["figures"] = serde_json::json!(result);
-    }
-    output::write_json(&options.json, &json)?;
-    output::write_json(&options.perfdash, &crate::result::perfdash::of_runs(&saved))?;
-    let is_empty = comparison.runs.iter().any(|run| run.figures.operations == 0);
-    let failed = is_empty || (comparison.error_count() > 0 && !options.allow_errors);
-    Ok(if failed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    finished?;
+    let is_sound = |run: &SavedRun| {
+        run.operations > 0 && (run.failed() == 0 || options.allow_errors || run.expects_failures())
+    };
+    Ok(if results.saved.iter().all(is_sound) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn print_progress(position: &str, run: &Run, result: &RunResult) {
+    let to_peers = result.details.peer_bytes_per_operation.map(|bytes| Unit::Bytes.format(bytes));
+    eprintln!(
+        "{position} {:<12} {:>5} clients  {:<10} {:>10}/s  p50 {:>8} ({:>5} floor)  p99 {:>8}  {:>6.1} us CPU each, {} to disk{}{}{}",
+        run.workload,
+        run.clients,
+        run.peer,
+        grouped(run.figures.operations_per_second, 0),
+        microseconds(run.figures.latency.p50_us),
+        floor::multiple(run.figures.latency.p50_us, result.details.floor_us),
+        microseconds(run.figures.latency.p99_us),
+        run.cpu_us_per_operation,
+        Unit::Bytes.format(run.written_bytes_per_operation),
+        to_peers.map(|bytes| format!(", {bytes} to peers")).unwrap_or_default(),
+        result.details.by_role.map(|roles| roles.text()).unwrap_or_default(),
+        match run.figures.error_count() {
+            0 => String::new(),
+            count => format!("  {} ERRORS", grouped(count as f64, 0)),
+        }
+    );
 }
 
 /// Refuses peers that do not serve the API under test.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 
 use super::peer::{MemberConfig, Peer};
-use super::server::{DATA, ScratchDirectory, Server, free_ports};
+use super::server::{DATA, Logs, ScratchDirectory, Server, free_ports};
 use super::testbed::Testbed;
 use crate::conditions::delay::Switch;
 use crate::conditions::network::Proxy;
@@ -222,7 +222,8 @@ impl Fleet {
         let mut directory = self.testbed.directory(&format!("{}-m{member}", self.label))?;
         let latency = self.testbed.conditions.flush_latency_of(member, self.testbed.members);
         if !latency.is_zero() {
-            directory.mount_data(self.delays.delay(latency))?;
+            directory
+                .mount_data(self.delays.delay(latency), self.testbed.conditions.disk_limits)?;
         }
         Ok(directory)
     }
@@ -259,7 +260,7 @@ impl Fleet {
         Server::spawn(&self.peer, &flags, ports[0], directory)
     }
 
-    fn wait_ready(&mut self, member: usize) -> Result<(), String> {
+    pub(crate) fn wait_ready(&mut self, member: usize) -> Result<(), String> {
         match &mut self.states[member] {
             MemberState::Running(server) => server.wait_ready(&self.peer),
             _ => Err(format!("member {member} of {} does not run", self.peer.name)),
@@ -310,6 +311,15 @@ impl Fleet {
         let ends =
             self.running().map(|(member, server)| format!("m{member}: {}", server.log_end()));
         ends.collect::<Vec<_>>().join("\n")
+    }
+
+    pub(crate) fn logs(&self) -> Logs {
+        let logs = self.states.iter().map(|state| match state {
+            MemberState::Running(server) => server.log(),
+            MemberState::Down(directory) => directory.log(),
+            MemberState::Gone => String::new(),
+        });
+        logs.enumerate().map(|(member, log)| (format!("m{member}"), log)).collect()
     }
 
     /// Stops all members with SIGTERM, then SIGKILL after a timeout.

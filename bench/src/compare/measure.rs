@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use hdrhistogram::Histogram;
-
 use super::comparison::Run;
 use super::peer::{Peer, PeerKind};
 use super::settle::settle;
 use super::subject::Subject;
 use super::testbed::Testbed;
 
+use crate::load::grpc::Endpoint;
 use crate::load::job::Job;
 use crate::load::recorder::Metrics;
 use crate::load::run::{self, Kind, Observer, Plan};
@@ -19,7 +18,6 @@ use crate::load::runtime::block_on;
 use crate::proc::{self, Sample};
 use crate::result::cost::CostSource;
 use crate::result::figures::Figures;
-use crate::result::histogram::SavedHistogram;
 use crate::result::roles::ByRole;
 use crate::result::saved::{Collector, RunResult};
 
@@ -80,7 +78,8 @@ pub(crate) fn measure_job(
     let mut sampler = Sampler::new(&subject);
     let finished = run::run_job(&job, &mut sampler).map_err(|error| with_log(error.to_string()))?;
     let (begin, end) = sampler.samples(&peer.name)?;
-    let Sampler { collector, busiest_thread, at_leader, at_followers, peer_bytes, .. } = sampler;
+    let Sampler { collector, busiest_thread, peer_bytes, .. } = sampler;
+    let logs = subject.logs();
     let (ready_after, had_election) = (subject.ready_after(), subject.term() != term);
     // The data is not needed again, and the others take seconds to shut down. An instrumented
     // Mainstay writes its profile when it exits.
@@ -94,11 +93,13 @@ pub(crate) fn measure_job(
     let busiest_thread_share = busiest_thread.as_secs_f64() / server_cpu.as_secs_f64().max(1e-9);
     let mut result = collector.finish(&job, &finished, &peer.name);
     result.details.warnings.extend(missing_keys.into_iter().chain(unsettled));
+    result.details.logs = logs;
     if had_election {
         let warning = "there was an election during the run, so latency is not split by role";
         result.details.warnings.push(warning.to_owned());
     } else if testbed.members > 1 {
-        result.details.by_role = Some(ByRole::of(&at_leader, &at_followers));
+        result.details.by_role =
+            Some(ByRole::of(&result.details.by_endpoint, job.plan.endpoints[0].authority()));
     }
     result.details.floor_us = testbed.record().floor.latency_us(has_writes(&result.figures));
     let operations = finished.window_operations.max(1) as f64;
@@ -125,7 +126,7 @@ pub(crate) fn measure_job(
 }
 
 /// Whether any request of a run had to be made durable.
-fn has_writes(figures: &Figures) -> bool {
+pub(crate) fn has_writes(figures: &Figures) -> bool {
     let is_read = |name: &str| matches!(name, "range" | "get" | "list" | "page" | "keep-alive");
     match figures.parts.is_empty() {
         true => !is_read(figures.parameters().workload),
@@ -157,8 +158,6 @@ struct Sampler<'a> {
     threads: BTreeMap<u32, Duration>,
     busiest_thread: Duration,
     collector: Collector,
-    at_leader: SavedHistogram,
-    at_followers: SavedHistogram,
 }
 
 impl<'a> Sampler<'a> {
@@ -175,8 +174,6 @@ impl<'a> Sampler<'a> {
             threads,
             busiest_thread,
             collector,
-            at_leader: SavedHistogram::default(),
-            at_followers: SavedHistogram::default(),
         }
     }
 
@@ -204,9 +201,8 @@ impl Observer for Sampler<'_> {
         self.collector.interval(start, length, metrics);
     }
 
-    fn endpoint_latencies(&mut self, endpoint: usize, latencies: Histogram<u64>) {
-        let role = if endpoint == 0 { &mut self.at_leader } else { &mut self.at_followers };
-        role.add(&SavedHistogram(latencies));
+    fn endpoint(&mut self, endpoint: &Endpoint, metrics: &Metrics) {
+        self.collector.endpoint(endpoint, metrics);
     }
 
     fn end(&mut self) {

@@ -1,5 +1,6 @@
 //! `mainstay-bench compare`: the servers under test (`peer`, `server`, `fleet`, `testbed`), one
-//! measurement (`measure`), the results (`comparison`, `statistics`) and the report (`page`).
+//! measurement (`measure`), the results (`results`, `comparison`, `statistics`) and the
+//! report (`page`).
 
 pub mod command;
 pub mod comparison;
@@ -8,6 +9,7 @@ pub mod machine;
 pub mod measure;
 pub mod page;
 pub mod peer;
+mod results;
 pub mod server;
 pub(crate) mod settle;
 pub mod statistics;

@@ -4,20 +4,17 @@ use time::OffsetDateTime;
 use time::macros::format_description;
 
 use super::comparison::{self, Comparison, Metric, PeerInfo, Run, Unit};
-use super::statistics::Spread;
+use super::statistics::{Ratio, Spread};
 use crate::conditions::{Record, floor};
 use crate::limits::OTHER_CORES_MAX;
-use crate::report::bars::{BarGroup, bars, ratio_text};
-use crate::report::html::{self, Card, Cell, Judgement};
+use crate::report::bars::{BarGroup, bars};
+use crate::report::html::{self, Card, Cell};
 use crate::report::latency::{self, Subject};
-use crate::report::page::warnings;
-use crate::report::rates;
+use crate::report::page::{breakdown_table, warnings};
+use crate::report::{differences, rates};
 use crate::result::saved::{Details, SavedRun};
 use crate::result::summary::grouped;
 use crate::result::warnings;
-
-/// With fewer rounds, two ranges may be disjoint by chance, so no difference is coloured.
-const ROUNDS_TO_JUDGE: usize = 3;
 
 const SERVER_AND_LOAD: &str = "Server and load";
 
@@ -115,27 +112,25 @@ fn columns<'a>(first: &'a str, metrics: &[&Metric]) -> Vec<&'a str> {
 fn short(out: &mut String, comparison: &Comparison) {
     let Some((base, others)) = comparison.peers.split_first() else { return };
     let (rounds, base_name) = (comparison.rounds, &base.name);
-    let grey = match rounds < ROUNDS_TO_JUDGE {
-        true => "but so few rounds do not tell a difference from noise, so all stays grey",
-        false => "grey means that the rounds overlap and do not tell the two apart",
-    };
+
     for peer in others {
         html::heading(out, "In short");
         let text = format!(
-            "{} as a multiple of {base_name}: medians of {rounds} rounds. Green is better, red is \
-             worse, {grey}.",
-            peer.name
+            "{} as a multiple of {base_name}, over {rounds} rounds. {}",
+            peer.name,
+            differences::legend()
         );
         html::paragraph(out, &text);
         let row = |(workload, clients)| {
             // A ratio of runs with failures would compare different parts of the load.
-            let read = |metric, of: &PeerInfo| {
-                let mut runs = comparison.cell(&of.name, workload, clients);
-                let is_complete = runs.all(|run| run.figures.error_count() == 0);
-                comparison.spread(metric, &of.name, workload, clients).filter(|_| is_complete)
+            let read = |metric: &Metric, of: &PeerInfo| -> Option<Vec<f64>> {
+                let runs = comparison.cell(&of.name, workload, clients);
+                runs.map(|run| (run.figures.error_count() == 0).then(|| (metric.read)(run)))
+                    .collect()
             };
+            let ratio = |metric| Ratio::of(&read(metric, peer)?, &read(metric, base)?);
             let ratios = comparison::SHORT
-                .map(|metric| verdict(metric, read(metric, peer), read(metric, base), rounds));
+                .map(|metric| differences::cell(ratio(metric), metric.more_is_better));
             [Cell::plain(load_label(workload, clients))].into_iter().chain(ratios).collect()
         };
         html::table(out, &columns("Load", &comparison::SHORT), loads(comparison).map(row));
@@ -151,19 +146,6 @@ fn clients_label(clients: usize) -> String {
         1 => "1 client".to_owned(),
         _ => format!("{} clients", grouped(clients as f64, 0)),
     }
-}
-
-/// A ratio, coloured as better, worse or within noise.
-fn verdict(metric: &Metric, value: Option<Spread>, base: Option<Spread>, rounds: usize) -> Cell {
-    let Some((value, base)) = value.zip(base) else { return Cell::plain("–") };
-    let Some(ratio) = value.ratio(&base) else { return Cell::plain("–") };
-    let unclear = rounds < ROUNDS_TO_JUDGE || value.overlaps(&base);
-    let judgement = match (unclear, (ratio > 1.0) == metric.more_is_better) {
-        (true, _) => Judgement::Even,
-        (false, true) => Judgement::Good,
-        (false, false) => Judgement::Bad,
-    };
-    Cell::judged(judgement, ratio_text(ratio))
 }
 
 fn against_the_floor(out: &mut String, comparison: &Comparison, saved: &[SavedRun]) {
@@ -275,6 +257,9 @@ fn workload_section(
         }
         let [over_time, throughput] = latency::timelines(&subjects, &[]);
         html::cards(out, &[curves, latency::histograms(&subjects), over_time, throughput]);
+        let all =
+            names.iter().flat_map(|name| rounds(comparison, saved, name, (workload, clients)));
+        breakdown_table(out, &all.collect::<Vec<_>>());
     }
     let card = |metric| {
         let groups: Vec<BarGroup> = counts
@@ -428,7 +413,7 @@ fn server_table<'a>(
     html::table(out, columns, rows.into_iter());
 }
 
-fn spread_cell(spread: Option<Spread>, format: impl Fn(f64) -> String) -> Cell {
+pub(crate) fn spread_cell(spread: Option<Spread>, format: impl Fn(f64) -> String) -> Cell {
     let Some(Spread { median, min, max }) = spread else { return Cell::plain("–") };
     Cell::plain(format(median)).with_note(format!("{} – {}", format(min), format(max)))
 }
@@ -439,8 +424,9 @@ fn method(out: &mut String, comparison: &Comparison) {
         "Begun on {}. Every run starts a fresh server on an empty data directory, one server at a \
          time, and the servers take turns. Loader and server share the machine. Processor time is \
          user and system time of all the server's threads within the measuring window; bytes \
-         written are those that the kernel accounts to the server. Bands and whiskers span the \
-         rounds.",
+         written are those that the kernel accounts to the server, and include the files that a \
+         new directory needs; --scenario tail also measures a steady state. Bands and whiskers \
+         span the rounds.",
         date(comparison.began_unix_seconds)
     );
     html::paragraph(out, &text);
@@ -515,28 +501,6 @@ mod tests {
                 "Other processes kept 0.1 cores busy during these runs (median; up to 1.3)"
             )
         );
-    }
-
-    #[test]
-    fn verdicts_follow_the_direction_and_admit_noise() {
-        let spread = |min, median, max| Some(Spread { min, median, max });
-        let base = spread(9.0, 10.0, 11.0);
-        for (metric, value, expected) in [
-            (
-                &comparison::THROUGHPUT,
-                spread(19.0, 20.0, 21.0),
-                Cell::judged(Judgement::Good, "2.00×"),
-            ),
-            (&comparison::THROUGHPUT, spread(4.0, 5.0, 6.0), Cell::judged(Judgement::Bad, "0.50×")),
-            (&comparison::CPU, spread(4.0, 5.0, 6.0), Cell::judged(Judgement::Good, "0.50×")),
-            (&comparison::CPU, spread(19.0, 20.0, 21.0), Cell::judged(Judgement::Bad, "2.00×")),
-            (&comparison::CPU, spread(10.5, 12.0, 13.0), Cell::judged(Judgement::Even, "1.20×")),
-            (&comparison::CPU, None, Cell::plain("–")),
-        ] {
-            assert_eq!(verdict(metric, value, base, 3), expected);
-        }
-        let twice = verdict(&comparison::THROUGHPUT, spread(19.0, 20.0, 21.0), base, 2);
-        assert_eq!(twice, Cell::judged(Judgement::Even, "2.00×"), "two rounds judge nothing");
     }
 
     #[test]

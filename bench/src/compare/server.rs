@@ -2,6 +2,7 @@
 //! process and removes the directory.
 
 use std::fs::File;
+use std::io::{Read, Seek, SeekFrom};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -12,7 +13,7 @@ use bytes::BytesMut;
 
 use super::peer::Peer;
 use crate::conditions::delay::Delay;
-use crate::conditions::disk::DelayedDisk;
+use crate::conditions::disk::{DelayedDisk, DiskLimits};
 use crate::conditions::user::User;
 use crate::load::grpc::{Channel, Endpoint, Method};
 use crate::load::template::{self, KeyShape};
@@ -20,6 +21,9 @@ use crate::{interrupt, limits, sys};
 
 /// The data directory's name beneath a scratch directory.
 pub const DATA: &str = "data";
+
+/// The end of the log of each process, by its name.
+pub(crate) type Logs = std::collections::BTreeMap<String, String>;
 
 /// A directory that is removed with all it holds when this is dropped.
 #[derive(Debug)]
@@ -51,9 +55,22 @@ impl ScratchDirectory {
     }
 
     /// Puts the data directory on a disk of its own.
-    pub(super) fn mount_data(&mut self, flush: Delay) -> Result<(), String> {
-        self.disk = Some(DelayedDisk::mount(&self.path.join(DATA), flush)?);
+    pub(super) fn mount_data(&mut self, flush: Delay, limits: DiskLimits) -> Result<(), String> {
+        self.disk = Some(DelayedDisk::mount(&self.path.join(DATA), flush, limits)?);
         Ok(())
+    }
+
+    /// The end of the log of the servers that ran here.
+    pub(super) fn log(&self) -> String {
+        let read = || -> std::io::Result<String> {
+            let (mut file, mut bytes) = (File::open(self.path.join("log"))?, Vec::new());
+            let skipped = file.metadata()?.len().saturating_sub(limits::SAVED_LOG_BYTES);
+            file.seek(SeekFrom::Start(skipped))?;
+            file.take(limits::SAVED_LOG_BYTES).read_to_end(&mut bytes)?;
+            let text = String::from_utf8_lossy(&bytes);
+            Ok(if skipped == 0 { text.into() } else { format!("[{skipped} bytes omitted]{text}") })
+        };
+        read().unwrap_or_else(|error| format!("[cannot read the log: {error}]"))
     }
 
     /// Where it is.
@@ -178,12 +195,14 @@ impl Server {
         self.ready_after
     }
 
+    pub(crate) fn log(&self) -> String {
+        self.directory.as_ref().map(ScratchDirectory::log).unwrap_or_default()
+    }
+
     /// The last lines that it logged.
     #[must_use]
     pub fn log_end(&self) -> String {
-        let path = self.directory.as_ref().map(|directory| directory.path().join("log"));
-        let text = path.and_then(|path| std::fs::read(path).ok()).unwrap_or_default();
-        let text = String::from_utf8_lossy(&text);
+        let text = self.log();
         let lines: Vec<&str> = text.lines().collect();
         let last = lines.len().saturating_sub(limits::SERVER_LOG_LINES);
         lines.get(last..).unwrap_or_default().join("\n")

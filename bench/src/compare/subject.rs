@@ -2,6 +2,7 @@
 
 use super::fleet::Fleet;
 use super::peer::Peer;
+use super::server::Logs;
 use super::testbed::Testbed;
 use crate::kube::api_server::ApiServer;
 use crate::kube::config::Target;
@@ -78,6 +79,13 @@ impl Subject {
         match self {
             Self::Store(fleet) => fleet.processes(),
             Self::Api(server) => server.processes(),
+        }
+    }
+
+    pub(crate) fn logs(&self) -> Logs {
+        match self {
+            Self::Store(fleet) => fleet.logs(),
+            Self::Api(server) => server.logs(),
         }
     }
 

@@ -43,12 +43,7 @@ impl Testbed {
         let resolved = scratch.path().parent().unwrap_or(parent);
         let user = conditions.run_as.as_deref().map(|name| User::prepare(name, resolved));
         let user = user.transpose()?;
-        let directory = match conditions.flush_latency {
-            Duration::ZERO => scratch.path().to_owned(),
-            latency => {
-                scratch.mount_data(Delay::of(latency)).map(|()| scratch.path().join(DATA))?
-            }
-        };
+        let directory = probed_directory(&mut scratch, &conditions)?;
         let floor = Floor::measure(&directory, (members > 1).then_some(conditions.round_trip))?;
         let record = Arc::new(Mutex::new(Record::new(&conditions, floor)));
         let webhook = conditions.production.then(Webhook::start).transpose()?.map(Arc::new);
@@ -72,6 +67,14 @@ impl Testbed {
         }
         if self.conditions.production && !is_kubernetes {
             return Err("--production has no effect on the etcd API".to_owned());
+        }
+        for peer in &peers {
+            let version = peer.store.as_ref().map(|store| super::machine::version(&store.path));
+            if let Some(warning) = version.and_then(|version| outdated_store(&peer.name, &version))
+            {
+                eprintln!("warning: {warning}");
+                self.locked().peer_warnings.push(warning);
+            }
         }
         Ok(peers.into_iter().map(|peer| self.tuned(peer, is_kubernetes)).collect())
     }
@@ -121,6 +124,35 @@ impl Testbed {
     }
 }
 
+/// A directory in `scratch` on a disk like that of most members.
+pub(crate) fn probed_directory(
+    scratch: &mut ScratchDirectory,
+    conditions: &Conditions,
+) -> Result<PathBuf, String> {
+    if conditions.flush_latency == Duration::ZERO {
+        return Ok(scratch.path().to_owned());
+    }
+    scratch.mount_data(Delay::of(conditions.flush_latency), conditions.disk_limits)?;
+    Ok(scratch.path().join(DATA))
+}
+
+/// A warning if the etcd of the kube-apiserver `name` is older than 3.6, by its `--version`.
+fn outdated_store(name: &str, version: &str) -> Option<String> {
+    let mut numbers = version.strip_prefix("etcd Version: ")?.split(['.', '-', '+']);
+    let mut next = || numbers.next()?.parse::<u32>().ok();
+    let (major, minor, patch) = (next()?, next()?, next()?);
+    let effect = match (major, minor, patch) {
+        (4.., ..) | (3, 6.., _) => return None,
+        // These have the progress notifications that kube-apiserver needs.
+        (3, 4, 31..) | (3, 5, 13..) => "which is outdated",
+        _ => "on which it turns off consistent reads from its cache",
+    };
+    Some(format!(
+        "{name} runs on etcd {major}.{minor}.{patch}, {effect}; for a fair comparison, name etcd \
+         3.6 or later with --etcd-bin"
+    ))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -146,5 +178,23 @@ mod tests {
         assert_eq!(stores[1].arguments, [""; 0]);
         let error = testbed.tune(vec![peer("m=mainstay:/m")], true).unwrap_err();
         assert!(error.contains("--etcd-flags has no effect"), "{error}");
+    }
+
+    #[test]
+    fn an_old_etcd_behind_kube_apiserver_is_a_warning() {
+        for (version, loses_cache) in [
+            ("3.4.23", Some(true)),
+            ("3.5.12", Some(true)),
+            ("3.5.13", Some(false)),
+            ("3.6.0-rc.1", None),
+            ("3.10.0", None),
+        ] {
+            let warning = outdated_store("k", &format!("etcd Version: {version}"));
+            assert_eq!(
+                warning.map(|text| text.contains("consistent reads")),
+                loses_cache,
+                "{version}"
+            );
+        }
     }
 }

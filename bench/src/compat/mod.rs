@@ -189,7 +189,8 @@ pub(crate) mod failover_measure {
 
     #[doc(hidden)]
     pub fn measure(peer: &Peer, options: &super::cli::FailoverOptions) -> Result<Outcome, String> {
-        measure_cluster(&Testbed::plain(&options.dir, options.members), peer, &options.into())
+        Ok(measure_cluster(&Testbed::plain(&options.dir, options.members), peer, &options.into())?
+            .0)
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 use serde::{Deserialize, Serialize};
 
+use super::disk::DiskLimits;
 use super::tuning::Tuning;
 use crate::cli::parse_duration;
 use crate::limits;
@@ -70,6 +71,12 @@ pub(crate) struct ConditionOptions {
     /// The member that has the slow disk [default: follower].
     #[arg(long, value_enum, requires = "slow_disk", help_heading = HEADING)]
     pub(crate) slow_member: Option<SlowMember>,
+    /// MiB per second that each delayed disk transfers (0: no limit) [default: 125].
+    #[arg(long, value_name = "MIB", help_heading = HEADING)]
+    pub(crate) disk_bandwidth: Option<u32>,
+    /// Reads and writes per second of each delayed disk (0: no limit) [default: 3000].
+    #[arg(long, value_name = "COUNT", help_heading = HEADING)]
+    pub(crate) disk_iops: Option<u32>,
     /// Run the servers as this user, by name or number, and so without root's privileges. Needs root.
     #[arg(long, value_name = "USER", help_heading = HEADING)]
     pub(crate) run_as: Option<String>,
@@ -98,6 +105,7 @@ pub(crate) struct Conditions {
     pub(crate) round_trip: Duration,
     pub(crate) flush_latency: Duration,
     pub(crate) slow_disk: Option<(SlowMember, Duration)>,
+    pub(crate) disk_limits: DiskLimits,
     pub(crate) run_as: Option<String>,
     pub(crate) tuning: Option<Tuning>,
     pub(crate) etcd_flags: Vec<String>,
@@ -106,12 +114,14 @@ pub(crate) struct Conditions {
 
 impl ConditionOptions {
     /// The IDs of all these options.
-    pub(crate) const FLAGS: [&str; 9] = [
+    pub(crate) const FLAGS: [&str; 11] = [
         "profile",
         "round_trip",
         "flush_latency",
         "slow_disk",
         "slow_member",
+        "disk_bandwidth",
+        "disk_iops",
         "run_as",
         "tuning",
         "etcd_flags",
@@ -141,8 +151,22 @@ impl ConditionOptions {
                 "--slow-disk must be over the flush latency of the other disks, {flush_latency:?}"
             ));
         }
+        let disk_limits = if !flush_latency.is_zero() || self.slow_disk.is_some() {
+            DiskLimits {
+                mebibytes_per_second: self.disk_bandwidth.unwrap_or(125),
+                operations_per_second: self.disk_iops.unwrap_or(3000),
+            }
+        } else if self.disk_bandwidth.or(self.disk_iops).is_some() {
+            return Err(
+                "--disk-bandwidth and --disk-iops need a delayed disk; add --flush-latency"
+                    .to_owned(),
+            );
+        } else {
+            DiskLimits::default()
+        };
         let etcd_flags = self.etcd_flags.iter().flat_map(|flags| flags.split_whitespace());
         Ok(Conditions {
+            disk_limits,
             round_trip,
             flush_latency,
             slow_disk: self.slow_disk.map(|slow| (self.slow_member.unwrap_or_default(), slow)),
@@ -224,6 +248,7 @@ mod tests {
             ("--slow-disk 0s", 3, "must be over"),
             ("--profile three-zones --slow-disk 1ms", 3, "must be over"),
             ("--slow-member leader", 3, "--slow-disk"),
+            ("--disk-iops 100", 3, "need a delayed disk"),
             ("--round-trip 1h", 3, "at most 1s"),
             ("--flush-latency 5", 3, "not a duration"),
         ] {

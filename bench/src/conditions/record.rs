@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::disk::DiskLimits;
 use super::floor::Floor;
 use super::options::{Conditions, SlowMember};
 use super::privileges::Privilege;
 use super::tuning::Tuning;
+use crate::result::identity::{Settings, fields};
 use crate::result::summary::{microseconds, printable};
 
 /// The conditions that were imposed, and what was observed under them.
@@ -23,6 +25,11 @@ pub(crate) struct Record {
     pub(crate) tuning: Option<Tuning>,
     #[serde(default)]
     pub(crate) production: bool,
+    #[serde(default)]
+    pub(crate) disk_limits: DiskLimits,
+    /// Warnings about servers whose versions put them at a disadvantage.
+    #[serde(default)]
+    pub(crate) peer_warnings: Vec<String>,
     pub(crate) floor: Floor,
     /// What the processes of each server were seen to have, by its name.
     pub(crate) privileges: BTreeMap<String, BTreeSet<Privilege>>,
@@ -39,15 +46,27 @@ impl Record {
             run_as: conditions.run_as.clone(),
             tuning: conditions.tuning,
             production: conditions.production,
+            disk_limits: conditions.disk_limits,
+            peer_warnings: Vec::new(),
             floor,
             privileges: BTreeMap::new(),
         }
+    }
+
+    /// What was imposed, without what was observed. Only results with equal settings are compared.
+    pub(crate) fn settings(&self) -> Settings {
+        let (mut all, defaults) = (fields(self), fields(&Self::default()));
+        let observed = ["floor", "privileges", "peer_warnings"];
+        all.retain(|name, value| !observed.contains(&name.as_str()) && defaults[name] != *value);
+        all
     }
 
     /// The imposed delays in words, if there are any.
     pub(crate) fn delays(&self) -> Option<String> {
         let (round_trip, flush) = (self.round_trip_ms, self.flush_latency_ms);
         let slow = |whose| format!("{} ms per flush on {whose} disk", self.slow_disk_ms);
+        let DiskLimits { mebibytes_per_second: bandwidth, operations_per_second: iops } =
+            self.disk_limits;
         let parts = [
             (round_trip > 0.0).then(|| format!("a round trip of {round_trip} ms between members")),
             (flush > 0.0).then(|| format!("{flush} ms per flush")),
@@ -55,6 +74,8 @@ impl Record {
                 SlowMember::Follower => slow("one follower's"),
                 SlowMember::Leader => slow("the leader's"),
             }),
+            (bandwidth > 0).then(|| format!("{bandwidth} MiB/s")),
+            (iops > 0).then(|| format!("{iops} IOPS")),
         ];
         parts.into_iter().flatten().reduce(|all, part| format!("{all}, {part}"))
     }
@@ -89,7 +110,7 @@ impl Record {
         details
     }
 
-    /// One for each privilege that some servers had and others did not.
+    /// One for each privilege that only some servers had, and for each outdated peer.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let all: BTreeSet<_> = self.privileges.values().flatten().collect();
         let warning = |privilege: &Privilege| {
@@ -103,7 +124,7 @@ impl Record {
                 )
             })
         };
-        all.into_iter().filter_map(warning).collect()
+        all.into_iter().filter_map(warning).chain(self.peer_warnings.clone()).collect()
     }
 
     /// The details and the warnings, for a terminal.

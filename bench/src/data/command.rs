@@ -34,7 +34,8 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
     for peer in &peers {
         eprintln!("{}: writing {} keys, restarting twice", peer.name, fill.key_space);
         report.filled.push(measure::fill(peer, &fill, options.settle, &options.dir)?);
-        check_interrupt()?;
+        interrupt::check()?;
+        output::checkpoint(&options.json, &report)?;
     }
     for peer in peers.iter().filter(|_| rewrite.is_some()) {
         let Some(plan) = &rewrite else { break };
@@ -45,19 +46,13 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
             options.rewrite.as_secs()
         );
         report.rewritten.push(measure::rewrite(peer, plan, &options.dir)?);
-        check_interrupt()?;
+        interrupt::check()?;
+        output::checkpoint(&options.json, &report)?;
     }
     print!("{}", report::text(&report));
     output::write(&options.output, || report::page(&report))?;
     output::write_json(&options.json, &report)?;
     Ok(ExitCode::SUCCESS)
-}
-
-fn check_interrupt() -> Result<(), String> {
-    if interrupt::requested() {
-        return Err("stopped; no report was written".to_owned());
-    }
-    Ok(())
 }
 
 /// Writes every key once, then reads one.

@@ -159,7 +159,7 @@ fn load(
     let finished = run::run_job(&Job::on(plan, vec![server.process()]), observer)
         .map_err(|error| failed(error.to_string()))?;
     match finished.measures.error_count() {
-        _ if finished.interrupted => Err("stopped; no report was written".to_owned()),
+        _ if finished.interrupted => Err("stopped by a signal".to_owned()),
         0 => Ok(()),
         count => Err(failed(format!("{count} requests failed"))),
     }

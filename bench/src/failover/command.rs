@@ -1,5 +1,6 @@
 //! The `mainstay-bench failover` command.
 
+use crate::report::members;
 use crate::report::output;
 use std::process::ExitCode;
 
@@ -36,14 +37,23 @@ pub(crate) fn execute(options: &FailoverArgs) -> Result<ExitCode, String> {
         every_ms: options.every.as_secs_f64() * 1e3,
         outcomes: Vec::new(),
     };
+    let (mut clusters, mut json) = (Vec::new(), serde_json::Value::Null);
     for peer in &peers {
-        report.outcomes.push(measure::measure_cluster(&testbed, peer, options)?);
+        let (outcome, cluster) = measure::measure_cluster(&testbed, peer, options)?;
+        report.outcomes.push(outcome);
+        clusters.push(cluster);
+        json = serde_json::json!(report);
+        json["victim"] = serde_json::json!(options.victim);
+        json["conditions"] = serde_json::json!(testbed.record());
+        members::add_to(&mut json, &clusters);
+        output::checkpoint(&options.json, &json)?;
     }
     let (victim, record) = (options.victim, testbed.record());
-    print!("{}", report::text_with(&report, victim, Some(&record)));
-    output::write(&options.output, || report::page_with(&report, victim, Some(&record)))?;
-    let mut json = serde_json::json!(report);
-    (json["victim"], json["conditions"]) = (serde_json::json!(victim), serde_json::json!(record));
+    print!("{}", report::text_with(&report, &clusters, victim, Some(&record)));
+    output::write(&options.output, || {
+        report::page_with(&report, &clusters, victim, Some(&record))
+    })?;
+
     output::write_json(&options.json, &json)?;
     Ok(ExitCode::SUCCESS)
 }

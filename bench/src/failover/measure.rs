@@ -10,6 +10,7 @@ use crate::cli::failover::{FailoverArgs, Victim};
 use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
 use crate::compare::testbed::Testbed;
+use crate::report::members::Members;
 use crate::{interrupt, limits};
 
 /// The effect of one kill.
@@ -46,7 +47,7 @@ pub(crate) fn measure_cluster(
     testbed: &Testbed,
     peer: &Peer,
     options: &FailoverArgs,
-) -> Result<Outcome, String> {
+) -> Result<(Outcome, Members), String> {
     let mut fleet = Fleet::start_on(testbed, peer, "failover", options.members)?;
     fleet.impose_conditions(&peer.name)?;
     let slow = testbed.conditions.slow_member(options.members);
@@ -64,9 +65,7 @@ pub(crate) fn measure_cluster(
             fleet.move_leader(0)?;
         }
         std::thread::sleep(options.settle);
-        if interrupt::requested() {
-            return Err("stopped; no report was written".to_owned());
-        }
+        interrupt::check()?;
         undisturbed.extend(times_ms(&prober.take()));
         let (kill, failures) = kill(&mut fleet, &prober, options.victim, slow)
             .map_err(|error| format!("{}: kill {}: {error}", peer.name, number + 1))?;
@@ -83,11 +82,11 @@ pub(crate) fn measure_cluster(
             *outcome.failures.entry(kind).or_default() += count;
         }
     }
-    prober.stop()?;
+    let members = Members { by_endpoint: prober.finish()?, logs: fleet.logs() };
     fleet.stop();
     undisturbed.sort_by(f64::total_cmp);
     outcome.undisturbed_ms = undisturbed.get(undisturbed.len() / 2).copied().unwrap_or_default();
-    Ok(outcome)
+    Ok((outcome, members))
 }
 
 fn times_ms(results: &ProbeResults) -> impl Iterator<Item = f64> {
@@ -136,9 +135,7 @@ fn wait_for_ack(fleet: &Fleet, prober: &Prober, since: Instant) -> Result<Instan
         if let Some(responded) = prober.acknowledged_since(since) {
             return Ok(responded);
         }
-        if interrupt::requested() {
-            return Err("stopped; no report was written".to_owned());
-        }
+        interrupt::check()?;
         std::thread::sleep(Duration::from_millis(5));
     }
     Err(format!("no write was acknowledged within {:?}", limits::GAP_MAX))

@@ -14,7 +14,9 @@ use bytes::BytesMut;
 pub use crate::compat::failover_prober::*;
 use crate::limits;
 use crate::load::grpc::{Channel, Endpoint, Method};
+use crate::load::recorder::Metrics;
 use crate::load::template::{self, KeyShape, Template};
+use crate::result::endpoints::ByEndpoint;
 
 /// Keys that the probes write, in turn.
 const KEYS: u64 = 1000;
@@ -42,7 +44,7 @@ pub struct ProbeResults {
 pub struct Prober {
     results: Arc<Mutex<ProbeResults>>,
     stop: Arc<AtomicBool>,
-    thread: std::thread::JoinHandle<Result<(), String>>,
+    thread: std::thread::JoinHandle<Result<ByEndpoint, String>>,
 }
 
 impl Prober {
@@ -83,6 +85,11 @@ impl Prober {
     /// # Errors
     /// The error that ended it early, if any.
     pub fn stop(self) -> Result<(), String> {
+        self.finish().map(drop)
+    }
+
+    /// Stops the prober, and returns what became of all its writes.
+    pub(super) fn finish(self) -> Result<ByEndpoint, String> {
         self.stop.store(true, Ordering::Relaxed);
         self.thread.join().unwrap_or_else(|_| Err("the prober panicked".to_owned()))
     }
@@ -94,7 +101,7 @@ fn run(
     timeout: Duration,
     results: &Arc<Mutex<ProbeResults>>,
     stop: &Arc<AtomicBool>,
-) -> Result<(), String> {
+) -> Result<ByEndpoint, String> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -104,25 +111,41 @@ fn run(
         let mut lanes = Vec::new();
         for endpoint in endpoints {
             let channel = Channel::open(endpoint).await.map_err(|error| error.to_string())?;
-            lanes.push(Rc::new(Lane { channel, broken: Cell::new(false) }));
+            lanes.push(Rc::new(Lane {
+                channel,
+                broken: Cell::new(false),
+                in_flight: Cell::new(0),
+                metrics: RefCell::default(),
+            }));
         }
         let template = Rc::new(template::put(&KeyShape::new("/mainstay-bench/", KEYS), &VALUE));
-        let state = Rc::new(State { template, results: results.clone(), in_flight: Cell::new(0) });
+        let state = Rc::new(State { template, results: results.clone() });
         let mut ticks = tokio::time::interval(every);
         ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
         let mut number = 0u64;
         while !stop.load(Ordering::Relaxed) {
             ticks.tick().await;
-            let turn = number as usize;
-            let lane = (0..lanes.len()).map(|offset| &lanes[(turn + offset) % lanes.len()]);
-            // Skip members that are reconnecting.
-            let Some(lane) = lane.into_iter().find(|lane| !lane.broken.get()) else { continue };
-            if state.in_flight.get() < limits::PROBES_MAX {
+            let (before, after) = lanes.split_at(number as usize % lanes.len());
+            let is_usable =
+                |lane: &Lane| !lane.broken.get() && lane.in_flight.get() < limits::PROBES_MAX;
+            // A member that misses its turn has failed. Another is probed, to time the gap as finely.
+            if !is_usable(&after[0]) {
+                after[0].metrics.borrow_mut().failure("unreachable");
+            }
+            if let Some(lane) = after.iter().chain(before).find(|lane| is_usable(lane)) {
                 tokio::task::spawn_local(probe(lane.clone(), state.clone(), number, timeout));
             }
             number += 1;
         }
-        Ok(())
+        // Each write ends within its timeout.
+        while lanes.iter().any(|lane| lane.in_flight.get() > 0) {
+            tokio::time::sleep(limits::STATUS_PAUSE).await;
+        }
+        let mut by_endpoint = ByEndpoint::default();
+        for (endpoint, lane) in endpoints.iter().zip(lanes) {
+            by_endpoint.record(endpoint.authority(), &lane.metrics.borrow());
+        }
+        Ok(by_endpoint)
     })
 }
 
@@ -130,29 +153,34 @@ fn run(
 struct Lane {
     channel: Channel,
     broken: Cell<bool>,
+    in_flight: Cell<usize>,
+    metrics: RefCell<Metrics>,
 }
 
 struct State {
     template: Rc<Template>,
     results: Arc<Mutex<ProbeResults>>,
-    in_flight: Cell<usize>,
 }
 
 async fn probe(lane: Rc<Lane>, state: Rc<State>, number: u64, timeout: Duration) {
     thread_local!(static BUFFER: RefCell<BytesMut> = RefCell::new(BytesMut::new()));
     let frame = BUFFER
         .with(|buffer| state.template.render(number % KEYS, number, 0, &mut buffer.borrow_mut()));
-    state.in_flight.set(state.in_flight.get() + 1);
+    lane.in_flight.set(lane.in_flight.get() + 1);
     let (sent, generation) = (Instant::now(), lane.channel.link().generation());
     let result = lane.channel.unary(Method::Put, frame, timeout).await;
     let now = Instant::now();
-    state.in_flight.set(state.in_flight.get() - 1);
+    lane.in_flight.set(lane.in_flight.get() - 1);
     {
         let mut results = state.results.lock().unwrap_or_else(PoisonError::into_inner);
         match &result {
             Ok(_) => results.answers.push(Ack { sent, answered: now }),
             Err(error) => results.failures.push((now, error.to_string())),
         }
+    }
+    match &result {
+        Ok(_) => lane.metrics.borrow_mut().success(now - sent),
+        Err(error) => lane.metrics.borrow_mut().failure(&error.to_string()),
     }
     if result.is_err_and(|error| error.breaks_connection()) && !lane.broken.replace(true) {
         // Reconnect until the member is back.

@@ -8,6 +8,7 @@ use crate::compare::comparison::{PeerInfo, Unit};
 use crate::compare::machine::MachineInfo;
 use crate::conditions::Record;
 use crate::report::html::{self, Cell};
+use crate::report::members::{self, Members};
 use crate::report::plot::{Axis, Plot, Series};
 use crate::result::summary::grouped;
 
@@ -79,10 +80,15 @@ fn rows(report: &Report, record: Option<&Record>) -> impl Iterator<Item = Vec<Ce
 /// The table for a terminal.
 #[must_use]
 pub fn text(report: &Report) -> String {
-    text_with(report, Victim::Leader, None)
+    text_with(report, &[], Victim::Leader, None)
 }
 
-pub(super) fn text_with(report: &Report, victim: Victim, record: Option<&Record>) -> String {
+pub(super) fn text_with(
+    report: &Report,
+    clusters: &[Members],
+    victim: Victim,
+    record: Option<&Record>,
+) -> String {
     let mut lines = vec![title(report, victim)];
     lines.extend(html::text_table(&html::server_columns(&report.peers), rows(report, record)));
     for outcome in &report.outcomes {
@@ -90,6 +96,9 @@ pub(super) fn text_with(report: &Report, victim: Victim, record: Option<&Record>
             lines.push(format!("{}: {} x {kind}", outcome.peer, grouped(*count as f64, 0)));
         }
     }
+    lines.extend(
+        members::lines(&report.peers, clusters).map(|(name, line)| format!("{name} at {line}")),
+    );
     lines.extend(record.iter().flat_map(|record| record.lines()));
     lines.join("\n") + "\n"
 }
@@ -97,10 +106,15 @@ pub(super) fn text_with(report: &Report, victim: Victim, record: Option<&Record>
 /// The page.
 #[must_use]
 pub fn page(report: &Report) -> String {
-    page_with(report, Victim::Leader, None)
+    page_with(report, &[], Victim::Leader, None)
 }
 
-pub(super) fn page_with(report: &Report, victim: Victim, record: Option<&Record>) -> String {
+pub(super) fn page_with(
+    report: &Report,
+    clusters: &[Members],
+    victim: Victim,
+    record: Option<&Record>,
+) -> String {
     let headline = format!("When {} dies", victim_name(victim));
     let mut out = html::head(&headline, &report.facts, &report.peers);
     html::conditions(&mut out, record);
@@ -121,6 +135,7 @@ pub(super) fn page_with(report: &Report, victim: Victim, record: Option<&Record>
     let plot = Plot::new(Axis::count("kill"), Axis::latency().linear(), series);
     html::cards(&mut out, &[plot.card("Without an answered write", "lower is better")]);
     html::table(&mut out, &html::server_columns(&report.peers), rows(report, record));
+    html::definitions(&mut out, members::lines(&report.peers, clusters));
     html::foot(&mut out, &report.facts, &report.peers);
     out
 }

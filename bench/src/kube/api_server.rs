@@ -13,7 +13,7 @@ use rcgen::{
 use super::client::{ApiRequest, Client, JSON};
 use super::config::{self, Target};
 use crate::compare::peer::{Peer, PeerKind};
-use crate::compare::server::{ScratchDirectory, Server, free_ports, probe_pause};
+use crate::compare::server::{Logs, ScratchDirectory, Server, free_ports, probe_pause};
 use crate::compare::testbed::Testbed;
 use crate::conditions::production;
 use crate::{interrupt, limits, proc};
@@ -160,6 +160,12 @@ impl ApiServer {
         [self.store.log_end()].into_iter().chain(fronts).collect::<Vec<_>>().join("\n")
     }
 
+    pub(crate) fn logs(&self) -> Logs {
+        let fronts = self.fronts.iter().enumerate();
+        let fronts = fronts.map(|(number, (front, ..))| (format!("api{number}"), front.log()));
+        fronts.chain(self.store.logs()).collect()
+    }
+
     /// Stops all processes, the API server first.
     pub fn stop(self) {
         self.fronts.into_iter().for_each(|(front, ..)| front.stop());
@@ -205,6 +211,9 @@ fn kube_apiserver_flags(peer: &Peer, identities: &Path, etcd: &str, port: u16) -
         format!("--etcd-servers={etcd}"),
         format!("--secure-port={port}"),
         "--bind-address=127.0.0.1".to_owned(),
+        // Without an address it needs a default route, and Endpoints may not name a loopback address.
+        "--advertise-address=127.0.0.1".to_owned(),
+        "--endpoint-reconciler-type=none".to_owned(),
         "--authorization-mode=Node,RBAC".to_owned(),
         // The default of kubeadm and of Mainstay.
         "--enable-admission-plugins=NodeRestriction".to_owned(),

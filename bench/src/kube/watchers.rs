@@ -9,6 +9,7 @@ use super::session::Session;
 use crate::claim::objects as claim;
 use crate::load::grpc::{CallError, Endpoint};
 use crate::load::runtime::within;
+use crate::load::watch::MISSING;
 use crate::load::worker::Context;
 use http::HeaderValue;
 use std::cell::Cell;
@@ -117,7 +118,7 @@ impl Watch {
     /// because the server would then have less work than the mix specifies.
     pub async fn idle(mut self, context: Rc<Context>) {
         while let Ok(Some(_)) = self.events.next().await {}
-        context.recorder().failure("a watch ended");
+        context.failure(&self.endpoint, "a watch ended");
     }
 
     /// Records how long each event took from when its write was due, until the run ends.
@@ -144,10 +145,10 @@ impl Watch {
                     let due = context.start() + Duration::from_nanos(stamp);
                     context.success(&self.endpoint, now.saturating_duration_since(due));
                 }
-                None => context.recorder().failure("an event without a stamp"),
+                None => context.failure(&self.endpoint, "an event without a stamp"),
             }
         };
-        context.recorder().failure(&failure);
+        context.failure(&self.endpoint, &failure);
     }
 }
 
@@ -158,26 +159,32 @@ pub(crate) async fn run_measured(
     watches: Vec<Watch>,
     clients: impl Iterator<Item = impl Future<Output = ()> + 'static>,
 ) {
-    let mut counts: Vec<_> = watches.iter().map(|watch| watch.received.clone()).collect();
-    counts.dedup_by(|one, other| Rc::ptr_eq(one, other));
+    let groups = watches.chunk_by(|one, other| Rc::ptr_eq(&one.received, &other.received));
+    // Of several watches with one count, it is not known which one lacks an event.
+    let count = |group: &[Watch]| {
+        (group[0].received.clone(), (group.len() == 1).then(|| group[0].endpoint.clone()))
+    };
+    let counts: Vec<_> = groups.map(count).collect();
     let mut measuring = tokio::task::JoinSet::new();
     for watch in watches {
         measuring.spawn_local(watch.measure(context.clone()));
     }
     context.run_clients(clients).await;
-    let missing = || -> u64 {
-        let written = context.shared().puts_expected.borrow().unwrap_or(0);
-        counts.iter().map(|received| written.saturating_sub(received.get())).sum()
+    let missing = |received: &Cell<u64>| {
+        context.shared().puts_expected.borrow().unwrap_or(0).saturating_sub(received.get())
     };
     let deadline = Instant::now() + context.shared().plan.request_timeout;
-    while missing() > 0 && Instant::now() < deadline && !measuring.is_empty() {
+    while counts.iter().any(|(received, _)| missing(received) > 0)
+        && Instant::now() < deadline
+        && !measuring.is_empty()
+    {
         tokio::time::sleep(Duration::from_millis(5)).await;
         while let Some(joined) = measuring.try_join_next() {
             joined.expect("a measurement does not panic");
         }
     }
-    if let missing @ 1.. = missing() {
-        context.recorder().with(|metrics| metrics.failures("watch events missing", missing));
+    for (received, endpoint) in &counts {
+        context.failures(endpoint.as_ref(), MISSING, missing(received));
     }
 }
 

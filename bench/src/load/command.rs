@@ -1,6 +1,7 @@
 //! The `mainstay-bench etcd` and `kube` commands: run a load on a running server with a progress
 //! bar, print the summary, write the output files, and remove what the load wrote.
 
+use super::grpc::Endpoint;
 use super::job::Job;
 use super::recorder::Metrics;
 use super::run::{self, End, Observer, Plan};
@@ -41,18 +42,25 @@ pub(crate) fn run_jobs(
     if first.compact_every.is_some() {
         claim::announce(claim::ALL_HISTORY);
     }
-    let measured = jobs.iter().take_while(|_| !interrupt::requested());
-    let results = measured
-        .map(|job| run_job(job, options, costs.clone(), Vec::from_iter(job.missing_keys())));
-    let outcome = results.collect::<Result<Vec<_>, _>>().and_then(|results| {
-        write_results(&results, options)?;
-        Ok(exit_code(&results, options))
-    });
+    let outcome = run_all(&jobs, options, &costs);
     let clean_up = Box::pin(jobs[0].clean_up(held, options.keep_data));
     if let Err(error) = block_on(async { clean_up.await.map_err(|error| error.to_string()) }) {
         eprintln!("mainstay-bench: the load's data may be left on the server: {error}");
     }
     outcome
+}
+
+/// Runs the jobs in turn. The results of finished ones are written even if a later one fails.
+fn run_all(jobs: &[Job], options: &RunArgs, costs: &CostSource) -> Result<ExitCode, String> {
+    let mut results = Vec::new();
+    let finished = jobs.iter().take_while(|_| !interrupt::requested()).try_for_each(|job| {
+        results.push(run_job(job, options, costs.clone(), Vec::from_iter(job.missing_keys()))?);
+        output::checkpoint(&options.json, &document(&results))
+    });
+    if !results.is_empty() {
+        write_results(&results, options)?;
+    }
+    finished.map(|()| exit_code(&results, options))
 }
 
 /// Fails before a run if an output file cannot be written.
@@ -96,11 +104,15 @@ pub(crate) fn run_job(
     let mut result = observer.collector.finish(job, &finished, label);
     result.details.machine = Some(MachineInfo::collect(Path::new(".")));
     result.details.warnings.extend(warnings);
-    print!("{}", summary_with(&result.figures, &result.details.costs, &result.details.warnings));
+    print!("{}", summary_with(&result.figures, &result.details));
+    result.details.server_version = super::scrape::version(&plan.endpoints);
+    let comments: String =
+        result.details.by_endpoint.lines().map(|line| format!("#[Endpoint {line}]\n")).collect();
     if let Some((mut log, path)) = observer.log.zip(options.hdr_log.as_ref()) {
+        log.comments(&comments);
         log.finish().map_err(|error| format!("{}: {error}", path.display()))?;
     }
-    output::write(&options.percentiles, || distribution(&finished.measures.latencies))?;
+    output::write(&options.percentiles, || distribution(&finished.measures.latencies) + &comments)?;
     Ok(result)
 }
 
@@ -111,9 +123,19 @@ pub(crate) fn write_results(results: &[RunResult], options: &RunArgs) -> Result<
     print!("{}", report::rates::text(&runs));
     output::write(&options.page, || report::page::page(&runs, &[]))?;
     output::write_json(&options.perfdash, &perfdash::of_runs(&runs))?;
+    output::write_json(&options.json, &document(results))
+}
+
+fn document(results: &[RunResult]) -> impl serde::Serialize {
+    #[derive(serde::Serialize)]
+    #[serde(untagged)]
+    enum Document<'a> {
+        One(&'a RunResult),
+        Several { runs: &'a [RunResult] },
+    }
     match results {
-        [only] => output::write_json(&options.json, only),
-        _ => output::write_json(&options.json, &serde_json::json!({"runs": results})),
+        [only] => Document::One(only),
+        runs => Document::Several { runs },
     }
 }
 
@@ -171,6 +193,10 @@ impl Observer for RunObserver<'_> {
         if let Some(log) = &mut self.log {
             log.interval(start, length, metrics);
         }
+    }
+
+    fn endpoint(&mut self, endpoint: &Endpoint, metrics: &Metrics) {
+        self.collector.endpoint(endpoint, metrics);
     }
 
     fn progress(&mut self, elapsed: Duration, operations: u64) {

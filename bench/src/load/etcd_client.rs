@@ -105,6 +105,26 @@ impl EtcdClient {
         Self { endpoints: endpoints.to_vec(), next_endpoint: Cell::new(0), channel, timeout }
     }
 
+    /// One client for each endpoint, which it tries first.
+    pub(crate) fn for_each(endpoints: &[Endpoint], timeout: Duration) -> Vec<Rc<Self>> {
+        let client = |first| {
+            Rc::new(Self::new(&[&endpoints[first..], &endpoints[..first]].concat(), timeout))
+        };
+        (0..endpoints.len()).map(client).collect()
+    }
+
+    /// The endpoint that was dialed last.
+    pub(crate) fn endpoint(&self) -> &Endpoint {
+        &self.endpoints[self.next_endpoint.get().saturating_sub(1) % self.endpoints.len()]
+    }
+
+    /// The store's revision, from a linearizable read of `key`.
+    pub(crate) async fn revision(&self, key: &str) -> Result<u64, CallError> {
+        let mut request = Vec::new();
+        put_bytes(&mut request, 1, key.as_bytes());
+        header_revision(&self.call(RANGE, &request).await?)
+    }
+
     /// The current connection, which is opened if necessary.
     pub(crate) async fn channel(&self) -> Result<Rc<Channel>, CallError> {
         let mut current = self.channel.lock().await;
@@ -245,4 +265,11 @@ pub(crate) fn log_in(
         })
     };
     Credential::refreshed(HeaderName::from_static("token"), issue()?, issue)
+}
+
+/// Adds an encoded `PutRequest` to what a transaction does when it succeeds.
+pub(crate) fn add_put(transaction: &mut Vec<u8>, put: &[u8]) {
+    let mut operation = Vec::new();
+    put_bytes(&mut operation, 2, put);
+    put_bytes(transaction, 2, &operation);
 }

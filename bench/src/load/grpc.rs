@@ -293,6 +293,17 @@ impl Channel {
         Ok((stream, FrameReader(Responses::receive(response, LIMITS).await?)))
     }
 
+    /// A call with one request and a stream of responses.
+    pub(crate) async fn download(
+        &self,
+        path: &str,
+        frame: Bytes,
+    ) -> Result<FrameReader, CallError> {
+        let head = self.head(uri(self.link.endpoint(), path)?);
+        let (response, _) = mainstay_grpc::start(self.link.ready().await?, head, frame, true)?;
+        Ok(FrameReader(Responses::receive(response, LIMITS).await?))
+    }
+
     fn head(&self, uri: Uri) -> Request<()> {
         let mut head = Request::new(());
         *head.uri_mut() = uri;

@@ -12,10 +12,13 @@ use crate::claim::{Area, Claim, Intent, announce};
 use crate::kube::resource_load::ResourceLoad;
 use crate::kube::scope::Scope;
 use crate::limits;
+use crate::result::identity::Settings;
+use serde::Serialize;
+use serde_json::json;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// What sends the requests of a plan.
 #[derive(Clone, Debug)]
@@ -36,6 +39,22 @@ pub(crate) trait ThreadLoad: std::fmt::Debug + Send + Sync {
     ) -> Pin<Box<dyn Future<Output = Result<(), String>>>>;
 }
 
+/// Receives each etcd request of a run, with the time at which it was due.
+pub(crate) trait Listener: std::fmt::Debug + Send + Sync {
+    /// `outcome` is the latency, or the kind of failure.
+    fn operation(&self, endpoint: &Endpoint, due: Instant, outcome: Result<Duration, &str>);
+}
+
+/// The options of etcd workloads that a [`Plan`] has no fields for, named like their flags.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+pub(crate) struct Variation {
+    pub(crate) key_size: Option<usize>,
+    pub(crate) txn_ops: Option<u64>,
+    pub(crate) distinct_keys: bool,
+    pub(crate) prev_kv: bool,
+    pub(crate) old_revisions: Option<u64>,
+}
+
 /// Everything that defines one run.
 #[derive(Clone, Debug)]
 pub(crate) struct Job {
@@ -49,6 +68,12 @@ pub(crate) struct Job {
     pub(crate) start_at: Option<u64>,
     /// The server processes that the benchmark started. The run fails when one exits.
     pub(crate) servers: Vec<u32>,
+    pub(crate) variation: Variation,
+    /// What else tells this load from others, such as the checksum of its file.
+    pub(crate) inputs: Settings,
+    pub(crate) listener: Option<Arc<dyn Listener>>,
+    /// Whether a request goes to another endpoint while the connection to its own is closed.
+    pub(crate) fails_over: bool,
 }
 
 /// What a job holds on a running server.
@@ -73,12 +98,49 @@ impl Job {
             compact_every: None,
             start_at: None,
             servers: Vec::new(),
+            variation: Variation::default(),
+            inputs: Settings::new(),
+            listener: None,
+            fails_over: false,
         }
     }
 
     /// The job of a plan, on servers that the benchmark started.
     pub(crate) fn on(plan: &Plan, servers: Vec<u32>) -> Self {
         Self { servers, ..Self::of(plan) }
+    }
+
+    /// The plan, with its prefix padded so that keys have the requested size.
+    pub(crate) fn padded_plan(&self) -> Plan {
+        let mut plan = self.plan.clone();
+        if let Some(size) = self.variation.key_size {
+            plan.prefix += &"k".repeat(size.saturating_sub(key_shape(&plan).length()));
+        }
+        plan
+    }
+
+    /// The parameters that a result's `asked` has no fields for. Defaults are left out, so that a new
+    /// option does not make earlier results incomparable.
+    pub(crate) fn settings(&self) -> Settings {
+        let plan = &self.plan;
+        let usual_timeout = if matches!(plan.kind, Kind::Kube(_)) { 30.0 } else { 10.0 };
+        let timeout = plan.request_timeout.as_secs_f64();
+        let per_stream = match plan.kind {
+            Kind::Watch { per_stream: several @ 2.., .. } => Some(several),
+            _ => None,
+        };
+        let own = [
+            ("compact_every_seconds", json!(self.compact_every.map(|period| period.as_secs_f64()))),
+            ("request_timeout_seconds", json!((timeout != usual_timeout).then_some(timeout))),
+            ("seed", json!((plan.seed != 1).then_some(plan.seed))),
+            ("no_prepare", json!(!plan.prepare)),
+            ("watchers_per_stream", json!(per_stream)),
+        ];
+        let mut all = crate::result::identity::fields(&self.variation);
+        all.extend(own.map(|(name, value)| (name.to_owned(), value)));
+        all.extend(self.inputs.clone());
+        all.retain(|_, value| !value.is_null() && *value != false);
+        all
     }
 
     /// Claims a scope and aims the job at it. With `has_fixed_prefix`, no other prefix is tried.
@@ -116,14 +178,15 @@ impl Job {
             announce(format_args!("{}, only to read", numbered(1)));
             return Ok(Held::Nothing);
         }
-        let infix = key_shape(plan).prefix.split_off(plan.prefix.len());
+        let infix = key_shape(&self.padded_plan()).prefix.split_off(plan.prefix.len());
         intent.areas.insert(Area::Numbered {
             infix,
             count: plan.key_space,
             value_bytes: plan.value_size_bytes,
         });
-        // A later run must find kept keys where it expects them.
-        let count = if has_fixed_prefix || keeps { 1 } else { limits::GENERATORS_MAX };
+        // A later run must find kept keys where it expects them, and padding fits one prefix.
+        let is_fixed = has_fixed_prefix || keeps || self.variation.key_size.is_some();
+        let count = if is_fixed { 1 } else { limits::GENERATORS_MAX };
         let (number, claim) =
             Claim::first_free(count, &intent, numbered).await.map_err(|error| match writes {
                 true => error,
@@ -146,7 +209,7 @@ impl Job {
             return None;
         }
         let client = EtcdClient::new(&plan.endpoints, plan.request_timeout);
-        let prefix = key_shape(plan).prefix;
+        let prefix = key_shape(&self.padded_plan()).prefix;
         // A server that does not respond is reported by the run.
         let count = async {
             let records = client.count(&[&prefix, RECORD].concat()).await.ok()?;

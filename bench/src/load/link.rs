@@ -116,6 +116,25 @@ impl Link {
         }
     }
 
+    /// Replaces a closed connection once the server responds on a new one, as gRPC's clients do.
+    /// Returns at once if another task is trying that.
+    pub(crate) async fn reopen(&self) {
+        let Ok(_one_at_a_time) = self.dialing.try_write() else { return };
+        match connect(self.endpoint(), true).await {
+            Ok(connection) => drop(self.connections.replace(vec![connection])),
+            Err(_) => tokio::time::sleep(limits::RECONNECT_PAUSE).await,
+        }
+    }
+
+    /// The address of the newest connection, or else of the preferred endpoint.
+    pub(crate) fn current_address(&self) -> String {
+        let connections = self.connections.borrow();
+        connections
+            .last()
+            .map_or(self.endpoint().authority(), |last| last.authority.as_str())
+            .to_owned()
+    }
+
     /// Sends a request on a connection that has a free stream, and dials if there is none.
     pub(crate) async fn send(
         &self,

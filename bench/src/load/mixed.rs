@@ -7,7 +7,7 @@ use super::runtime::within;
 use super::template::{self, Template, UpdateTemplates};
 use super::wire;
 use super::worker::{self, Context};
-use super::workload::{KeyChoice, Puts, Ranges, Updates, Workload, stamped_value};
+use super::workload::{Puts, Ranges, Workload, stamped_value};
 use crate::limits;
 use bytes::Bytes;
 use h2::SendStream;
@@ -92,17 +92,24 @@ pub(super) async fn run_clients(context: &Rc<Context>, channels: &[Rc<Channel>],
         update: Arc::new(UpdateTemplates::new(&shape, &value)),
     });
     let leases = Rc::new(EtcdClient::new(&plan.endpoints, plan.request_timeout));
-    let clients = context.clients().enumerate().map(|(position, number)| {
-        let channel = channels[position % channels.len()].clone();
+    let channels: Rc<[_]> = channels.into();
+    let clients = context.clients().map(|number| {
         let keeper = LeaseKeeper { client: leases.clone(), lease: None, stream: None };
-        run_client(context.clone(), channel, mix.clone(), templates.clone(), keeper, number)
+        run_client(
+            context.clone(),
+            channels.clone(),
+            mix.clone(),
+            templates.clone(),
+            keeper,
+            number,
+        )
     });
     context.run_clients(clients).await;
 }
 
 async fn run_client(
     context: Rc<Context>,
-    channel: Rc<Channel>,
+    channels: Rc<[Rc<Channel>]>,
     mix: EtcdMix,
     templates: Rc<Templates>,
     mut keeper: LeaseKeeper,
@@ -116,27 +123,24 @@ async fn run_client(
             RequestKind::Put => Box::new(Puts::new(templates.put.clone(), key_space)),
             RequestKind::Range => Box::new(Ranges::new(templates.get.clone(), key_space)),
             RequestKind::List => Box::new(Ranges::new(templates.list.clone(), key_space)),
-            RequestKind::TxnPut => Box::new(Updates::new(
-                templates.update.clone(),
-                shared.revisions.clone(),
-                KeyChoice::Random { key_space },
-            )),
+            RequestKind::TxnPut => Box::new(context.updates(&templates.update, &templates.put)),
             RequestKind::KeepAlive => return None,
         })
     };
     let mut workloads: Vec<_> = mix.parts.iter().map(|(_, kind, _)| workload(*kind)).collect();
     let weights: Vec<u32> = mix.parts.iter().map(|(.., weight)| *weight).collect();
-    while let Some(intended) = context.next().await {
+    while let Some(intended) = context.next_for(number).await {
+        let channel = context.channel(&channels, number).await;
         let chosen = random.weighted(&weights);
         let sending = async {
             match &mut workloads[chosen] {
                 Some(workload) => {
-                    worker::operation(&context, &channel, workload.as_mut(), &mut random).await
+                    worker::operation(&context, channel, workload.as_mut(), &mut random).await
                 }
-                None => within(timeout, keeper.keep_alive(&channel)).await.map(|()| 0),
+                None => within(timeout, keeper.keep_alive(channel)).await.map(|()| 0),
             }
         };
-        worker::measure(&context, &channel, Some(mix.parts[chosen].0), intended, pin!(sending))
+        worker::measure(&context, channel, Some(mix.parts[chosen].0), intended, pin!(sending))
             .await;
     }
     if let Some(lease) = keeper.lease {

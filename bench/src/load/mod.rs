@@ -1,5 +1,5 @@
 //! The load generator: requests (`template`, `workload`, `watch`), transport (`wire`, `grpc`,
-//! `link`), scheduling (`pacer`), recording (`recorder`) and threads (`run`). `command` is
+//! `link`), scheduling (`pacer`, `shares`), recording (`recorder`) and threads (`run`). `command` is
 //! `mainstay-bench etcd`.
 
 pub mod command;
@@ -16,6 +16,7 @@ pub mod recorder;
 pub mod run;
 pub(crate) mod runtime;
 pub(crate) mod scrape;
+mod shares;
 pub mod template;
 pub(crate) mod tls;
 pub(crate) mod tls_stream;

@@ -69,7 +69,7 @@ impl Pacer {
     /// slot lies at or behind `deadline`.
     pub async fn next(&self, deadline: Option<Instant>) -> Option<Instant> {
         let slot = self.next_slot.get();
-        let intended = self.start + self.schedule.intended(slot);
+        let intended = self.due(slot);
         if deadline.is_some_and(|deadline| intended >= deadline) {
             return None;
         }
@@ -91,8 +91,17 @@ impl Pacer {
         woken.await.ok().map(|()| intended)
     }
 
-    /// Gives up the slots before `end` that no client has taken, and returns their number.
-    pub(crate) fn abandon(&self, end: Instant) -> u64 {
+    /// When the next slot is due.
+    pub(crate) fn next_due(&self) -> Instant {
+        self.due(self.next_slot.get())
+    }
+
+    pub(crate) fn due(&self, slot: u64) -> Instant {
+        self.start + self.schedule.intended(slot)
+    }
+
+    /// Gives up the slots before `end` that no client has taken, and returns them.
+    pub(crate) fn abandon(&self, end: Instant) -> std::ops::Range<u64> {
         let Schedule { rate, threads, .. } = self.schedule;
         let length = end.saturating_duration_since(self.start);
         let estimate = (Schedule::due(rate, length) / threads).saturating_sub(1);
@@ -100,7 +109,7 @@ impl Pacer {
         while self.schedule.intended(slot) < length {
             slot += 1;
         }
-        slot - self.next_slot.replace(slot)
+        self.next_slot.replace(slot)..slot
     }
 
     /// Ends the wait of all clients; their slots are not sent.

@@ -116,8 +116,8 @@ pub struct Recorder {
 #[derive(Default)]
 struct Slot {
     interval: Metrics,
-    /// The latencies of the whole window, by the index of their endpoint in the plan.
-    by_endpoint: BTreeMap<usize, Histogram<u64>>,
+    /// The operations of the whole window, by the index of their endpoint in the plan.
+    by_endpoint: BTreeMap<usize, Metrics>,
 }
 
 impl Recorder {
@@ -126,13 +126,12 @@ impl Recorder {
         record(&mut self.locked().interval);
     }
 
-    /// Counts a successful operation, also for its `endpoint` if there are several.
-    pub(super) fn success(&self, endpoint: Option<usize>, latency: Duration) {
+    /// Records into the current interval, and for `endpoint` if there are several.
+    pub(super) fn at(&self, endpoint: Option<usize>, record: impl Fn(&mut Metrics)) {
         let mut slot = self.locked();
-        slot.interval.success(latency);
+        record(&mut slot.interval);
         if let Some(endpoint) = endpoint {
-            let latencies = slot.by_endpoint.entry(endpoint).or_insert_with(new_histogram);
-            latencies.saturating_record(nanoseconds(latency));
+            record(slot.by_endpoint.entry(endpoint).or_default());
         }
     }
 
@@ -146,7 +145,7 @@ impl Recorder {
         *self.locked() = Slot::default();
     }
 
-    pub(super) fn take_by_endpoint(&self) -> BTreeMap<usize, Histogram<u64>> {
+    pub(super) fn take_by_endpoint(&self) -> BTreeMap<usize, Metrics> {
         std::mem::take(&mut self.locked().by_endpoint)
     }
 

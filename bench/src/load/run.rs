@@ -5,7 +5,6 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant, SystemTime};
 
-use hdrhistogram::Histogram;
 use thiserror::Error;
 
 use super::grpc::Endpoint;
@@ -15,6 +14,9 @@ use super::worker::{self, Shared, Start, Team};
 use crate::kube::config::Target;
 use crate::kube::mix::Mix;
 use crate::{interrupt, limits, proc};
+
+/// What the names of the threads of a load begin with.
+pub(crate) const THREAD_PREFIX: &str = "load-";
 
 /// Which requests are sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -131,9 +133,9 @@ pub trait Observer {
     }
     /// The measuring window ended; requests in flight may still complete.
     fn end(&mut self) {}
-    /// After a run on several endpoints: what one thread measured at the one with this index.
+    /// After a run on several endpoints: what one thread measured at one of them.
     #[doc(hidden)]
-    fn endpoint_latencies(&mut self, _endpoint: usize, _latencies: Histogram<u64>) {}
+    fn endpoint(&mut self, _endpoint: &Endpoint, _metrics: &Metrics) {}
 }
 
 /// What a run measured.
@@ -209,7 +211,7 @@ fn run_threads<'a>(
 ) -> Result<Window<'a>, RunError> {
     let plan = &job.plan;
     let shared = Arc::new(Shared {
-        plan: plan.clone(),
+        plan: job.padded_plan(),
         stop: AtomicBool::new(false),
         issued: AtomicU64::new(0),
         revisions: (0..plan.key_space).map(|_| AtomicI64::new(0)).collect(),
@@ -223,7 +225,7 @@ fn run_threads<'a>(
         starts.push(start_in);
         let (shared, team, events_in) = (shared.clone(), team.clone(), events_in.clone());
         let thread = std::thread::Builder::new()
-            .name(format!("load-{number}"))
+            .name(format!("{THREAD_PREFIX}{number}"))
             .spawn(move || {
                 let result = worker::run_in_team(number, &shared, &team, start, &events_in);
                 drop(events_in.send(Event::Ended(result))); // nobody listens after a failure
@@ -244,7 +246,7 @@ fn run_threads<'a>(
     for start_in in starts {
         let _ = start_in.send(Start { start, deadline }); // a thread that failed has reported it
     }
-    let mut window = Window::new(plan, shared.clone(), start);
+    let mut window = Window::new(plan, shared.clone(), team.clone(), start);
     match window.watch(&events, &job.servers, deadline, observer) {
         Some(error) => Err(RunError::Prepare(error)),
         None => Ok(window),
@@ -298,6 +300,7 @@ fn wait_ready(events: &Receiver<Event>, job: &Job) -> Result<(), RunError> {
 struct Window<'a> {
     plan: &'a Plan,
     shared: Arc<Shared>,
+    team: Arc<Team>,
     begin: Instant,
     began_at: SystemTime,
     begun: bool,
@@ -309,11 +312,12 @@ struct Window<'a> {
 }
 
 impl<'a> Window<'a> {
-    fn new(plan: &'a Plan, shared: Arc<Shared>, start: Instant) -> Self {
+    fn new(plan: &'a Plan, shared: Arc<Shared>, team: Arc<Team>, start: Instant) -> Self {
         let begin = start + plan.warm_up;
         Self {
             plan,
             shared,
+            team,
             begin,
             began_at: SystemTime::now(),
             begun: false,
@@ -389,6 +393,7 @@ impl<'a> Window<'a> {
             self.interval_start = self.begin;
         }
         observer.begin();
+        self.team.is_measuring.send_replace(true);
     }
 
     fn end_interval(&mut self, now: Instant, observer: &mut dyn Observer) {
@@ -423,10 +428,11 @@ impl<'a> Window<'a> {
             );
         }
         self.total.add(&stragglers);
-        for (endpoint, latencies) in
-            self.shared.recorders.iter().flat_map(|one| one.take_by_endpoint())
-        {
-            observer.endpoint_latencies(endpoint, latencies);
+        let recorders = self.shared.recorders.iter();
+        let mut by_endpoint: Vec<_> = recorders.flat_map(|one| one.take_by_endpoint()).collect();
+        by_endpoint.sort_by_key(|(index, _)| *index);
+        for (index, metrics) in by_endpoint {
+            observer.endpoint(&self.plan.endpoints[index], &metrics);
         }
         let (window, window_operations) = self.closed.unwrap_or_default();
         let unsent = self.total.errors.get(recorder::UNSENT).copied().unwrap_or_default();

@@ -18,14 +18,16 @@ pub(crate) struct ProcessMetrics {
 
 /// Fetches the page of `endpoint`, with its TLS settings and credentials.
 pub(crate) fn scrape(endpoint: &Endpoint) -> Result<ProcessMetrics, String> {
-    let result = fetch(endpoint).map_err(|error| error.to_string()).and_then(|page| parse(&page));
+    let result = fetch(endpoint, "/metrics")
+        .map_err(|error| error.to_string())
+        .and_then(|page| parse(&page));
     result.map_err(|error| format!("{}/metrics: {error}", endpoint.authority()))
 }
 
 /// HTTP/1.0, because etcd serves only gRPC over cleartext HTTP/2, and because it rules out chunks.
-fn fetch(endpoint: &Endpoint) -> Result<String, Box<dyn Error>> {
+fn fetch(endpoint: &Endpoint, path: &str) -> Result<String, Box<dyn Error>> {
     let (authority, base) = (endpoint.authority(), endpoint.base_path());
-    let mut request = format!("GET {base}/metrics HTTP/1.0\r\nhost: {authority}\r\n").into_bytes();
+    let mut request = format!("GET {base}{path} HTTP/1.0\r\nhost: {authority}\r\n").into_bytes();
     let mut headers = http::HeaderMap::new();
     endpoint.add_headers(&mut headers);
     for (name, value) in &headers {
@@ -72,6 +74,18 @@ fn parse(response: &str) -> Result<ProcessMetrics, String> {
         cpu: cpu.map_err(|error| format!("process_cpu_seconds_total: {error}"))?,
         resident_bytes: value("process_resident_memory_bytes")? as u64,
     })
+}
+
+/// The versions that running servers give at `/version`, if any does.
+pub(crate) fn version(endpoints: &[Endpoint]) -> Option<String> {
+    let version = |endpoint| {
+        let response = fetch(endpoint, "/version").ok()?;
+        let body: serde_json::Value =
+            serde_json::from_str(response.split_once("\r\n\r\n")?.1).ok()?;
+        Some(body.get("etcdserver").or(body.get("gitVersion"))?.as_str()?.to_owned())
+    };
+    let versions = crate::compare::comparison::distinct(endpoints.iter().filter_map(version));
+    (!versions.is_empty()).then(|| versions.join(", "))
 }
 
 #[cfg(test)]

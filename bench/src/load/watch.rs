@@ -1,9 +1,11 @@
-//! The watch workload: watchers on a prefix, writers beneath it. Every value carries the time at
-//! which its put was due, so each received event yields the time from put to delivery.
+//! The watch workload: watchers on a prefix or on single keys, and writers beneath them. Every value
+//! carries the time at which its put was due, so each event yields the time from put to delivery.
 
-use std::cell::Cell;
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
 
@@ -11,20 +13,73 @@ use bytes::{Bytes, BytesMut};
 use h2::SendStream;
 use tokio::sync::oneshot;
 
-use super::grpc::{CallError, Channel, Endpoint, FrameReader, Method};
+use super::etcd_client::EtcdClient;
+use super::grpc::{CallError, Channel, FrameReader, Method, frame};
+use super::job::Job;
 use super::random::Random;
 use super::run::{Event, Kind, Plan};
+use super::runtime::{concurrently, within};
+use super::shares::Shares;
 use super::template::{self, Template};
-use super::wire::{self, Field, Fields, WireError};
-use super::worker::{Context, Shared, Start, key_shape};
+use super::wire::{self, Field, Fields, WireError, put_bytes, put_number};
+use super::worker::{Context, Shared, Start, Team, key_shape};
 use super::workload::stamped_value;
+use crate::limits;
+
+/// The kind of failure of an acknowledged write that a watcher did not receive.
+pub(crate) const MISSING: &str = "watch events missing";
+const OUT_OF_ORDER: &str = "watch events repeated or out of order";
+const NO_PREVIOUS: &str = "watch events without the previous value";
+
+/// What the watchers of all threads must receive.
+pub(super) struct Written {
+    /// The number of keys that the writers choose from.
+    keys: u64,
+    /// The acknowledged puts to each watched key, or one count if the prefix is watched.
+    puts: Vec<AtomicU64>,
+    /// Where watches begin; 0 is the present.
+    start_revision: AtomicU64,
+}
+
+impl Written {
+    pub(super) fn new(Job { plan, variation, .. }: &Job) -> Self {
+        let watched = match plan.kind {
+            Kind::Watch { watchers, .. } if variation.distinct_keys => {
+                Some(plan.key_space.min(watchers as u64))
+            }
+            _ => None,
+        };
+        let puts = (0..watched.unwrap_or(1)).map(|_| AtomicU64::new(0)).collect();
+        Self { keys: watched.unwrap_or(plan.key_space), puts, start_revision: AtomicU64::new(0) }
+    }
+
+    /// The count that belongs to the key or the watcher with this number.
+    fn puts(&self, number: u64) -> &AtomicU64 {
+        &self.puts[number as usize % self.puts.len()]
+    }
+}
 
 /// A gRPC stream with its watchers.
 struct Stream {
-    watchers: u64,
-    endpoint: Endpoint,
-    reader: FrameReader,
-    _sender: SendStream<Bytes>, // dropping it would end the call
+    channel: Rc<Channel>,
+    /// Both halves once it is open. Dropping the sender would end the call.
+    call: Option<(SendStream<Bytes>, FrameReader)>,
+    watchers: Watchers,
+}
+
+/// What the watchers of one stream have received.
+#[derive(Default)]
+struct Watchers {
+    /// The numbers of those whose creation the server has yet to confirm, which it does in order.
+    requested: VecDeque<u64>,
+    by_id: BTreeMap<u64, Watcher>,
+    wants_previous: bool,
+}
+
+struct Watcher {
+    number: u64,
+    received: u64,
+    revision: u64,
 }
 
 /// Runs the watchers of thread `number`; the first thread writes too.
@@ -38,19 +93,39 @@ pub async fn run(
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
-    let plan = &shared.plan;
-    let mut streams = Vec::new();
-    for (position, watchers) in streams_of(number, plan).into_iter().enumerate() {
-        let channel = &channels[position % channels.len()];
-        let opened = open_stream(channel, plan, watchers);
-        let opened = tokio::time::timeout(plan.request_timeout, opened).await;
-        let stream = opened.unwrap_or(Err(CallError::Timeout));
-        streams.push(stream.map_err(|error| format!("cannot create a watch: {error}"))?);
+    run_in_team(number, shared, &Team::alone(&Job::of(&shared.plan)), channels, start, events).await
+}
+
+pub(super) async fn run_in_team(
+    number: usize,
+    shared: &Arc<Shared>,
+    team: &Arc<Team>,
+    channels: &[Rc<Channel>],
+    start: oneshot::Receiver<Start>,
+    events: &Sender<Event>,
+) -> Result<(), String> {
+    let (plan, mut writers) = (&shared.plan, Vec::new());
+    if number == 0 {
+        for endpoint in &plan.endpoints[..Shares::of(plan).endpoints] {
+            writers
+                .push(Rc::new(Channel::open(endpoint).await.map_err(|error| error.to_string())?));
+        }
+        prepare(plan, team, &writers[0])
+            .await
+            .map_err(|error| format!("cannot prepare: {error}"))?;
     }
-    let writer = match number {
-        0 => Some(Channel::open(&plan.endpoints[0]).await.map_err(|error| error.to_string())?),
-        _ => None,
-    };
+    team.prepared.wait().await;
+    let mut streams = Vec::new();
+    for (numbers, channel) in streams_of(number, plan).into_iter().zip(channels.iter().cycle()) {
+        let (requested, wants_previous) = (numbers.collect(), team.variation.prev_kv);
+        let watchers = Watchers { requested, wants_previous, by_id: BTreeMap::new() };
+        let mut stream = Stream { channel: channel.clone(), call: None, watchers };
+        if team.variation.old_revisions.is_none() {
+            let created = within(plan.request_timeout, stream.create(plan, team)).await;
+            created.map_err(|error| format!("cannot create a watch: {error}"))?;
+        }
+        streams.push(stream);
+    }
     drop(events.send(Event::Ready));
     let Ok(start) = start.await else { return Ok(()) }; // another thread failed
     let context = Context::new(number, shared, start)?;
@@ -58,10 +133,10 @@ pub async fn run(
 
     let mut tasks = tokio::task::JoinSet::new();
     for stream in streams {
-        tasks.spawn_local(receive(context.clone(), stream));
+        tasks.spawn_local(stream.measure(context.clone(), team.clone()));
     }
-    if let Some(channel) = writer {
-        tasks.spawn_local(write_all(context.clone(), Rc::new(channel)));
+    if number == 0 {
+        tasks.spawn_local(write_all(context.clone(), team.clone(), writers));
     }
     tokio::select! {
         _ = tasks.join_all() => {}
@@ -70,103 +145,202 @@ pub async fn run(
     Ok(())
 }
 
-/// How many watchers each stream of thread `number` carries.
-fn streams_of(number: usize, plan: &Plan) -> Vec<u64> {
+fn put_template(plan: &Plan) -> Template {
+    template::put(
+        &key_shape(plan),
+        &stamped_value(plan.value_size_bytes, &mut Random::new(plan.seed)),
+    )
+}
+
+/// Writes the previous values and the old revisions, if the job has any.
+async fn prepare(plan: &Plan, team: &Team, channel: &Rc<Channel>) -> Result<(), CallError> {
+    let (written, old) = (&team.written, team.variation.old_revisions.unwrap_or(0));
+    let previous = if team.variation.prev_kv { written.keys } else { 0 };
+    if previous + old == 0 {
+        return Ok(());
+    }
+    let (template, timeout) = (put_template(plan), plan.request_timeout);
+    let put = |number: u64| {
+        let request = template.render(number % written.keys, 0, 0, &mut BytesMut::new());
+        let channel = channel.clone();
+        async move { channel.unary(Method::Put, request, timeout).await.map(drop) }
+    };
+    concurrently(limits::PREPARE_IN_FLIGHT, (0..previous).map(put)).await?;
+    let revision = EtcdClient::new(&plan.endpoints, timeout).revision(&plan.prefix).await?;
+    written.start_revision.store(revision + 1, Ordering::Relaxed);
+    concurrently(limits::PREPARE_IN_FLIGHT, (0..old).map(put)).await?;
+    for number in 0..old {
+        written.puts(number).fetch_add(1, Ordering::Relaxed);
+    }
+    Ok(())
+}
+
+/// The numbers of the watchers on each stream of thread `number`.
+fn streams_of(number: usize, plan: &Plan) -> Vec<Range<u64>> {
     let Kind::Watch { watchers, per_stream } = plan.kind else { return Vec::new() };
-    let streams = watchers.div_ceil(per_stream);
-    (number..streams)
-        .step_by(plan.threads)
-        .map(|stream| (watchers - stream * per_stream).min(per_stream) as u64)
-        .collect()
+    let firsts = (0..watchers).step_by(per_stream).skip(number).step_by(plan.threads);
+    firsts.map(|first| first as u64..watchers.min(first + per_stream) as u64).collect()
 }
 
-async fn open_stream(channel: &Channel, plan: &Plan, watchers: u64) -> Result<Stream, CallError> {
-    let template = template::watch_create(&key_shape(plan));
-    let mut buffer = BytesMut::new();
-    let frame = template.render(0, 0, 0, &mut buffer);
-    let (mut sender, mut reader) = channel.stream(Method::Watch, frame.clone()).await?;
-    for _ in 1..watchers {
-        sender.send_data(frame.clone(), false)?;
+fn create_request(plan: &Plan, team: &Team, watcher: u64) -> Bytes {
+    let (shape, mut create, mut request) = (key_shape(plan), Vec::new(), Vec::new());
+    if team.variation.distinct_keys {
+        let (number, digits) = (watcher % team.written.keys, shape.digits);
+        put_bytes(&mut create, 1, format!("{}{number:0digits$}", shape.prefix).as_bytes());
+    } else {
+        put_bytes(&mut create, 1, shape.prefix.as_bytes());
+        put_bytes(&mut create, 2, &shape.prefix_end());
     }
-    let mut created = 0;
-    while created < watchers {
-        let message = reader.next().await?;
-        let message = message.ok_or(CallError::Protocol("the watch stream ended"))?;
-        if wire::number(&message, 3).map_err(|_| CallError::Protocol("not a WatchResponse"))? == 0 {
-            return Err(CallError::Protocol("an event came before the watch was created"));
+    put_number(&mut create, 3, team.written.start_revision.load(Ordering::Relaxed));
+    put_number(&mut create, 6, u64::from(team.variation.prev_kv));
+    put_bytes(&mut request, 1, &create);
+    frame(&request)
+}
+
+impl Stream {
+    /// Requests the watches.
+    async fn open(&mut self, plan: &Plan, team: &Team) -> Result<(), CallError> {
+        for &number in &self.watchers.requested {
+            let request = create_request(plan, team, number);
+            match &mut self.call {
+                Some((sender, _)) => sender.send_data(request, false)?,
+                None => self.call = Some(self.channel.stream(Method::Watch, request).await?),
+            }
         }
-        created += 1;
+        Ok(())
     }
-    Ok(Stream { watchers, endpoint: channel.link().endpoint().clone(), reader, _sender: sender })
-}
 
-/// Receives until every acknowledged put has been seen by every watcher of the stream.
-async fn receive(context: Rc<Context>, mut stream: Stream) {
-    let mut expected = context.shared().puts_expected.subscribe();
-    let mut received = 0u64;
-    let mut missing_at: Option<Instant> = None;
-    loop {
-        let puts = *expected.borrow();
-        if let Some(puts) = puts {
-            let all = puts * stream.watchers;
-            let timeout = context.shared().plan.request_timeout;
-            let give_up = *missing_at.get_or_insert_with(|| Instant::now() + timeout);
-            if received >= all || Instant::now() >= give_up {
-                let missing = all.saturating_sub(received);
-                if missing > 0 {
-                    context.recorder().with(|all| all.failures("watch events missing", missing));
+    /// Requests the watches, and waits until they exist.
+    async fn create(&mut self, plan: &Plan, team: &Team) -> Result<(), CallError> {
+        self.open(plan, team).await?;
+        while !self.watchers.requested.is_empty() {
+            let (response, mut has_events) = (self.next().await?, false);
+            self.watchers.read(&response, |_| has_events = true)?;
+            if has_events {
+                return Err(CallError::Protocol("an event came before the first put"));
+            }
+        }
+        Ok(())
+    }
+
+    async fn next(&mut self) -> Result<Bytes, CallError> {
+        let (_, reader) = self.call.as_mut().expect("the stream is open");
+        reader.next().await?.ok_or(CallError::Protocol("the watch stream ended"))
+    }
+
+    /// Records the event of every acknowledged put at every watcher, as received or as failed.
+    async fn measure(mut self, context: Rc<Context>, team: Arc<Team>) {
+        if let Err(error) = self.receive(&context, &team).await {
+            context.failure(self.channel.link().endpoint(), &error.to_string());
+        }
+        drop(context.shared().puts_expected.subscribe().wait_for(Option::is_some).await);
+        let missing = self.missing(&context, &team).sum();
+        context.failures(Some(self.channel.link().endpoint()), MISSING, missing);
+    }
+
+    /// The number of events that each watcher lacks, once the writers have ended.
+    fn missing(&self, context: &Context, team: &Team) -> impl Iterator<Item = u64> {
+        let all = context.shared().puts_expected.borrow().unwrap_or(0);
+        let expected = move |number| match team.variation.distinct_keys {
+            true => team.written.puts(number).load(Ordering::Relaxed),
+            false => all,
+        };
+        let created =
+            self.watchers.by_id.values().map(|watcher| (watcher.number, watcher.received));
+        let watchers = created.chain(self.watchers.requested.iter().map(|number| (*number, 0)));
+        watchers.map(move |(number, received)| expected(number).saturating_sub(received))
+    }
+
+    /// Receives until the writers have ended, and no event is missing or none arrives in time.
+    async fn receive(&mut self, context: &Context, team: &Team) -> Result<(), CallError> {
+        let (plan, mut opened) = (&context.shared().plan, context.start());
+        let mut puts = context.shared().puts_expected.subscribe();
+        if self.call.is_none() {
+            // Old events would otherwise arrive during the warm-up.
+            let mut is_measuring = team.is_measuring.subscribe();
+            tokio::select! {
+                _ = is_measuring.wait_for(|is_measuring| *is_measuring) => {}
+                _ = puts.wait_for(Option::is_some) => {}
+            }
+            opened = Instant::now();
+            within(plan.request_timeout, self.open(plan, team)).await?;
+        }
+        let mut progressed = Instant::now();
+        loop {
+            let writers_ended = puts.borrow().is_some();
+            if writers_ended && self.missing(context, team).all(|missing| missing == 0) {
+                return Ok(());
+            }
+            let timeout = async move {
+                tokio::time::sleep_until((progressed + plan.request_timeout).into()).await
+            };
+            let response = tokio::select! {
+                biased;
+                _ = puts.changed() => {
+                    progressed = Instant::now();
+                    continue;
                 }
-                return;
-            }
-        }
-        let message = tokio::select! {
-            message = stream.reader.next() => message,
-            _ = expected.changed() => continue,
-            () = tokio::time::sleep(Duration::from_millis(100)), if puts.is_some() => continue,
-        };
-        let counted = match message {
-            Ok(Some(message)) => count(&context, &stream.endpoint, &message)
-                .map_err(|_| CallError::Protocol("the response is not a valid message")),
-            Ok(None) => Err(CallError::Protocol("the watch stream ended")),
-            Err(error) => Err(error),
-        };
-        match counted {
-            Ok(events) => received += events,
-            Err(error) => {
-                context.recorder().with(|measures| measures.failure(&error.to_string()));
-                return;
-            }
+                () = timeout, if writers_ended => return Ok(()),
+                response = self.next() => response?,
+            };
+            let (now, endpoint) = (Instant::now(), self.channel.link().endpoint());
+            self.watchers.read(&response, |event| match event {
+                Ok(stamp) => {
+                    let due = opened.max(context.start() + Duration::from_nanos(stamp));
+                    context.success(endpoint, now.saturating_duration_since(due));
+                    progressed = now;
+                }
+                Err(kind) => context.failure(endpoint, kind),
+            })?;
         }
     }
 }
 
-/// Records the events of a `WatchResponse` and returns their number.
-fn count(context: &Context, endpoint: &Endpoint, response: &[u8]) -> Result<u64, WireError> {
-    let now = Instant::now();
-    let mut events = 0;
-    for stamp in stamps(response) {
-        let sent = context.start() + Duration::from_nanos(stamp?);
-        context.success(endpoint, now.saturating_duration_since(sent));
-        events += 1;
+impl Watchers {
+    /// Reads a `WatchResponse`, and passes on each event's stamp or what is wrong with the event.
+    fn read(
+        &mut self,
+        response: &[u8],
+        mut record: impl FnMut(Result<u64, &'static str>),
+    ) -> Result<(), CallError> {
+        const WATCH_ID: u64 = 2;
+        const CREATED: u64 = 3;
+        const CANCELED: u64 = 4;
+        const EVENTS: u64 = 11;
+        const UNKNOWN: CallError =
+            CallError::Protocol("a response for a watch that was not requested");
+        let id = wire::number(response, WATCH_ID)?;
+        for field in Fields::of(response) {
+            match field? {
+                (CREATED, Field::Varint(1)) => {
+                    let number = self.requested.pop_front().ok_or(UNKNOWN)?;
+                    self.by_id.insert(id, Watcher { number, received: 0, revision: 0 });
+                }
+                (CANCELED, Field::Varint(1)) => {
+                    return Err(CallError::Protocol("the watch was compacted or cancelled"));
+                }
+                (EVENTS, Field::Bytes(event)) => {
+                    let pair = wire::message(event, 2)?.ok_or(WireError)?;
+                    let Some(stamp) = stamp(pair)? else { continue };
+                    let watcher = self.by_id.get_mut(&id).ok_or(UNKNOWN)?;
+                    let revision = wire::number(pair, 3)?;
+                    if revision <= watcher.revision {
+                        record(Err(OUT_OF_ORDER));
+                        continue;
+                    }
+                    (watcher.revision, watcher.received) = (revision, watcher.received + 1);
+                    let lacks_previous = self.wants_previous && wire::message(event, 3)?.is_none();
+                    record(if lacks_previous { Err(NO_PREVIOUS) } else { Ok(stamp) });
+                }
+                _ => {}
+            }
+        }
+        Ok(())
     }
-    Ok(events)
 }
 
-/// The stamps in the values of a response's events; a canceled watch is an error.
-fn stamps(response: &[u8]) -> impl Iterator<Item = Result<u64, WireError>> + '_ {
-    const CANCELED: u64 = 4;
-    const EVENTS: u64 = 11;
-    Fields::of(response).filter_map(|field| match field {
-        Ok((EVENTS, Field::Bytes(event))) => stamp(event).transpose(),
-        Ok((CANCELED, Field::Varint(1))) => Some(Err(WireError)),
-        Ok(_) => None,
-        Err(error) => Some(Err(error)),
-    })
-}
-
-/// The stamp in `Event{kv{value}}`; `None` for the record of a claim, which is no part of the load.
-fn stamp(event: &[u8]) -> Result<Option<u64>, WireError> {
-    let pair = wire::message(event, 2)?.ok_or(WireError)?;
+/// The stamp in a `KeyValue`; `None` for the record of a claim, which is no part of the load.
+fn stamp(pair: &[u8]) -> Result<Option<u64>, WireError> {
     if let Some(stamp) = wire::message(pair, 5)?.and_then(template::read_stamp) {
         return Ok(Some(stamp));
     }
@@ -174,49 +348,50 @@ fn stamp(event: &[u8]) -> Result<Option<u64>, WireError> {
     key.contains(crate::claim::keys::RECORD).then_some(None).ok_or(WireError)
 }
 
-async fn write_all(context: Rc<Context>, channel: Rc<Channel>) {
+async fn write_all(context: Rc<Context>, team: Arc<Team>, channels: Vec<Rc<Channel>>) {
     let plan = &context.shared().plan;
-    let value = stamped_value(plan.value_size_bytes, &mut Random::new(plan.seed));
-    let template = Rc::new(template::put(&key_shape(plan), &value));
-    let acknowledged = Rc::new(Cell::new(0u64));
-    let mut writers = tokio::task::JoinSet::new();
-    for number in 0..plan.clients {
-        let random = Random::new(plan.seed.wrapping_add(number as u64));
+    let (template, mut writers) = (Rc::new(put_template(plan)), tokio::task::JoinSet::new());
+    for (client, channel) in (0..plan.clients).zip(channels.into_iter().cycle()) {
         writers.spawn_local(write(
             context.clone(),
-            channel.clone(),
+            team.clone(),
+            channel,
             template.clone(),
-            acknowledged.clone(),
-            random,
+            client,
         ));
     }
     writers.join_all().await;
-    context.shared().puts_expected.send_replace(Some(acknowledged.get()));
+    let acknowledged = team.written.puts.iter().map(|puts| puts.load(Ordering::Relaxed)).sum();
+    context.shared().puts_expected.send_replace(Some(acknowledged));
 }
 
 async fn write(
     context: Rc<Context>,
+    team: Arc<Team>,
     channel: Rc<Channel>,
     template: Rc<Template>,
-    acknowledged: Rc<Cell<u64>>,
-    mut random: Random,
+    client: usize,
 ) {
-    let (key_space, timeout) =
-        (context.shared().plan.key_space, context.shared().plan.request_timeout);
-    while let Some(intended) = context.next().await {
+    let (timeout, mut random) = (context.shared().plan.request_timeout, context.random(client));
+    while let Some(intended) = context.next_for(client).await {
         let stamp = intended.saturating_duration_since(context.start()).as_nanos() as u64;
-        let index = random.below(key_space);
+        let index = random.below(team.written.keys);
         let frame = template.render(index, stamp, 0, &mut context.buffer().borrow_mut());
         let generation = channel.link().generation();
-        let result = channel.unary(Method::Put, frame, timeout).await;
-        context.recorder().with(|measures| match &result {
-            Ok(_) => measures.puts += 1,
-            Err(error) => measures.failure(&error.to_string()),
-        });
-        match result {
-            Ok(_) => acknowledged.set(acknowledged.get() + 1),
-            Err(error) if error.breaks_connection() => channel.link().recover(generation).await,
-            Err(_) => {}
+        match channel.unary(Method::Put, frame, timeout).await {
+            Ok(_) => {
+                team.written.puts(index).fetch_add(1, Ordering::Relaxed);
+                context.recorder().with(|metrics| {
+                    metrics.puts += 1;
+                    metrics.part("put", intended.elapsed());
+                });
+            }
+            Err(error) => {
+                context.failure(channel.link().endpoint(), &error.to_string());
+                if error.breaks_connection() {
+                    channel.link().recover(generation).await;
+                }
+            }
         }
     }
 }
@@ -230,23 +405,38 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stamps_are_read_from_events_and_a_cancellation_is_an_error() {
-        let event = |value: &'static str| Event {
-            kv: Some(KeyValue { key: "k".into(), value: value.into(), ..Default::default() }),
+    fn events_yield_their_stamps_or_their_faults() {
+        let event = |value: &'static str, mod_revision| Event {
+            kv: Some(KeyValue {
+                key: "k".into(),
+                value: value.into(),
+                mod_revision,
+                ..Default::default()
+            }),
             ..Default::default()
         };
-        let mut response = WatchResponse {
-            events: vec![event("00000000000000ff-rest"), event("0000000000000100")],
-            ..Default::default()
+        let read = |events: &[Event], wants_previous, canceled| {
+            let response = WatchResponse {
+                created: true,
+                canceled,
+                events: events.to_vec(),
+                ..Default::default()
+            };
+            let mut watchers =
+                Watchers { requested: [0].into(), wants_previous, ..Watchers::default() };
+            let mut found = Vec::new();
+            watchers.read(&response.encode_to_vec(), |event| found.push(event)).map(|()| found)
         };
         let record = KeyValue { key: crate::claim::keys::RECORD.into(), ..Default::default() };
-        response.events.push(Event { kv: Some(record), ..Default::default() });
-        let read = |response: &WatchResponse| stamps(&response.encode_to_vec()).collect::<Vec<_>>();
-        assert_eq!(read(&response), [Ok(255), Ok(256)]);
-        response.canceled = true;
-        assert!(read(&response).contains(&Err(WireError)));
-        response.canceled = false;
-        response.events.push(event("no stamp"));
-        assert_eq!(read(&response).last(), Some(&Err(WireError)));
+        let events = [
+            event("00000000000000ff-rest", 5),
+            Event { kv: Some(record), ..Default::default() },
+            event("0000000000000100", 6),
+            event("0000000000000100", 6),
+        ];
+        assert_eq!(read(&events, false, false), Ok(vec![Ok(255), Ok(256), Err(OUT_OF_ORDER)]));
+        assert_eq!(read(&events[..1], true, false), Ok(vec![Err(NO_PREVIOUS)]));
+        assert!(read(&events, false, true).is_err());
+        assert!(read(&[event("no stamp", 5)], false, false).is_err());
     }
 }

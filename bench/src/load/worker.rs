@@ -1,11 +1,13 @@
 //! One loader thread: its connections, its share of the keys to prepare, its clients.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
+use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
@@ -13,13 +15,14 @@ use tokio::sync::{Barrier, oneshot};
 
 use super::etcd_client::EtcdClient;
 use super::grpc::{CallError, Channel, Endpoint, Method};
-use super::job::{Driver, Job};
+use super::job::{Driver, Job, Listener, Variation};
 use super::lease_object::lease_value;
-use super::pacer::{Pacer, Schedule};
+use super::pacer::Pacer;
 use super::random::Random;
 use super::recorder::{Recorder, UNSENT};
 use super::run::{End, Event, Kind, Plan};
 use super::runtime::block_on;
+use super::shares::Shares;
 use super::template::{self, KeyShape, Template, UpdateTemplates};
 use super::workload::{
     KeyChoice, Outcome, Puts, Ranges, Revisions, Updates, Workload, stamped_value,
@@ -48,8 +51,14 @@ pub struct Shared {
 pub(crate) struct Team {
     driver: Driver,
     compact_every: Option<Duration>,
+    pub(super) variation: Variation,
+    listener: Option<Arc<dyn Listener>>,
+    fails_over: bool,
+    pub(super) written: watch::Written,
     /// Passed when all threads have created their objects.
-    prepared: Barrier,
+    pub(super) prepared: Barrier,
+    /// Whether the warm-up is over.
+    pub(super) is_measuring: tokio::sync::watch::Sender<bool>,
     cancelled: tokio::sync::watch::Sender<bool>,
 }
 
@@ -58,9 +67,19 @@ impl Team {
         Self {
             driver: job.driver.clone(),
             compact_every: job.compact_every,
+            variation: job.variation,
+            listener: job.listener.clone(),
+            fails_over: job.fails_over,
+            written: watch::Written::new(job),
+            is_measuring: tokio::sync::watch::Sender::new(false),
             prepared: Barrier::new(job.plan.threads),
             cancelled: tokio::sync::watch::Sender::new(false),
         }
+    }
+
+    /// The team of a thread that waits for no other.
+    pub(super) fn alone(job: &Job) -> Arc<Self> {
+        Arc::new(Self { prepared: Barrier::new(1), ..Self::new(job) })
     }
 
     /// Ends the threads that are still running.
@@ -88,14 +107,14 @@ pub fn run_thread(
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
-    let team = Team { prepared: Barrier::new(1), ..Team::new(&Job::of(&shared.plan)) };
+    let team = Team::alone(&Job::of(&shared.plan));
     run_in_team(number, shared, &team, start, events)
 }
 
 pub(crate) fn run_in_team(
     number: usize,
     shared: &Arc<Shared>,
-    team: &Team,
+    team: &Arc<Team>,
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
@@ -119,7 +138,7 @@ pub(crate) fn run_in_team(
 async fn work(
     number: usize,
     shared: &Arc<Shared>,
-    team: &Team,
+    team: &Arc<Team>,
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
@@ -133,14 +152,14 @@ async fn work(
     }
     let channels = connect(number, &shared.plan).await.map_err(|error| error.to_string())?;
     if let Kind::Watch { .. } = shared.plan.kind {
-        return watch::run(number, shared, &channels, start, events).await;
+        return watch::run_in_team(number, shared, team, &channels, start, events).await;
     }
     if shared.plan.prepare {
         prepare(number, shared, &channels).await.map_err(|error| error.to_string())?;
     }
     drop(events.send(Event::Ready));
     let Ok(start) = start.await else { return Ok(()) }; // another thread failed
-    let context = Context::new(number, shared, start)?;
+    let context = Context::in_team(number, shared, Some(team), start)?;
     match &team.driver {
         Driver::EtcdMix(mix) => mixed::run_clients(&context, &channels, mix).await,
         _ => run_clients(&context, &channels).await,
@@ -222,7 +241,10 @@ pub struct Context {
     recorder: Arc<Recorder>,
     number: usize,
     start: Start,
-    pacer: Option<Pacer>,
+    shares: Shares,
+    /// The schedule of each endpoint at which this thread has clients; empty in a closed loop.
+    pacers: BTreeMap<usize, Pacer>,
+    team: Option<Arc<Team>>,
     buffer: RefCell<BytesMut>,
 }
 
@@ -232,20 +254,30 @@ impl Context {
     /// # Errors
     /// When the system has no timer.
     pub fn new(number: usize, shared: &Arc<Shared>, start: Start) -> Result<Rc<Self>, String> {
-        let pacer = shared.plan.rate.map(|rate| {
-            let threads = match shared.plan.kind {
-                Kind::Watch { .. } => 1, // only the first thread writes
-                _ => shared.plan.threads as u64,
-            };
-            Pacer::new(Schedule { rate, thread: number as u64, threads }, start.start)
+        Self::in_team(number, shared, None, start)
+    }
+
+    fn in_team(
+        number: usize,
+        shared: &Arc<Shared>,
+        team: Option<&Arc<Team>>,
+        start: Start,
+    ) -> Result<Rc<Self>, String> {
+        let shares = Shares::of(&shared.plan);
+        let pacers = (0..shares.endpoints).filter_map(|endpoint| {
+            let schedule = shares.schedule(shared.plan.rate?, number, endpoint)?;
+            Some(Pacer::new(schedule, start.start).map(|pacer| (endpoint, pacer)))
         });
-        let pacer = pacer.transpose().map_err(|error| format!("cannot make a timer: {error}"))?;
+        let pacers: Result<_, _> = pacers.collect();
+        let pacers = pacers.map_err(|error| format!("cannot make a timer: {error}"))?;
         Ok(Rc::new(Self {
             recorder: shared.recorders[number].clone(),
             shared: shared.clone(),
             number,
             start,
-            pacer,
+            shares,
+            pacers,
+            team: team.cloned(),
             buffer: RefCell::new(BytesMut::with_capacity(256 * 1024)),
         }))
     }
@@ -253,47 +285,114 @@ impl Context {
     /// Waits for the next operation's slot. Returns its intended time, or `None` at the end of the
     /// run.
     pub async fn next(&self) -> Option<Instant> {
-        let now = Instant::now();
-        let grace_began = now.checked_sub(limits::LATE_SEND_GRACE).unwrap_or(self.start.start);
-        if self.shared.stop.load(Ordering::Relaxed) {
-            return self
-                .start
-                .deadline
-                .and_then(|deadline| self.give_up(deadline.min(grace_began)));
-        }
-        if let End::Total(total) = self.shared.plan.end
-            && self.shared.issued.load(Ordering::Relaxed) >= total
+        let earliest = self.pacers.iter().min_by_key(|(_, pacer)| pacer.next_due());
+        self.next_at(earliest.map_or(0, |(endpoint, _)| *endpoint)).await
+    }
+
+    /// Like [`Context::next`], on the schedule of this client's endpoint.
+    pub(crate) async fn next_for(&self, client: usize) -> Option<Instant> {
+        self.next_at(self.shares.endpoint_of(client)).await
+    }
+
+    async fn next_at(&self, endpoint: usize) -> Option<Instant> {
+        let (now, plan, Start { start, deadline }) =
+            (Instant::now(), &self.shared.plan, self.start);
+        let grace_began = now.checked_sub(limits::LATE_SEND_GRACE).unwrap_or(start);
+        if self.shared.stop.load(Ordering::Relaxed)
+            || deadline.is_some_and(|end| grace_began >= end)
         {
+            self.give_up(endpoint, deadline?.min(grace_began));
             return None;
         }
-        let intended = match (&self.pacer, self.start.deadline) {
-            (Some(_), Some(deadline)) if grace_began >= deadline => return self.give_up(deadline),
-            (Some(pacer), deadline) => pacer.next(deadline).await?,
-            (None, Some(deadline)) if now >= deadline => return None,
-            (None, _) => now,
+        let total = match plan.end {
+            End::Total(total) => Some(total),
+            End::After(_) => None,
         };
-        let issued = self.shared.issued.fetch_add(1, Ordering::Relaxed);
-        match self.shared.plan.end {
-            End::Total(total) if issued >= total => None,
-            _ => Some(intended),
+        let issue = || self.shared.issued.fetch_add(1, Ordering::Relaxed);
+        let Some(rate) = plan.rate else {
+            let goes_on =
+                deadline.is_none_or(|end| now < end) && issue() < total.unwrap_or(u64::MAX);
+            return goes_on.then_some(now);
+        };
+        // A total ends the schedules at its slot. A shared count would go to the fast endpoints.
+        let length = total.and_then(|total| Duration::try_from_secs_f64(total as f64 / rate).ok());
+        let end = deadline.or_else(|| start.checked_add(length?));
+        let intended = self.pacers.get(&endpoint)?.next(end).await?;
+        issue();
+        Some(intended)
+    }
+
+    /// Counts an endpoint's requests that were due before `end` and are still unsent as failed.
+    fn give_up(&self, index: usize, end: Instant) {
+        let Some(pacer) = self.pacers.get(&index) else { return };
+        let (slots, endpoint) = (pacer.abandon(end), self.shared.plan.endpoints.get(index));
+        self.failures(endpoint, UNSENT, slots.end - slots.start);
+        if let Some((listener, endpoint)) = self.listener().zip(endpoint) {
+            slots.for_each(|slot| listener.operation(endpoint, pacer.due(slot), Err(UNSENT)));
         }
     }
 
-    /// Counts the requests that were due before `end` and are still unsent as failed.
-    fn give_up(&self, end: Instant) -> Option<Instant> {
-        if let unsent @ 1.. = self.pacer.as_ref()?.abandon(end) {
-            self.recorder.with(|metrics| metrics.failures(UNSENT, unsent));
+    /// The position of an endpoint in the plan, if that has several.
+    fn index_of(&self, endpoint: &Endpoint) -> Option<usize> {
+        match &self.shared.plan.endpoints[..] {
+            [_] => None,
+            several => several.iter().position(|one| one == endpoint),
         }
-        None
     }
 
     /// Counts an operation that succeeded on a connection to `endpoint`.
     pub(crate) fn success(&self, endpoint: &Endpoint, latency: Duration) {
-        let index = match &self.shared.plan.endpoints[..] {
-            [_] => None,
-            several => several.iter().position(|one| one == endpoint),
-        };
-        self.recorder.success(index, latency);
+        self.recorder.at(self.index_of(endpoint), |metrics| metrics.success(latency));
+    }
+
+    /// Counts an operation that failed on a connection to `endpoint`.
+    pub(crate) fn failure(&self, endpoint: &Endpoint, kind: &str) {
+        self.failures(Some(endpoint), kind, 1);
+    }
+
+    /// Counts any number of failed operations, also for their endpoint if that is known.
+    pub(crate) fn failures(&self, endpoint: Option<&Endpoint>, kind: &str, count: u64) {
+        if count > 0 {
+            let index = endpoint.and_then(|endpoint| self.index_of(endpoint));
+            self.recorder.at(index, |metrics| metrics.failures(kind, count));
+        }
+    }
+
+    fn listener(&self) -> Option<&dyn Listener> {
+        self.team.as_ref()?.listener.as_deref()
+    }
+
+    fn fails_over(&self) -> bool {
+        self.team.as_ref().is_some_and(|team| team.fails_over)
+    }
+
+    /// The connection for a client's next request: its own, unless that is closed and the job fails
+    /// over.
+    pub(super) async fn channel<'a>(
+        &self,
+        channels: &'a [Rc<Channel>],
+        client: usize,
+    ) -> &'a Channel {
+        let own = client / self.shared.plan.threads % channels.len();
+        if self.fails_over() {
+            for channel in channels[own..].iter().chain(&channels[..own]) {
+                if channel.link().ready().await.is_ok() {
+                    return channel;
+                }
+                let closed = channel.clone();
+                tokio::task::spawn_local(async move { closed.link().reopen().await });
+            }
+        }
+        &channels[own]
+    }
+
+    /// Optimistic updates of random keys, with the job's number of puts in each.
+    pub(super) fn updates(&self, update: &Arc<UpdateTemplates>, put: &Arc<Template>) -> Updates {
+        let puts = self.team.as_ref().and_then(|team| team.variation.txn_ops).unwrap_or(1);
+        let groups = self.shared.plan.key_space / puts;
+        let choice = KeyChoice::Random { key_space: groups };
+        Updates::new(update.clone(), self.shared.revisions.clone(), choice)
+            .in_groups(put, puts, groups)
     }
 
     /// The numbers of this thread's clients.
@@ -355,7 +454,13 @@ impl Context {
 
     /// Wakes paced clients; never returns for a closed loop.
     pub async fn drive(&self) {
-        if let Some(pacer) = &self.pacer {
+        if !self.pacers.is_empty() {
+            let mut timers: Vec<_> =
+                self.pacers.values().map(|pacer| Box::pin(pacer.drive())).collect();
+            let any_timer = std::future::poll_fn(|task| {
+                let mut polls = timers.iter_mut().map(|timer| timer.as_mut().poll(task));
+                polls.find(Poll::is_ready).unwrap_or(Poll::Pending)
+            });
             let stopped = async {
                 while !self.shared.stop.load(Ordering::Relaxed) {
                     tokio::time::sleep(Duration::from_millis(100)).await;
@@ -363,12 +468,12 @@ impl Context {
             };
             tokio::select! {
                 () = stopped => {}
-                Err(error) = pacer.drive() => {
+                Err(error) = any_timer => {
                     self.recorder.failure(&format!("timer: {error}"));
                     self.shared.stop.store(true, Ordering::Relaxed);
                 }
             }
-            pacer.release();
+            self.pacers.values().for_each(Pacer::release);
         }
         std::future::pending::<()>().await;
     }
@@ -377,10 +482,9 @@ impl Context {
 async fn run_clients(context: &Rc<Context>, channels: &[Rc<Channel>]) {
     let plan = &context.shared.plan;
     let requests = Requests::new(plan);
-    let clients = context.clients().enumerate().map(|(position, client)| {
-        let workload = requests.workload(plan, client, &context.shared.revisions);
-        let channel = channels[position % channels.len()].clone();
-        run_client(context.clone(), channel, workload, context.random(client))
+    let channels: Rc<[_]> = channels.into();
+    let clients = context.clients().map(|client| {
+        run_client(context.clone(), channels.clone(), requests.workload(context, client), client)
     });
     context.run_clients(clients).await;
 }
@@ -407,21 +511,16 @@ impl Requests {
         Self { simple: Arc::new(simple), update }
     }
 
-    fn workload(&self, plan: &Plan, client: usize, revisions: &Revisions) -> Box<dyn Workload> {
+    fn workload(&self, context: &Context, client: usize) -> Box<dyn Workload> {
+        let Shared { plan, revisions, .. } = context.shared();
         let (key_space, client) = (plan.key_space, client as u64);
         match &self.update {
-            Some(update) => {
-                let choice = match plan.kind {
-                    Kind::LeaseFlood => KeyChoice::Own {
-                        next: client,
-                        first: client,
-                        step: plan.clients as u64,
-                        key_space,
-                    },
-                    _ => KeyChoice::Random { key_space },
-                };
+            Some(update) if plan.kind == Kind::LeaseFlood => {
+                let step = plan.clients as u64;
+                let choice = KeyChoice::Own { next: client, first: client, step, key_space };
                 Box::new(Updates::new(update.clone(), revisions.clone(), choice))
             }
+            Some(update) => Box::new(context.updates(update, &self.simple)),
             None if matches!(plan.kind, Kind::Range { .. }) => {
                 Box::new(Ranges::new(self.simple.clone(), key_space))
             }
@@ -432,13 +531,15 @@ impl Requests {
 
 async fn run_client(
     context: Rc<Context>,
-    channel: Rc<Channel>,
+    channels: Rc<[Rc<Channel>]>,
     mut workload: Box<dyn Workload>,
-    mut random: Random,
+    client: usize,
 ) {
-    while let Some(intended) = context.next().await {
-        let sending = operation(&context, &channel, workload.as_mut(), &mut random);
-        measure(&context, &channel, None, intended, pin!(sending)).await;
+    let mut random = context.random(client);
+    while let Some(intended) = context.next_for(client).await {
+        let channel = context.channel(&channels, client).await;
+        let sending = operation(&context, channel, workload.as_mut(), &mut random);
+        measure(&context, channel, None, intended, pin!(sending)).await;
     }
 }
 
@@ -452,10 +553,17 @@ pub(super) async fn measure(
     sending: impl Future<Output = Result<u32, CallError>>,
 ) {
     let generation = channel.link().generation();
+    let endpoint = channel.link().endpoint();
+    let tell = |outcome: Result<Duration, &str>| {
+        if let Some(listener) = context.listener() {
+            listener.operation(endpoint, intended, outcome);
+        }
+    };
     match sending.await {
         Ok(conflicts) => {
             let latency = intended.elapsed();
-            context.success(channel.link().endpoint(), latency);
+            context.success(endpoint, latency);
+            tell(Ok(latency));
             context.recorder.with(|metrics| {
                 metrics.conflicts += u64::from(conflicts);
                 if let Some(part) = part {
@@ -464,8 +572,10 @@ pub(super) async fn measure(
             });
         }
         Err(error) => {
-            context.recorder.failure(&error.to_string());
-            if error.breaks_connection() {
+            let kind = error.to_string();
+            context.failure(endpoint, &kind);
+            tell(Err(&kind));
+            if error.breaks_connection() && !context.fails_over() {
                 channel.link().recover(generation).await;
             }
         }

@@ -5,9 +5,10 @@ use std::sync::atomic::{AtomicI64, Ordering};
 
 use bytes::{Bytes, BytesMut};
 
-use super::grpc::Method;
+use super::etcd_client::add_put;
+use super::grpc::{Method, frame};
 use super::random::Random;
-use super::template::{self, KeyShape, Template, UpdateTemplates};
+use super::template::{self, GRPC_PREFIX_BYTES, KeyShape, Template, UpdateTemplates};
 use super::wire::{self, WireError};
 
 /// The result of a successful request.
@@ -133,13 +134,27 @@ pub struct Updates {
     revisions: Revisions,
     choice: KeyChoice,
     current: u64,
+    group: Option<Group>,
+}
+
+/// The keys that one transaction writes. Only the first one's revision is compared.
+struct Group {
+    put: Arc<Template>,
+    keys: u64,
+    /// The distance between the numbers of the keys.
+    stride: u64,
 }
 
 impl Updates {
     /// Updates keys picked by `choice` and tracks their revisions in `revisions`.
     #[must_use]
     pub fn new(templates: Arc<UpdateTemplates>, revisions: Revisions, choice: KeyChoice) -> Self {
-        Self { templates, revisions, choice, current: 0 }
+        Self { templates, revisions, choice, current: 0, group: None }
+    }
+
+    /// Makes each update write `keys` keys, whose numbers are `stride` apart.
+    pub(super) fn in_groups(self, put: &Arc<Template>, keys: u64, stride: u64) -> Self {
+        Self { group: (keys > 1).then(|| Group { put: put.clone(), keys, stride }), ..self }
     }
 }
 
@@ -151,7 +166,14 @@ impl Workload for Updates {
 
     fn again(&mut self, random: &mut Random, buffer: &mut BytesMut) -> (Method, Bytes) {
         let revision = self.revisions[self.current as usize].load(Ordering::Relaxed);
-        (Method::Txn, self.templates.render(self.current, random.bits(), revision, buffer))
+        let update = self.templates.render(self.current, random.bits(), revision, buffer);
+        let Some(Group { put, keys, stride }) = &self.group else { return (Method::Txn, update) };
+        let mut message = update[GRPC_PREFIX_BYTES..].to_vec();
+        for position in 1..*keys {
+            let put = put.render(self.current + position * stride, random.bits(), 0, buffer);
+            add_put(&mut message, &put[GRPC_PREFIX_BYTES..]);
+        }
+        (Method::Txn, frame(&message))
     }
 
     fn finish(&mut self, response: &[u8]) -> Result<Outcome, WireError> {

@@ -132,7 +132,13 @@ fn measure(
     replay: &Arc<Replay>,
     costs: CostSource,
 ) -> Result<ExitCode, String> {
+    let inputs = [
+        ("speed", json!(args.speed)),
+        ("log_bytes", json!(replay.log.length)),
+        ("impersonation", json!(replay.translator.impersonates)),
+    ];
     let job = Job {
+        inputs: inputs.map(|(name, value)| (name.to_owned(), value)).into(),
         driver: Driver::Custom(replay.clone()),
         start_at: args.run.start_at,
         ..Job::of(plan)

@@ -93,7 +93,7 @@ pub(super) struct LogFile {
     pub(super) name: String,
     file: File,
     /// Later lines are ignored: the server under load may be the one that writes them.
-    length: u64,
+    pub(super) length: u64,
 }
 
 impl LogFile {

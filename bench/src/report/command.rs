@@ -36,30 +36,35 @@ pub(crate) struct ReportOptions {
 }
 
 pub(crate) fn run(options: &ReportOptions) -> Result<ExitCode, String> {
-    let violations = match files::read(&options.files)? {
+    let is_gate = options.thresholds.max_regression.is_some();
+    let findings = match files::read(&options.files, is_gate)? {
         Saved::Cluster(report) => {
             if options.merge && report.shard_count == 1 {
                 return Err(
                     "--merge: these results of `cluster` are not shards of one run".to_owned()
                 );
             }
-            let violations = options.thresholds.check_cluster(&report)?;
+            let findings = options.thresholds.check_cluster(&report)?;
             print!("{}", cluster::text::report(&report));
-            output::write(&options.output, || cluster::page::page(&report, &violations))?;
+            output::write(&options.output, || cluster::page::page(&report, &findings.lines()))?;
             output::write_json(&options.json, &report)?;
             output::write_json(&options.perfdash, &cluster::perfdash::perfdash(&report))?;
-            violations
+            findings
         }
         Saved::Runs(runs) => {
             let runs = if options.merge { vec![files::merge(runs)?] } else { runs };
-            let violations = options.thresholds.check_runs(&runs)?;
+            let findings = options.thresholds.check_runs(&runs)?;
             print!("{}", page::text(&runs));
-            output::write(&options.output, || page::page(&runs, &violations))?;
+            output::write(&options.output, || page::page(&runs, &findings.lines()))?;
             output::write_json(&options.json, &serde_json::json!({"runs": runs}))?;
             output::write_json(&options.perfdash, &perfdash::of_runs(&runs))?;
-            violations
+            findings
         }
     };
-    violations.iter().for_each(|violation| println!("MISSED: {}", printable(violation)));
-    Ok(if violations.is_empty() { ExitCode::SUCCESS } else { THRESHOLD_MISSED.into() })
+    findings.lines().iter().for_each(|line| println!("{}", printable(line)));
+    match (findings.violations.is_empty(), findings.unchecked.is_empty()) {
+        (false, _) => Ok(THRESHOLD_MISSED.into()),
+        (true, false) => Err("--max-regression could not be checked in full".to_owned()),
+        (true, true) => Ok(ExitCode::SUCCESS),
+    }
 }

@@ -1,11 +1,13 @@
 //! Reads the JSON files of `etcd`, `kube`, `compare` and `cluster`, and merges concurrent runs.
 
-use super::page::load_title;
+use super::page::{distinct_labels, load_title};
 use crate::cluster::result::ClusterReport;
 use crate::conditions::Record;
 use crate::limits;
 use crate::result::cost::ServerCost;
 use crate::result::curve::curve;
+use crate::result::endpoints::ByEndpoint;
+use crate::result::identity::{self, Origin};
 use crate::result::saved::{SavedRun, TimePoint};
 use crate::result::warnings::failure_warning;
 use serde::Deserialize;
@@ -19,14 +21,19 @@ pub(super) enum Saved {
     Cluster(Box<ClusterReport>),
 }
 
-pub(super) fn read(paths: &[PathBuf]) -> Result<Saved, String> {
-    let (mut runs, mut clusters) = (Vec::new(), Vec::new());
-    for path in paths {
+/// Files of one label are rounds of one server, unless `is_gate` and there is no other label.
+pub(super) fn read(paths: &[PathBuf], is_gate: bool) -> Result<Saved, String> {
+    let (mut files, mut clusters) = (Vec::new(), Vec::new());
+    for (number, path) in paths.iter().enumerate() {
         // Files with the same name in different directories are told apart by their paths.
         let is_unique =
             paths.iter().filter(|other| other.file_stem() == path.file_stem()).count() == 1;
         let name =
             path.file_stem().filter(|_| is_unique).unwrap_or(path.as_os_str()).to_string_lossy();
+        let name = match paths[..number].contains(path) {
+            true => format!("{name} ({})", number + 1),
+            false => name.into_owned(),
+        };
         let failed = |error: String| format!("{}: {error}", path.display());
         let document = load(path).map_err(failed)?;
         if document["servers"].is_array() {
@@ -34,15 +41,45 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<Saved, String> {
                 ClusterReport::deserialize(&document).map_err(|error| failed(error.to_string()))?;
             clusters.push((name, report));
         } else {
-            runs.extend(runs_of(&document, &name, paths.len() > 1).map_err(failed)?);
+            let runs = runs_of(&document, &name).map_err(failed)?;
+            let names_servers = document["peers"].is_array() || distinct_labels(&runs).len() > 1;
+            files.push(RunFile { name, names_servers, runs });
         }
     }
+    let runs = with_origins(files, is_gate);
     match (runs.is_empty(), clusters.is_empty()) {
         (false, true) => Ok(Saved::Runs(runs)),
         (true, false) => combine(clusters).map(|report| Saved::Cluster(Box::new(report))),
         (true, true) => Err("the files hold no runs".to_owned()),
         (false, false) => Err("results of `cluster` cannot be compared with other runs".to_owned()),
     }
+}
+
+/// The runs of a file, labelled with their servers.
+struct RunFile {
+    name: String,
+    names_servers: bool,
+    runs: Vec<SavedRun>,
+}
+
+fn with_origins(files: Vec<RunFile>, is_gate: bool) -> Vec<SavedRun> {
+    let mut labels = files.iter().flat_map(|file| distinct_labels(&file.runs));
+    let first = labels.next();
+    let compares_files = is_gate && labels.all(|label| Some(label) == first);
+    let (has_siblings, mut all) = (files.len() > 1, Vec::new());
+    for RunFile { name, names_servers, runs } in files {
+        let is_source = names_servers || compares_files;
+        for mut run in runs {
+            let server = run.details.label.clone();
+            if is_source && has_siblings {
+                run.details.label = format!("{name}: {server}");
+            }
+            let source = if is_source { name.clone() } else { server.clone() };
+            run.details.origin = Origin { source, server };
+            all.push(run);
+        }
+    }
+    all
 }
 
 fn load(path: &Path) -> Result<Value, String> {
@@ -54,16 +91,18 @@ fn load(path: &Path) -> Result<Value, String> {
     serde_json::from_slice(&bytes).map_err(|error| format!("not a JSON result file: {error}"))
 }
 
-fn runs_of(document: &Value, name: &str, has_siblings: bool) -> Result<Vec<SavedRun>, String> {
+fn runs_of(document: &Value, name: &str) -> Result<Vec<SavedRun>, String> {
     let entries = document["runs"].as_array().map_or(std::slice::from_ref(document), Vec::as_slice);
+    if entries.is_empty() {
+        return Err("the file holds no runs".to_owned());
+    }
     let run = |entry: &Value| {
         let mut run =
             SavedRun::deserialize(entry.get("figures").unwrap_or(entry)).map_err(|error| {
                 format!("not a result of mainstay-bench etcd, kube, compare or cluster: {error}")
             })?;
         if let Some(peer) = entry["peer"].as_str() {
-            run.details.label =
-                if has_siblings { format!("{name}: {peer}") } else { peer.to_owned() };
+            run.details.label = peer.to_owned();
             run.details.machine = Deserialize::deserialize(&document["facts"]).ok();
             run.details.conditions = Deserialize::deserialize(&document["conditions"]).ok();
             let number = |key: &str| entry[key].as_f64().unwrap_or_default();
@@ -91,6 +130,7 @@ fn combine(named: Vec<(impl std::fmt::Display, ClusterReport)>) -> Result<Cluste
     let has_siblings = named.len() > 1;
     let mut reports = named.into_iter().map(|(name, mut report)| {
         for server in report.servers.iter_mut().filter(|_| has_siblings) {
+            server.origin = Origin { source: name.to_string(), server: server.peer.name.clone() };
             server.peer.name = format!("{name}: {}", server.peer.name);
         }
         if let Some(Record { privileges, .. }) = report.conditions.as_mut().filter(|_| has_siblings)
@@ -105,16 +145,53 @@ fn combine(named: Vec<(impl std::fmt::Display, ClusterReport)>) -> Result<Cluste
         if !report.is_comparable(&all) {
             return Err("the files simulate different clusters, scenarios or SLOs".to_owned());
         }
-        let delays = |report: &ClusterReport| report.conditions.as_ref().and_then(Record::delays);
-        if delays(&report) != delays(&all) {
-            return Err("the files were measured with different round trips or disks".to_owned());
+        let are_known = !report.settings.is_empty() && !all.settings.is_empty();
+        let [one, other] = [&all, &report].map(|report| {
+            let mut settings = report.conditions.as_ref().map(Record::settings).unwrap_or_default();
+            settings.extend(report.settings.clone().into_iter().filter(|_| are_known));
+            settings
+        });
+        if one != other {
+            return Err(format!(
+                "the files differ in {}",
+                identity::differing(&one, &other).join(", ")
+            ));
         }
         if let Some((all, own)) = all.conditions.as_mut().zip(report.conditions) {
             all.privileges.extend(own.privileges);
+            all.peer_warnings.extend(own.peer_warnings);
         }
         all.servers.extend(report.servers);
     }
     Ok(all)
+}
+
+/// The parameters in which the generators of one load may differ.
+const OF_A_GENERATOR: [&str; 12] = [
+    "clients",
+    "connections",
+    "threads",
+    "endpoints",
+    "rate",
+    "total",
+    "duration_seconds",
+    "warm_up_seconds",
+    "key_space",
+    "seed",
+    "no_prepare",
+    "compact_every_seconds",
+];
+
+/// A run's results by endpoint, also if it had only one.
+fn endpoints_of(run: &SavedRun) -> ByEndpoint {
+    let mut all = run.details.by_endpoint.clone();
+    let addresses = run.parameters.others.get("endpoints").and_then(Value::as_array);
+    if let (Some([Value::String(only)]), Some(histogram), []) =
+        (addresses.map(Vec::as_slice), &run.details.histogram, &all.0[..])
+    {
+        all.add(only, histogram, run.failed());
+    }
+    all
 }
 
 /// Adds up runs that several load generators made at the same time against one server.
@@ -122,6 +199,9 @@ pub(super) fn merge(runs: Vec<SavedRun>) -> Result<SavedRun, String> {
     let mut runs = runs.into_iter();
     let mut all = runs.next().expect("there is a run");
     let first = all.clone();
+    let mut by_endpoint = endpoints_of(&first);
+    // Request kinds are saved without histograms, so they cannot be added up.
+    all.parts.clear();
     let no_histogram = || "--merge needs histograms, which files of older versions lack".to_owned();
     let mut histogram = all.details.histogram.take().ok_or_else(no_histogram)?;
     for run in runs {
@@ -134,11 +214,18 @@ pub(super) fn merge(runs: Vec<SavedRun>) -> Result<SavedRun, String> {
                 load_title(&run)
             ));
         }
+        let [one, other] = [&first, &run].map(identity::of_run);
+        if let Some(name) =
+            identity::differing(&one, &other).iter().find(|name| !OF_A_GENERATOR.contains(name))
+        {
+            return Err(format!("--merge: the runs differ in {name}"));
+        }
         let apart = (run.began_unix_seconds - first.began_unix_seconds).abs();
         let unequal = (run.window_seconds - first.window_seconds).abs();
         if apart.max(unequal) > (first.window_seconds / 10.0).max(1.0) {
             return Err("--merge: the runs did not measure at the same time".to_owned());
         }
+        by_endpoint.merge(&endpoints_of(&run));
         histogram.add(&run.details.histogram.ok_or_else(no_histogram)?);
         all.parameters.clients += run.parameters.clients;
         all.parameters.rate =
@@ -160,6 +247,10 @@ pub(super) fn merge(runs: Vec<SavedRun>) -> Result<SavedRun, String> {
     }
     if all.failed() > 0 {
         all.details.warnings.insert(0, failure_warning(all.operations, all.failed(), all.unsent));
+    }
+    if by_endpoint.0.len() > 1 {
+        all.details.warnings.extend(by_endpoint.warnings());
+        all.details.by_endpoint = by_endpoint;
     }
     (all.latency, all.curve) = (histogram.latencies(), curve(&histogram.0));
     (all.details.histogram, all.details.label) = (Some(histogram), "merged".to_owned());

@@ -206,7 +206,23 @@ pub(crate) fn alarms(out: &mut String, texts: &[String]) {
 }
 
 pub(crate) fn cards(out: &mut String, cards: &[Card]) {
-    out.push_str("<div class=\"grid-cards wide\">");
+    grid(out, "wide", cards);
+}
+
+/// Cards below each other, each as wide as the page.
+pub(crate) fn full_cards(out: &mut String, cards: &[Card]) {
+    grid(out, "full", cards);
+}
+
+/// A part of the page that is closed until the reader opens it.
+pub(crate) fn folded(out: &mut String, title: &str, contents: impl FnOnce(&mut String)) {
+    let _ = write!(out, "<details><summary>{}</summary>", escape(title));
+    contents(out);
+    out.push_str("</details>\n");
+}
+
+fn grid(out: &mut String, class: &str, cards: &[Card]) {
+    let _ = write!(out, "<div class=\"grid-cards {class}\">");
     out.extend(cards.iter().map(|card| card.0.as_str()));
     out.push_str("</div>\n");
 }

@@ -2,6 +2,8 @@
 
 use serde::Serialize;
 use std::fs::File;
+use std::io::Write;
+use std::os::unix::fs::{MetadataExt, fchown};
 use std::path::{Path, PathBuf};
 
 fn failure(path: &Path, error: &dyn std::fmt::Display) -> String {
@@ -35,4 +37,23 @@ pub(crate) fn write_json(path: &Option<PathBuf>, value: &impl Serialize) -> Resu
     let Some(target) = path else { return Ok(()) };
     let json = serde_json::to_string_pretty(value).map_err(|error| failure(target, &error))?;
     write(path, || json)
+}
+
+/// Saves the results so far, so that they outlast a failure or a kill. A pipe or a device is left
+/// for the final write, because it cannot be rewritten.
+pub(crate) fn checkpoint(path: &Option<PathBuf>, value: &impl Serialize) -> Result<(), String> {
+    let is_plain = |path: &&Path| path.symlink_metadata().map_or(true, |found| found.is_file());
+    let Some(target) = path.as_deref().filter(is_plain) else { return Ok(()) };
+    let replace = || -> std::io::Result<()> {
+        let old = target.metadata()?;
+        let mut file = tempfile::NamedTempFile::new_in(target.parent().unwrap_or(target))?;
+        file.write_all(&serde_json::to_vec_pretty(value)?)?;
+        file.as_file().set_permissions(old.permissions())?;
+        fchown(&file, Some(old.uid()), Some(old.gid()))?;
+        // The kernel would otherwise write it back during the next run.
+        file.as_file().sync_all()?;
+        Ok(file.persist(target).map(drop)?)
+    };
+    // A new file, or one that cannot be replaced atomically, is written in place.
+    replace().or_else(|_| write_json(path, value))
 }

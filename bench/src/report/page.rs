@@ -2,13 +2,16 @@
 
 use super::html::{self, Cell};
 use super::latency::{self, Subject};
-use super::rates;
+use super::{differences, rates};
 use crate::compare::comparison::{PeerInfo, Unit, distinct};
 use crate::conditions::{Record, floor};
 use crate::result::curve::curve;
+use crate::result::figures::Latencies;
+use crate::result::identity::{self, Settings};
 use crate::result::saved::SavedRun;
 use crate::result::summary::{grouped, printable};
 use crate::result::warnings::failure_warning;
+use crate::tail;
 
 const COLUMNS: [&str; 11] = [
     "Run",
@@ -29,8 +32,8 @@ pub(crate) fn distinct_labels(runs: &[SavedRun]) -> Vec<&str> {
     distinct(runs.iter().map(|run| run.details.label.as_str()))
 }
 
-/// Names a run's load. Only runs with the same load and the same delays are compared.
-pub(super) fn load_title(run: &SavedRun) -> String {
+/// Names a run's load. Other parameters can differ between runs of one name.
+pub(crate) fn load_title(run: &SavedRun) -> String {
     let parameters = &run.parameters;
     let pace = parameters
         .rate
@@ -49,13 +52,75 @@ fn records(runs: &[SavedRun]) -> Vec<&Record> {
     distinct(runs.iter().filter_map(|run| run.details.conditions.as_ref()))
 }
 
-/// The runs by load.
+/// The runs whose parameters are all equal, under a title that tells them from the others.
 pub(super) fn by_load(runs: &[SavedRun]) -> Vec<(String, Vec<&SavedRun>)> {
-    let group = |title: String| {
-        let runs = runs.iter().filter(|run| load_title(run) == title).collect();
-        (title, runs)
+    grouped_by(runs.iter(), |run| {
+        let phase = run.details.phase.as_ref().map(|phase| format!("{}, ", phase.name));
+        (phase.unwrap_or_default() + &load_title(run), identity::of_run(run))
+    })
+}
+
+/// Groups runs by a title and settings. Equal titles get the settings in which they differ.
+pub(crate) fn grouped_by<'a>(
+    runs: impl Iterator<Item = &'a SavedRun>,
+    key: impl Fn(&SavedRun) -> (String, Settings),
+) -> Vec<(String, Vec<&'a SavedRun>)> {
+    let keyed: Vec<_> = runs.map(|run| (key(run), run)).collect();
+    let keys = distinct(keyed.iter().map(|(key, _)| key));
+    let group = |&key: &&(String, Settings)| {
+        let (title, own) = key;
+        let namesakes = keys.iter().filter(|(other, _)| other == title);
+        let names = distinct(namesakes.flat_map(|(_, other)| identity::differing(own, other)));
+        let value = |name: &&str| {
+            format!("{name} {}", own.get(*name).map_or("default".to_owned(), ToString::to_string))
+        };
+        let title = match names.iter().map(value).collect::<Vec<_>>().join(", ") {
+            values if values.is_empty() => title.clone(),
+            values => format!("{title}; differs in {values}"),
+        };
+        (title, keyed.iter().filter(|(other, _)| other == key).map(|(_, run)| *run).collect())
     };
-    distinct(runs.iter().map(load_title)).into_iter().map(group).collect()
+    keys.iter().map(group).collect()
+}
+
+const BREAKDOWN: [&str; 7] =
+    ["Endpoint or request", "Completed", "Failed", "p50", "p99", "p99.9", "max"];
+
+/// A row for each endpoint of a run, and for each kind of request that has its own latency.
+fn breakdown(run: &SavedRun) -> Vec<Vec<Cell>> {
+    let row =
+        |name: &str, completed: u64, failed: Option<u64>, latency: Latencies| {
+            let title = format!("{}, {name}", run.name());
+            let mut cells = html::row(&title, [grouped(completed as f64, 0)]);
+            cells.push(failed.map_or(Cell::plain("–"), |count| {
+                Cell::bad_if(count > 0, grouped(count as f64, 0))
+            }));
+            cells.extend(latency.headline().map(|time| match completed {
+                0 => Cell::plain("–"),
+                _ => Cell::plain(Unit::Microseconds.format(time)),
+            }));
+            cells
+        };
+    let endpoints = run.details.by_endpoint.0.iter();
+    let endpoints =
+        endpoints.map(|one| row(&one.endpoint, one.operations, Some(one.failed), one.latency));
+    let parts = run.parts.iter().filter(|(_, part)| part.latency != run.latency);
+    endpoints
+        .chain(parts.map(|(name, part)| row(name, part.requests, None, part.latency)))
+        .collect()
+}
+
+/// The table of the endpoints and the kinds of requests of these runs, if they have any.
+pub(crate) fn breakdown_table(out: &mut String, runs: &[&SavedRun]) {
+    let mut rows = runs.iter().flat_map(|run| breakdown(run)).peekable();
+    if rows.peek().is_some() {
+        html::table(out, &BREAKDOWN, rows);
+    }
+}
+
+/// The same table for a terminal.
+pub(crate) fn breakdown_lines(runs: &[&SavedRun]) -> Vec<String> {
+    html::text_table(&BREAKDOWN, runs.iter().flat_map(|run| breakdown(run)))
 }
 
 fn cells(run: &SavedRun) -> Vec<Cell> {
@@ -87,11 +152,7 @@ pub(crate) fn warnings(run: &SavedRun) -> Vec<String> {
     }
     let errors =
         run.errors.iter().map(|(kind, count)| format!("{} x {kind}", grouped(*count as f64, 0)));
-    warnings
-        .into_iter()
-        .chain(errors)
-        .map(|text| format!("{}: {text}", run.details.label))
-        .collect()
+    warnings.into_iter().chain(errors).map(|text| format!("{}: {text}", run.name())).collect()
 }
 
 /// The tables for a terminal.
@@ -100,10 +161,12 @@ pub(super) fn text(runs: &[SavedRun]) -> String {
     for (title, runs) in by_load(runs) {
         lines.push(title);
         lines.extend(html::text_table(&COLUMNS, runs.iter().map(|run| cells(run))));
+        lines.extend(breakdown_lines(&runs));
         lines.extend(
             runs.iter().flat_map(|run| warnings(run)).map(|text| format!("  warning: {text}")),
         );
     }
+    lines.extend(differences::lines(runs));
     lines.extend(records(runs).into_iter().flat_map(Record::lines));
     lines.iter().map(|line| printable(line) + "\n").collect::<String>() + &rates::text(runs)
 }
@@ -118,18 +181,27 @@ pub(crate) fn page(runs: &[SavedRun], violations: &[String]) -> String {
     };
     let peer = |label: &&str| {
         let command = machine_of(label).map(|machine| machine.command.clone()).unwrap_or_default();
-        PeerInfo { name: (*label).to_owned(), version: String::new(), command }
+        let own = runs.iter().filter(|run| run.details.label == *label);
+        let version =
+            distinct(own.filter_map(|run| run.details.server_version.as_deref())).join(", ");
+        PeerInfo { name: (*label).to_owned(), version, command }
     };
     let peers: Vec<_> = labels.iter().map(peer).collect();
     let machine = labels.iter().find_map(|label| machine_of(label)).cloned().unwrap_or_default();
     let mut out = html::head(&labels.join(" and "), &machine, &peers);
     records(runs).into_iter().for_each(|record| html::conditions(&mut out, Some(record)));
     html::alarms(&mut out, violations);
+    tail::page::sections(&mut out, runs);
+    differences::sections(&mut out, runs);
     rates::sections(&mut out, runs);
     for (title, runs) in by_load(runs) {
+        if runs[0].details.phase.is_some() {
+            continue;
+        }
         html::heading(&mut out, &title);
         html::alarms(&mut out, &runs.iter().flat_map(|run| warnings(run)).collect::<Vec<_>>());
         html::table(&mut out, &COLUMNS, runs.iter().map(|run| cells(run)));
+        breakdown_table(&mut out, &runs);
         for run in &runs {
             let Some(reason) = &run.details.costs.server_unknown else { continue };
             html::paragraph(

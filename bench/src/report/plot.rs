@@ -9,9 +9,11 @@ use std::fmt::Write;
 pub(super) const WIDTH: f64 = 440.0;
 const HEIGHT: f64 = 290.0;
 const LEFT: f64 = 58.0;
-const RIGHT: f64 = WIDTH - 20.0;
+/// The width and height of a chart across the whole page.
+const FULL_SIZE: (f64, f64) = (1000.0, 220.0);
 const TOP: f64 = 12.0;
-const BOTTOM: f64 = HEIGHT - 42.0;
+const RIGHT_MARGIN: f64 = 20.0;
+const BOTTOM_MARGIN: f64 = 42.0;
 /// The width of a character of a label, with its share of the gap to the next label.
 const CHARACTER_WIDTH: f64 = 8.0;
 /// Space for the maximum after the last percentile, as a fraction of the axis.
@@ -207,11 +209,13 @@ pub(crate) struct Plot {
     pub(crate) limit: Option<f64>,
     /// Labelled vertical lines.
     pub(crate) marks: Vec<(f64, String)>,
+    /// The end and the name of each part of the horizontal axis. With any, the chart is page-wide.
+    pub(crate) phases: Vec<(f64, String)>,
 }
 
 impl Plot {
     pub(crate) fn new(x: Axis, y: Axis, series: Vec<Series>) -> Self {
-        Self { x, y, series, limit: None, marks: Vec::new() }
+        Self { x, y, series, limit: None, marks: Vec::new(), phases: Vec::new() }
     }
 
     pub(crate) fn card(&self, title: &str, hint: &str) -> Card {
@@ -231,40 +235,50 @@ impl Plot {
         }
         let marks = || self.marks.iter().filter(|(at, _)| self.x.can_show(*at));
         let limit = self.limit.filter(|limit| self.y.can_show(*limit));
-        let x_extent = self.x.fit(points().map(|(x, _)| *x).chain(marks().map(|(at, _)| *at)));
+        let mut x_extent = self.x.fit(points().map(|(x, _)| *x).chain(marks().map(|(at, _)| *at)));
         let y_extent = self.y.fit(points().map(|(_, y)| *y).chain(limit));
-        let x = |value| LEFT + x_extent.fraction(value) * (RIGHT - LEFT);
-        let y = |value| BOTTOM - y_extent.fraction(value) * (BOTTOM - TOP);
+        let (width, height) = if self.phases.is_empty() { (WIDTH, HEIGHT) } else { FULL_SIZE };
+        let (right, bottom) = (width - RIGHT_MARGIN, height - BOTTOM_MARGIN);
+        if let Some((end, _)) = self.phases.last() {
+            x_extent.ends[1] = *end;
+            x_extent.ticks =
+                [0.0].into_iter().chain(self.phases.iter().map(|(end, _)| *end)).collect();
+        }
+        let x = |value| LEFT + x_extent.fraction(value) * (right - LEFT);
+        let y = |value| bottom - y_extent.fraction(value) * (bottom - TOP);
         let mut out = format!(
-            "<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"{}\">",
+            "<svg viewBox=\"0 0 {width} {height}\" role=\"img\" aria-label=\"{}\">",
             escape(title)
         );
         for &tick in &y_extent.ticks {
-            line(&mut out, "grid", [LEFT, y(tick), RIGHT, y(tick)]);
+            line(&mut out, "grid", [LEFT, y(tick), right, y(tick)]);
             label(&mut out, "tick end", (LEFT - 6.0, y(tick) + 4.0), &(self.y.format)(tick));
         }
         let mut labelled_up_to = f64::NEG_INFINITY;
         for &tick in &x_extent.ticks {
-            line(&mut out, "grid", [x(tick), TOP, x(tick), BOTTOM]);
+            line(&mut out, "grid", [x(tick), TOP, x(tick), bottom]);
             let text = (self.x.format)(tick);
             let half_width = text.chars().count() as f64 * CHARACTER_WIDTH / 2.0;
             if x(tick) - half_width >= labelled_up_to {
                 labelled_up_to = x(tick) + half_width;
-                label(&mut out, "tick middle", (x(tick), BOTTOM + 17.0), &text);
+                label(&mut out, "tick middle", (x(tick), bottom + 17.0), &text);
             }
         }
-        label(&mut out, "axis middle", (f64::midpoint(LEFT, RIGHT), HEIGHT - 6.0), self.x.title);
+        label(&mut out, "axis middle", (f64::midpoint(LEFT, right), height - 6.0), self.x.title);
+        for (start, (end, name)) in x_extent.ticks.iter().zip(&self.phases) {
+            label(&mut out, "tick middle", (x(start.midpoint(*end)), TOP - 5.0), name);
+        }
         if let Some(limit) = limit {
-            line(&mut out, "mark", [LEFT, y(limit), RIGHT, y(limit)]);
+            line(&mut out, "mark", [LEFT, y(limit), right, y(limit)]);
             label(&mut out, "note", (LEFT + 4.0, y(limit) + 13.0), "limit");
         }
         for series in &self.series {
             self.draw(&mut out, series, |(at_x, at_y)| (x(at_x), y(at_y)));
         }
         for (row, (at, text)) in marks().enumerate() {
-            line(&mut out, "mark", [x(*at), TOP, x(*at), BOTTOM]);
+            line(&mut out, "mark", [x(*at), TOP, x(*at), bottom]);
             let (class, offset) =
-                if x(*at) > WIDTH * 0.55 { ("note end", -4.0) } else { ("note", 4.0) };
+                if x(*at) > width * 0.55 { ("note end", -4.0) } else { ("note", 4.0) };
             label(&mut out, class, (x(*at) + offset, TOP + 12.0 + 14.0 * row as f64), text);
         }
         out + "</svg>"
@@ -358,8 +372,9 @@ mod tests {
                 .collect();
         assert_eq!(coordinates.len(), 6);
         assert!(coordinates.is_sorted_by(|a, b| a.0 < b.0 && a.1 > b.1), "{coordinates:?}");
-        let is_inside =
-            |(x, y): &(f64, f64)| (LEFT..=RIGHT).contains(x) && (TOP..=BOTTOM).contains(y);
+        let is_inside = |(x, y): &(f64, f64)| {
+            (LEFT..=WIDTH - RIGHT_MARGIN).contains(x) && (TOP..=HEIGHT - BOTTOM_MARGIN).contains(y)
+        };
         assert!(coordinates.iter().all(is_inside), "{coordinates:?}");
         assert!(svg.contains(">99.9<") && svg.contains(">max<") && !svg.contains("NaN"), "{svg}");
     }

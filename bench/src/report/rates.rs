@@ -1,10 +1,11 @@
 //! Latency against the offered rate, and the knee of that curve.
 
 use super::html;
-use super::page::distinct_labels;
+use super::page::{distinct_labels, grouped_by};
 use super::plot::{Axis, Plot, Series};
 use crate::compare::comparison::distinct;
 use crate::compare::statistics::Spread;
+use crate::result::identity;
 use crate::result::saved::SavedRun;
 use crate::result::summary::{grouped, printable};
 
@@ -20,8 +21,8 @@ struct Step {
 }
 
 /// The steps of one server under one load, by rising rate.
-fn steps(runs: &[SavedRun], label: &str, load: (&str, usize)) -> Vec<Step> {
-    let own = || runs.iter().filter(|run| run.details.label == label && load_of(run) == load);
+fn steps(runs: &[&SavedRun], label: &str) -> Vec<Step> {
+    let own = || runs.iter().copied().filter(|run| run.details.label == label);
     let mut rates = distinct(own().filter_map(|run| run.parameters.rate));
     rates.sort_by(f64::total_cmp);
     let step = |rate| {
@@ -34,8 +35,11 @@ fn steps(runs: &[SavedRun], label: &str, load: (&str, usize)) -> Vec<Step> {
     rates.into_iter().map(step).collect()
 }
 
-fn load_of(run: &SavedRun) -> (&str, usize) {
-    (&run.parameters.workload, run.parameters.clients)
+/// A run's workload, and all its parameters but the rate and the length that goes with it.
+fn load_of(run: &SavedRun) -> (String, identity::Settings) {
+    let mut settings = identity::of_run(run);
+    settings.retain(|name, _| !["rate", "total"].contains(&name.as_str()));
+    (run.parameters.workload.clone(), settings)
 }
 
 /// The number of steps before requests fail or the p99 turns up.
@@ -58,15 +62,18 @@ fn finding(label: &str, steps: &[Step]) -> String {
 }
 
 /// Each load that ran at several rates, with each server's colour, name and steps.
-type Sweep<'a> = ((&'a str, usize), Vec<(usize, &'a str, Vec<Step>)>);
+type Sweep<'a> = ((String, usize), Vec<(usize, &'a str, Vec<Step>)>);
 
 fn sweeps(runs: &[SavedRun]) -> Vec<Sweep<'_>> {
-    let sweep = |load| {
+    let sweep = |(load, own): (String, Vec<&SavedRun>)| {
         let labels = distinct_labels(runs).into_iter().enumerate();
-        let servers = labels.map(|(colour, label)| (colour, label, steps(runs, label, load)));
-        (load, servers.filter(|(.., steps)| steps.len() > 1).collect::<Vec<_>>())
+        let servers = labels.map(|(colour, label)| (colour, label, steps(&own, label)));
+        (
+            (load, own[0].parameters.clients),
+            servers.filter(|(.., steps)| steps.len() > 1).collect::<Vec<_>>(),
+        )
     };
-    let sweeps = distinct(runs.iter().map(load_of)).into_iter().map(sweep);
+    let sweeps = grouped_by(runs.iter(), load_of).into_iter().map(sweep);
     sweeps.filter(|(_, servers)| !servers.is_empty()).collect()
 }
 

@@ -1,10 +1,12 @@
 //! Limits on saved results, for CI.
 
-use super::page::{by_load, distinct_labels};
+use super::differences::{self, CPU, Figure, P99, Pair, THROUGHPUT};
+use super::page::by_load;
 use crate::cli::parse_duration;
 use crate::cluster::result::ClusterReport;
-use crate::compare::comparison::Unit;
-use crate::compare::statistics::Spread;
+use crate::result::identity;
+
+use crate::compare::statistics::{Ratio, Spread};
 use crate::result::saved::SavedRun;
 use clap::Args;
 use std::time::Duration;
@@ -24,42 +26,55 @@ pub(crate) struct Thresholds {
     /// At most this many requests of a run may fail [default with any other threshold: 0].
     #[arg(long, value_name = "COUNT")]
     max_errors: Option<u64>,
-    /// Throughput, p99, CPU time per operation and the largest cluster may be worse than in the
-    /// first file (or of the first server) by at most this many percent.
+    /// Throughput, p99, CPU time per operation and the largest cluster may be worse by at most this
+    /// many percent than those of the same server in the first file, or of a single file's first server.
     #[arg(long, value_name = "PERCENT")]
-    max_regression: Option<u32>,
+    pub(super) max_regression: Option<u32>,
     /// Every server of a `cluster` result must hold the SLOs with at least this many nodes.
     #[arg(long, value_name = "NODES")]
     min_nodes: Option<u64>,
 }
 
-struct Figure {
-    name: &'static str,
-    unit: Unit,
-    more_is_better: bool,
-    read: fn(&SavedRun) -> Option<f64>,
+const FIGURES: [Figure; 3] = [P99, THROUGHPUT, CPU];
+
+/// The outcome of a check.
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) violations: Vec<String>,
+    /// Why parts of `--max-regression` have no verdict.
+    pub(super) unchecked: Vec<String>,
 }
 
-const FIGURES: [Figure; 3] = [
-    Figure {
-        name: "p99",
-        unit: Unit::Microseconds,
-        more_is_better: false,
-        read: |run| (run.operations > 0).then_some(run.latency.p99_us),
-    },
-    Figure {
-        name: "throughput",
-        unit: Unit::PerSecond,
-        more_is_better: true,
-        read: |run| Some(run.operations_per_second),
-    },
-    Figure {
-        name: "CPU per operation",
-        unit: Unit::Microseconds,
-        more_is_better: false,
-        read: |run| Some(run.details.costs.server.as_ref()?.cpu_us_per_operation),
-    },
-];
+impl Findings {
+    pub(super) fn lines(&self) -> Vec<String> {
+        let missed = self.violations.iter().map(|text| format!("MISSED: {text}"));
+        missed.chain(self.unchecked.iter().map(|text| format!("NO VERDICT: {text}"))).collect()
+    }
+
+    /// Compares the medians of a figure. `allowed` is a fraction.
+    fn compare(&mut self, pair: &Pair<'_>, figure: &Figure, allowed: f64) {
+        let subject = format!("{}, {}", pair.runs[0].details.label, pair.load);
+        let [values, base_values] = pair.values(figure);
+        let ratio = Ratio::of(&values, &base_values);
+        let (value, base) = match (Spread::of(values), Spread::of(base_values)) {
+            (Some(value), Some(base)) => (value, base),
+            (None, None) => return,
+            _ => {
+                return self
+                    .unchecked
+                    .push(format!("{subject}: {} is known on only one side", figure.name));
+            }
+        };
+        let limit = base.median * if figure.more_is_better { 1.0 - allowed } else { 1.0 + allowed };
+        let Some(violation) = figure.violation(Some(value.median), limit) else { return };
+        match ratio.and_then(|ratio| ratio.is_beyond_noise()).unwrap_or(!value.overlaps(&base)) {
+            true => self.violations.push(format!("{subject}: {violation}")),
+            false => self.unchecked.push(format!(
+                "{subject}: {violation}, but that is within the noise; measure more rounds"
+            )),
+        }
+    }
+}
 
 impl Figure {
     fn violation(&self, value: Option<f64>, limit: f64) -> Option<String> {
@@ -71,8 +86,8 @@ impl Figure {
 }
 
 impl Thresholds {
-    /// The violations. Fails if a threshold does not apply to these runs.
-    pub(super) fn check_runs(&self, runs: &[SavedRun]) -> Result<Vec<String>, String> {
+    /// Fails if a threshold does not apply to these runs.
+    pub(super) fn check_runs(&self, runs: &[SavedRun]) -> Result<Findings, String> {
         if self.min_nodes.is_some() {
             return Err("--min-nodes applies only to results of `cluster`".to_owned());
         }
@@ -83,8 +98,7 @@ impl Thresholds {
             self.max_cpu_per_operation.map(microseconds),
         ];
         let max_errors = self.max_errors.or((*self != Self::default()).then_some(0));
-        let (mut violations, mut comparisons) = (Vec::new(), 0);
-        let labels = distinct_labels(runs);
+        let mut violations = Vec::new();
         for (load, runs) in by_load(runs) {
             let mut violated =
                 |label: &str, text: String| violations.push(format!("{label}, {load}: {text}"));
@@ -99,39 +113,28 @@ impl Thresholds {
                 });
                 limited.chain(failed).for_each(|text| violated(&run.details.label, text));
             }
-            let Some(allowed) = self.max_regression.map(|percent| f64::from(percent) / 100.0)
-            else {
-                continue;
-            };
-            for (label, figure) in labels[1..]
-                .iter()
-                .flat_map(|label| FIGURES.iter().map(move |figure| (label, figure)))
-            {
-                let median = |label: &str| {
-                    let rounds = runs.iter().filter(|run| run.details.label == label);
-                    Some(Spread::of(rounds.filter_map(|run| (figure.read)(run)))?.median)
-                };
-                let Some((base, value)) = median(labels[0]).zip(median(label)) else { continue };
-                let limit =
-                    base * if figure.more_is_better { 1.0 - allowed } else { 1.0 + allowed };
-                comparisons += 1;
-                figure
-                    .violation(Some(value), limit)
-                    .into_iter()
-                    .for_each(|text| violated(label, text));
+        }
+        let mut findings = Findings { violations, unchecked: Vec::new() };
+        let Some(percent) = self.max_regression else { return Ok(findings) };
+        let pairs = differences::pairs(runs);
+        if !pairs.iter().any(Result::is_ok) {
+            findings
+                .unchecked
+                .push("nothing to compare: no other run has the first one's load".to_owned());
+        }
+        for pair in pairs {
+            match pair {
+                Ok(pair) => FIGURES
+                    .iter()
+                    .for_each(|figure| findings.compare(&pair, figure, f64::from(percent) / 100.0)),
+                Err(reason) => findings.unchecked.push(reason),
             }
         }
-        if self.max_regression.is_some() && comparisons == 0 {
-            return Err(
-                "--max-regression has nothing to compare: no other run has the first one's load"
-                    .to_owned(),
-            );
-        }
-        Ok(violations)
+        Ok(findings)
     }
 
-    /// The violations. Fails if a threshold does not apply to this report.
-    pub(super) fn check_cluster(&self, report: &ClusterReport) -> Result<Vec<String>, String> {
+    /// Fails if a threshold does not apply to this report.
+    pub(super) fn check_cluster(&self, report: &ClusterReport) -> Result<Findings, String> {
         if (Self { min_nodes: None, max_regression: None, ..self.clone() }) != Self::default() {
             return Err(
                 "results of `cluster` take only --min-nodes and --max-regression".to_owned()
@@ -145,17 +148,26 @@ impl Thresholds {
         if self.max_regression.is_some() && held.len() < 2 {
             return Err("--max-regression needs two servers or files".to_owned());
         }
-        let relative =
-            self.max_regression.map(|percent| held[0] as f64 * (1.0 - f64::from(percent) / 100.0));
-        let least = relative.unwrap_or(0.0).max(self.min_nodes.unwrap_or(0) as f64);
-        let short = report.servers.iter().zip(held).filter(|(_, nodes)| (*nodes as f64) < least);
-        Ok(short
-            .map(|(server, nodes)| {
-                format!(
-                    "{} held the SLOs with {nodes} nodes, and the threshold is {least:.0}",
-                    server.peer.name
-                )
-            })
-            .collect())
+        let mut findings = Findings::default();
+        let mut least = vec![self.min_nodes.unwrap_or(0) as f64; held.len()];
+        if let Some(percent) = self.max_regression {
+            let origins: Vec<_> = report.servers.iter().map(|server| &server.origin).collect();
+            for pair in identity::pairs(&origins) {
+                match pair {
+                    Ok([base, own]) => {
+                        least[own] =
+                            least[own].max(held[base] as f64 * (1.0 - f64::from(percent) / 100.0))
+                    }
+                    Err(reason) => findings.unchecked.push(reason),
+                }
+            }
+        }
+        for ((server, nodes), least) in report.servers.iter().zip(held).zip(least) {
+            let name = &server.peer.name;
+            findings.violations.extend(((nodes as f64) < least).then(|| {
+                format!("{name} held the SLOs with {nodes} nodes, and the threshold is {least:.0}")
+            }));
+        }
+        Ok(findings)
     }
 }

@@ -106,6 +106,11 @@ impl CostMeter {
         resident
     }
 
+    /// The CPU time of the local processes up to their latest samples.
+    pub(crate) fn cpu(&self) -> Duration {
+        self.processes.values().map(|[first, last]| last.cpu.saturating_sub(first.cpu)).sum()
+    }
+
     /// Adds processes that were started within the window.
     pub(crate) fn add_processes(&mut self, pids: &[u32]) {
         for pid in pids {
@@ -115,8 +120,7 @@ impl CostMeter {
 
     pub(crate) fn end(mut self) -> EndedWindow {
         let resident = self.sample();
-        let cpu =
-            self.processes.values().map(|[first, last]| last.cpu.saturating_sub(first.cpu)).sum();
+        let cpu = self.cpu();
         let written = |[first, last]: &[proc::Sample; 2]| {
             last.written_bytes.saturating_sub(first.written_bytes)
         };
@@ -199,18 +203,20 @@ impl Costs {
             self.loader_resident_peak_bytes.max(other.loader_resident_peak_bytes);
     }
 
+    pub(crate) fn other_processes_warning(&self) -> Option<String> {
+        let others = self.other_cores.filter(|cores| *cores > crate::limits::OTHER_CORES_MAX)?;
+        Some(format!(
+            "other processes kept {others:.1} of this machine's {} cores busy",
+            self.machine_cores
+        ))
+    }
+
     /// Warnings about a machine that the servers had to share.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let (Some(server), Some(others)) = (&self.server, self.other_cores) else {
+        let (Some(server), Some(_)) = (&self.server, self.other_cores) else {
             return Vec::new();
         };
-        let mut warnings = Vec::new();
-        if others > crate::limits::OTHER_CORES_MAX {
-            warnings.push(format!(
-                "other processes kept {others:.1} of this machine's {} cores busy",
-                self.machine_cores
-            ));
-        }
+        let mut warnings = Vec::from_iter(self.other_processes_warning());
         let busy = server.cpu_cores + self.loader_cores + self.conditions_cores;
         let busy = busy / self.machine_cores as f64;
         if busy > crate::limits::SATURATED && self.conditions_cores > crate::limits::OTHER_CORES_MAX

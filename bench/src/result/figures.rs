@@ -35,6 +35,11 @@ pub struct Latencies {
 }
 
 impl Latencies {
+    /// p50, p99, p99.9 and the maximum.
+    pub(crate) fn headline(&self) -> [f64; 4] {
+        [self.p50_us, self.p99_us, self.p999_us, self.max_us]
+    }
+
     /// Reads a histogram of nanoseconds.
     #[must_use]
     pub fn of(histogram: &Histogram<u64>) -> Self {
@@ -128,7 +133,7 @@ impl Parameters {
 }
 
 /// Requests of one kind.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 pub struct Part {
     /// The number of completed requests.
     pub requests: u64,

@@ -48,6 +48,12 @@ impl<W: Write> HdrLog<W> {
         self.keep_error(written);
     }
 
+    /// Appends lines that begin with `#`.
+    pub(crate) fn comments(&mut self, lines: &str) {
+        let written = self.out.write_all(lines.as_bytes());
+        self.keep_error(written);
+    }
+
     fn keep_error(&mut self, result: io::Result<()>) {
         if let Err(error) = result {
             self.failed.get_or_insert(error);

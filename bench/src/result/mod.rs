@@ -3,9 +3,11 @@
 
 pub(crate) mod cost;
 pub mod curve;
+pub(crate) mod endpoints;
 pub mod figures;
 pub mod hdr_log;
 pub(crate) mod histogram;
+pub(crate) mod identity;
 pub mod percentiles;
 pub(crate) mod perfdash;
 pub(crate) mod roles;

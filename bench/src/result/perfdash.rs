@@ -1,6 +1,7 @@
 //! Results in the format that Kubernetes' perfdash reads, with the labels and buckets that
 //! clusterloader2 gives its own measurements.
 
+use super::endpoints::ByEndpoint;
 use super::figures::Latencies;
 use super::saved::SavedRun;
 use serde::Serialize;
@@ -48,6 +49,16 @@ impl PerfData {
         self.items.push(DataItem { data, unit: "ms", labels });
     }
 
+    /// Adds the latency and the failures at each endpoint.
+    pub(crate) fn endpoints(&mut self, labels: &Labels, endpoints: &ByEndpoint) {
+        for one in &endpoints.0 {
+            let mut labels = labels.clone();
+            labels.insert("Endpoint", one.endpoint.clone());
+            self.latency(&labels, "endpoint_latency", &one.latency, one.operations);
+            self.value(&labels, "endpoint_failed", one.failed as f64, "count");
+        }
+    }
+
     /// Adds a single figure.
     pub(crate) fn value(&mut self, labels: &Labels, metric: &str, value: f64, unit: &'static str) {
         let mut labels = labels.clone();
@@ -66,6 +77,7 @@ pub(crate) fn of_runs(runs: &[SavedRun]) -> PerfData {
             ("Clients", run.parameters.clients.to_string()),
         ]);
         labels.extend(run.parameters.rate.map(|rate| ("Rate", rate.to_string())));
+        labels.extend(run.details.phase.as_ref().map(|phase| ("Phase", phase.name.to_string())));
         let round = rounds.entry(labels.clone()).and_modify(|round| *round += 1).or_insert(1);
         labels.insert("Round", round.to_string());
         all.latency(&labels, "latency", &run.latency, run.operations);
@@ -75,6 +87,7 @@ pub(crate) fn of_runs(runs: &[SavedRun]) -> PerfData {
             all.value(&labels, "cpu_per_operation", cost.cpu_us_per_operation, "us");
             all.value(&labels, "memory", cost.resident_bytes / f64::from(1 << 20), "MiB");
         }
+        all.endpoints(&labels, &run.details.by_endpoint);
     }
     all
 }

@@ -1,6 +1,7 @@
 //! Latency at a cluster's leader and at its followers. The overall median of a closed loop can be
 //! the leader's alone, because faster clients send more requests.
 
+use super::endpoints::ByEndpoint;
 use super::figures::Latencies;
 use super::histogram::SavedHistogram;
 use super::summary::microseconds;
@@ -21,12 +22,17 @@ pub(crate) struct RoleResult {
 }
 
 impl ByRole {
-    pub(crate) fn of(leader: &SavedHistogram, followers: &SavedHistogram) -> Self {
+    pub(crate) fn of(endpoints: &ByEndpoint, leader_address: &str) -> Self {
+        let (mut leader, mut followers) = (SavedHistogram::default(), SavedHistogram::default());
+        for one in &endpoints.0 {
+            let role = if one.endpoint == leader_address { &mut leader } else { &mut followers };
+            role.add(&one.histogram);
+        }
         let result = |all: &SavedHistogram| {
             let operations = all.0.len();
             (operations > 0).then(|| RoleResult { operations, latency: all.latencies() })
         };
-        Self { leader: result(leader), followers: result(followers) }
+        Self { leader: result(&leader), followers: result(&followers) }
     }
 
     /// For the end of a progress line.

@@ -2,15 +2,20 @@
 
 use super::cost::{CostMeter, CostSource, Costs, EndedWindow};
 use super::curve::Point;
-use super::figures::{Figures, Latencies};
+use super::endpoints::ByEndpoint;
+use super::figures::{Figures, Latencies, Part};
 use super::histogram::SavedHistogram;
+use super::identity::{Origin, Settings};
 use super::roles::ByRole;
 use super::warnings::warnings;
 use crate::compare::machine::MachineInfo;
+use crate::compare::server::Logs;
 use crate::conditions::Record;
+use crate::load::grpc::Endpoint;
 use crate::load::job::Job;
 use crate::load::recorder::Metrics;
 use crate::load::run::{Finished, Observer};
+use crate::tail::trace::PhaseDetails;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -46,6 +51,20 @@ impl TimePoint {
 pub(crate) struct Details {
     /// The run's name in reports.
     pub(crate) label: String,
+    /// Set by whoever reads or combines results.
+    #[serde(skip)]
+    pub(crate) origin: Origin,
+    /// From `--version` of a started server, or `/version` of a running one.
+    pub(crate) server_version: Option<String>,
+    /// Known if the benchmark started the server.
+    #[serde(skip_serializing_if = "Logs::is_empty")]
+    pub(crate) logs: Logs,
+    /// The parameters beyond `asked` that do not have their default.
+    pub(crate) settings: Settings,
+    pub(crate) by_endpoint: ByEndpoint,
+    /// Present if the run is a phase of a scenario.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) phase: Option<PhaseDetails>,
     pub(crate) machine: Option<MachineInfo>,
     /// Known if the benchmark started the server.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -75,7 +94,7 @@ pub(crate) struct RunResult {
     pub(crate) details: Details,
 }
 
-/// The parameters that reports use.
+/// The parameters of a run, as reports read them.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 pub(crate) struct SavedParameters {
     pub(crate) workload: String,
@@ -83,6 +102,8 @@ pub(crate) struct SavedParameters {
     pub(crate) rate: Option<f64>,
     pub(crate) key_space: u64,
     pub(crate) value_size_bytes: usize,
+    #[serde(flatten)]
+    pub(crate) others: Settings,
 }
 
 /// A [`RunResult`] as reports read it.
@@ -96,6 +117,8 @@ pub(crate) struct SavedRun {
     pub(crate) operations_per_second: f64,
     pub(crate) latency: Latencies,
     pub(crate) curve: Vec<Point>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) parts: BTreeMap<String, Part>,
     pub(crate) errors: BTreeMap<String, u64>,
     pub(crate) unsent: u64,
     #[serde(flatten)]
@@ -111,6 +134,20 @@ impl SavedRun {
         self
     }
 
+    /// Whether a member was restarted, which breaks the requests that it has in flight.
+    pub(crate) fn expects_failures(&self) -> bool {
+        self.details.phase.as_ref().is_some_and(|phase| phase.name.restarts())
+    }
+
+    /// The label, and the phase if there is one.
+    pub(crate) fn name(&self) -> String {
+        let label = &self.details.label;
+        self.details
+            .phase
+            .as_ref()
+            .map_or(label.clone(), |phase| format!("{label}, {}", phase.name))
+    }
+
     pub(crate) fn failed(&self) -> u64 {
         self.errors.values().fold(0, |sum, count| sum.saturating_add(*count))
     }
@@ -120,13 +157,9 @@ impl RunResult {
     pub(crate) fn saved(&self) -> SavedRun {
         let (figures, parameters) = (&self.figures, &self.figures.asked);
         SavedRun {
-            parameters: SavedParameters {
-                workload: parameters.workload.to_owned(),
-                clients: parameters.clients,
-                rate: parameters.rate,
-                key_space: parameters.key_space,
-                value_size_bytes: parameters.value_size_bytes,
-            },
+            parameters: serde_json::from_value(serde_json::json!(parameters))
+                .expect("the fields have the same names"),
+            parts: figures.parts.iter().map(|(name, part)| ((*name).to_owned(), *part)).collect(),
             began_unix_seconds: figures.began_unix_seconds,
             window_seconds: figures.window_seconds,
             operations: figures.operations,
@@ -145,12 +178,19 @@ pub(crate) struct Collector {
     source: CostSource,
     meter: Option<CostMeter>,
     ended: Option<EndedWindow>,
+    by_endpoint: ByEndpoint,
     timeline: Vec<TimePoint>,
 }
 
 impl Collector {
     pub(crate) fn new(source: CostSource) -> Self {
-        Self { source, meter: None, ended: None, timeline: Vec::new() }
+        Self {
+            source,
+            meter: None,
+            ended: None,
+            by_endpoint: ByEndpoint::default(),
+            timeline: Vec::new(),
+        }
     }
 
     pub(crate) fn finish(self, job: &Job, finished: &Finished, label: &str) -> RunResult {
@@ -161,7 +201,9 @@ impl Collector {
         let costs = costs.unwrap_or_default();
         let details = Details {
             label: label.to_owned(),
-            warnings: [warnings(&figures), costs.warnings()].concat(),
+            warnings: [warnings(&figures), self.by_endpoint.warnings(), costs.warnings()].concat(),
+            by_endpoint: self.by_endpoint,
+            settings: job.settings(),
             costs,
             timeline: self.timeline,
             histogram: Some(SavedHistogram(finished.measures.latencies.clone())),
@@ -191,6 +233,10 @@ impl Observer for Collector {
             p50_us: latency.p50_us,
             p99_us: latency.p99_us,
         });
+    }
+
+    fn endpoint(&mut self, endpoint: &Endpoint, metrics: &Metrics) {
+        self.by_endpoint.record(endpoint.authority(), metrics);
     }
 
     fn end(&mut self) {

@@ -1,6 +1,6 @@
 //! The result of a run in words, for a terminal.
 
-use super::cost::Costs;
+use super::saved::Details;
 use super::warnings::warnings;
 use std::fmt::Write;
 
@@ -9,11 +9,12 @@ use super::figures::{Figures, Parameters};
 /// Formats the load, throughput, latency and errors of a run.
 #[must_use]
 pub fn summary(figures: &Figures) -> String {
-    summary_with(figures, &Costs::default(), &warnings(figures))
+    summary_with(figures, &Details { warnings: warnings(figures), ..Details::default() })
 }
 
-/// The summary with the server's cost and the given warnings.
-pub(crate) fn summary_with(figures: &Figures, costs: &Costs, warnings: &[String]) -> String {
+/// The summary with the server's cost, each endpoint and all warnings.
+pub(crate) fn summary_with(figures: &Figures, details: &Details) -> String {
+    let Details { costs, warnings, settings, by_endpoint, .. } = details;
     let mut out = String::new();
     let requested = figures.parameters();
     let operation = if requested.watchers.is_some() { "events" } else { "operations" };
@@ -26,6 +27,11 @@ pub(crate) fn summary_with(figures: &Figures, costs: &Costs, warnings: &[String]
         grouped(figures.operations_per_second, 0),
     );
     let _ = writeln!(out, "  load     {}", load(requested));
+    if !settings.is_empty() {
+        let settings: Vec<_> =
+            settings.iter().map(|(name, value)| format!("{name} {value}")).collect();
+        let _ = writeln!(out, "  with     {}", settings.join(", "));
+    }
     let late = figures.operations as f64 - figures.operations_per_second * figures.window_seconds;
     if requested.rate.is_some() && late > figures.operations as f64 / 20.0 {
         let late = grouped(late, 0);
@@ -45,8 +51,12 @@ pub(crate) fn summary_with(figures: &Figures, costs: &Costs, warnings: &[String]
             microseconds(latency.deviation_us),
         );
     }
-    // With a single request kind, its latencies are those above.
-    for (name, part) in figures.parts.iter().filter(|_| figures.parts.len() > 1) {
+    for line in by_endpoint.lines() {
+        let _ = writeln!(out, "  endpoint {line}");
+    }
+    // A single request kind has the latencies above, unless those are of events.
+    let has_own_latency = figures.parts.len() > 1 || requested.watchers.is_some();
+    for (name, part) in figures.parts.iter().filter(|_| has_own_latency) {
         let _ = writeln!(
             out,
             "  {name:<11} {} requests, p50 {}  p99 {}  max {}",

@@ -5,7 +5,7 @@ use super::summary::{grouped, microseconds};
 use crate::limits;
 
 /// A closed-loop request slower than this, and than a tenth of the window, was a stall.
-const STALL_US: f64 = 500_000.0;
+pub(super) const STALL_US: f64 = 500_000.0;
 
 fn loader_cores(figures: &Figures) -> f64 {
     figures.loader_cpu_us_per_operation * figures.operations_per_second / 1e6

@@ -119,6 +119,7 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
             load.instructions.push(instructions::Count::new(executors, threads));
         }
         report.loads.push(load);
+        output::checkpoint(&options.json, &report)?;
     }
     print!("{}", report::text(&report));
     output::write(&options.output, || report::page(&report))?;
@@ -154,9 +155,7 @@ fn measure_steps(
             let idle = limits::LISTENERS_WAIT;
             let request = Request { peer, plan, round, idle, members: 1, parent };
             let one = measure::measure_job(&Testbed::plain(parent, 1), &request, job)?;
-            if interrupt::requested() {
-                return Err("stopped; no report was written".to_owned());
-            }
+            interrupt::check()?;
             eprintln!(
                 "{}, --cores {count}: {:.0}/s",
                 job.name, one.run.figures.operations_per_second

@@ -114,7 +114,7 @@ fn count(
     job.servers = subject.processes();
     let finished = run::run_job(&job, &mut ()).map_err(|error| error.to_string())?;
     if finished.interrupted {
-        return Err("stopped; no report was written".to_owned());
+        return Err("stopped by a signal".to_owned());
     }
     if let Some((kind, count)) = finished.measures.errors.iter().next() {
         return Err(format!("requests failed under callgrind: {count} x {kind}"));

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, mpsc};
 
 use super::kernel::{self, Mount};
+use super::throttle::Throttle;
 use crate::conditions::delay::{self, CpuMeter, Delay};
 
 const FORGET: u32 = 2;
@@ -39,6 +40,7 @@ const TRANSFER_BYTES: u32 = 1 << 20;
 pub(super) struct Device {
     pub(super) size: u64,
     pub(super) flush: Delay,
+    pub(super) throttle: Throttle,
     pub(super) flushes: Arc<AtomicU64>,
 }
 
@@ -59,7 +61,7 @@ pub(super) fn serve(path: &Path, blocks: File, device: Device) -> io::Result<Mou
         match files {
             Ok([connection, blocks]) => {
                 drop(report.send(Ok(())));
-                run(&connection, &blocks, &device, meter);
+                run(&connection, &blocks, device, meter);
             }
             Err(error) => drop(report.send(Err(error))),
         }
@@ -67,7 +69,7 @@ pub(super) fn serve(path: &Path, blocks: File, device: Device) -> io::Result<Mou
     isolated.recv().map_err(io::Error::other)?.map(|()| mount)
 }
 
-fn run(mut connection: &File, blocks: &File, device: &Device, meter: &mut CpuMeter) {
+fn run(mut connection: &File, blocks: &File, mut device: Device, meter: &mut CpuMeter) {
     // Under memory pressure, this thread must not wait for the writes that it serves.
     let _ = rustix::process::configure_io_flusher_behavior(true);
     let (mut request, mut response) = (vec![0; 2 * TRANSFER_BYTES as usize], Vec::new());
@@ -106,7 +108,7 @@ fn field<const N: usize>(message: &[u8], at: usize) -> [u8; N] {
 impl Device {
     /// Carries out a request, and appends the body of its response.
     fn respond(
-        &self,
+        &mut self,
         operation: u32,
         body: &[u8],
         blocks: &File,
@@ -116,6 +118,10 @@ impl Device {
             out.extend(words.iter().flat_map(|word| word.to_ne_bytes()));
         };
         let range = || (u64::from_ne_bytes(field(body, 8)), u32::from_ne_bytes(field(body, 16)));
+        // The limits begin together with the delay.
+        if matches!(operation, READ | WRITE) && !self.flush.current().is_zero() {
+            std::thread::sleep(self.throttle.admit(range().1, std::time::Instant::now()));
+        }
         match operation {
             INIT => {
                 // Version, read-ahead and flags; the limits on background requests; the longest

@@ -9,6 +9,7 @@
 
 mod fuse;
 mod kernel;
+mod throttle;
 
 use std::fs::{self, File};
 use std::io;
@@ -20,6 +21,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::delay::Delay;
 use crate::limits;
+pub(crate) use throttle::DiskLimits;
 
 /// A mounted disk. Dropping it unmounts it and discards its contents.
 #[derive(Debug)]
@@ -42,14 +44,15 @@ pub(crate) fn prepare() -> Result<(), String> {
 
 impl DelayedDisk {
     /// Makes the directory `path` and mounts an empty disk on it. Its blocks are stored beside it.
-    pub(crate) fn mount(path: &Path, flush: Delay) -> Result<Self, String> {
+    pub(crate) fn mount(path: &Path, flush: Delay, limits: DiskLimits) -> Result<Self, String> {
         prepare()?;
         let failed = |step: &'static str| {
             move |error| format!("the delayed disk at {}: cannot {step}: {error}", path.display())
         };
         let (image, flushes) = (path.with_extension("image"), Arc::new(AtomicU64::new(0)));
         let (blocks, size) = make_blocks(&image).map_err(failed("store its blocks"))?;
-        let device = fuse::Device { size, flush, flushes: flushes.clone() };
+        let throttle = throttle::Throttle::new(limits, std::time::Instant::now());
+        let device = fuse::Device { size, throttle, flush, flushes: flushes.clone() };
         let served = fuse::serve(&image, blocks, device).map_err(failed("use /dev/fuse"))?;
         let (_attached, device) = kernel::attach_loop_device(&image)
             .map_err(failed("attach a loop device (/dev/loop-control)"))?;
@@ -121,7 +124,8 @@ mod tests {
         }
         let directory = ScratchDirectory::create(&std::env::temp_dir(), "test-disk").unwrap();
         let (path, latency) = (directory.path().join("disk"), Duration::from_millis(5));
-        let disk = DelayedDisk::mount(&path, Delay::of(latency)).unwrap();
+        let limits = DiskLimits { mebibytes_per_second: 20, operations_per_second: 3000 };
+        let disk = DelayedDisk::mount(&path, Delay::of(latency), limits).unwrap();
         let memory = vec![7u8; 2 * 4096];
         let block = &memory[memory.as_ptr().align_offset(4096)..][..4096];
         type Sync = fn(&File) -> io::Result<()>;
@@ -148,6 +152,10 @@ mod tests {
             assert!(began.elapsed() >= latency * 12, "{name}");
             assert_eq!(fs::read(path.join(name)).unwrap(), [7; 8 * 4096], "{name}");
         }
+        let (file, began) = (File::create_new(path.join("large")).unwrap(), Instant::now());
+        file.write_all_at(&vec![7; 10 << 20], 0).and_then(|()| file.sync_data()).unwrap();
+        assert!(began.elapsed() >= Duration::from_millis(480), "10 MiB at 20 MiB/s");
+        drop(file);
         let mounts = fs::read_to_string("/proc/self/mounts").unwrap();
         assert!(!mounts.contains("test-disk"), "other threads and processes see no mount");
         // The thread that serves the image holds the other reference.

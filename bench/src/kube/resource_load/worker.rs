@@ -112,7 +112,7 @@ impl Worker {
         let (load, locations) = (self.load.clone(), self.locations.clone());
         let weights: Vec<u32> = load.operations.iter().map(|operation| operation.weight).collect();
         let mut choices = context.random(self.number as usize);
-        while let Some(intended) = context.next().await {
+        while let Some(intended) = context.next_for(self.number as usize).await {
             let operation = &load.operations[choices.weighted(&weights)];
             self.count += 1;
             let (number, turn) = self.pick(operation, &mut choices);
@@ -127,7 +127,7 @@ impl Worker {
             let result = self.operate(&context, operation, subject, &mut retained, intended).await;
             self.swap_retained(operation, turn, &mut retained);
             if let Err(error) = result {
-                context.recorder().failure(&error.to_string());
+                context.failure(self.client.link().endpoint(), &error.to_string());
                 if error.breaks_connection() {
                     tokio::time::sleep(limits::RECONNECT_PAUSE).await;
                 }

@@ -1,0 +1,31 @@
+//! What `failover` and `catchup` report about each member of a cluster.
+
+use crate::compare::comparison::PeerInfo;
+use crate::compare::server::Logs;
+use crate::result::endpoints::ByEndpoint;
+use serde_json::{Value, json};
+
+/// The members of one cluster.
+pub(crate) struct Members {
+    pub(crate) by_endpoint: ByEndpoint,
+    pub(crate) logs: Logs,
+}
+
+/// One line for each endpoint, with the name of its server.
+pub(crate) fn lines<'a>(
+    peers: &'a [PeerInfo],
+    clusters: &'a [Members],
+) -> impl Iterator<Item = (&'a str, String)> {
+    peers.iter().zip(clusters).flat_map(|(peer, members)| {
+        members.by_endpoint.lines().map(|line| (peer.name.as_str(), line))
+    })
+}
+
+/// Adds each cluster's members to its entry of `outcomes`.
+pub(crate) fn add_to(document: &mut Value, clusters: &[Members]) {
+    for (number, members) in clusters.iter().enumerate() {
+        let outcome = &mut document["outcomes"][number];
+        (outcome["by_endpoint"], outcome["logs"]) =
+            (json!(members.by_endpoint), json!(members.logs));
+    }
+}

@@ -1,0 +1,288 @@
+//! Takes one new cluster through the phases.
+
+use super::phase::{self, Phase, Work};
+use super::probes::{Meter, Probes, StopGuard};
+use super::trace::{PhaseDetails, Span, Trace};
+use crate::cli::compare::CompareArgs;
+use crate::compare::fleet::Fleet;
+use crate::compare::measure::has_writes;
+use crate::compare::peer::Peer;
+use crate::compare::settle::settle;
+use crate::compare::testbed::{Testbed, probed_directory};
+use crate::load::etcd_client::EtcdClient;
+use crate::load::job::Job;
+use crate::load::recorder::{Metrics, UNSENT};
+use crate::load::run::{self, End, Finished, Observer};
+use crate::load::runtime::block_on;
+use crate::result::cost::EndedWindow;
+use crate::result::endpoints::ByEndpoint;
+use crate::result::figures::Figures;
+use crate::result::histogram::SavedHistogram;
+use crate::result::saved::{Details, RunResult};
+use crate::result::warnings::warnings;
+use crate::{interrupt, limits, proc};
+use clap::ValueEnum;
+use serde_json::json;
+use std::fs::File;
+use std::sync::mpsc;
+use std::time::{Duration, Instant, SystemTime};
+
+const DEFAULT_RATE: f64 = 500.0;
+
+/// The validated options of the scenario.
+pub(crate) struct Scenario {
+    pub(crate) phases: Vec<Phase>,
+    fill_keys: u64,
+    /// The least length of a phase. One whose work takes longer ends with that.
+    length: Duration,
+}
+
+/// A phase that has ended. Its last requests may still be in flight.
+struct Ended {
+    phase: Phase,
+    work: Work,
+    began_at: SystemTime,
+    length: Duration,
+    window: EndedWindow,
+    /// The CPU time of the load's threads, without the probes and the phase's work.
+    loader_cpu: Duration,
+}
+
+/// Reports the end of the warm-up, and ends the load together with the probes.
+struct LoadControl<'a> {
+    began: mpsc::Sender<()>,
+    probes: &'a Probes,
+}
+
+impl Observer for LoadControl<'_> {
+    fn begin(&mut self) {
+        let _ = self.began.send(()); // the receiver outlives the load
+    }
+
+    fn has_enough(&self) -> bool {
+        self.probes.is_stopped()
+    }
+}
+
+impl Scenario {
+    /// Also gives each job a rate, and the scenario's parameters.
+    pub(crate) fn new(options: &CompareArgs, jobs: &mut [Job]) -> Result<Self, String> {
+        let mut phases = Phase::value_variants().to_vec();
+        phases.retain(|phase| options.phases.is_empty() || options.phases.contains(phase));
+        if options.members < 3 && phases.iter().any(|phase| phase.restarts()) {
+            return Err("a restart needs --members 3 or more; or name other --phases".to_owned());
+        }
+        if !(limits::INTERVAL_MIN..=limits::PHASE_MAX).contains(&options.duration) {
+            return Err("--duration of a phase must be from 100ms to 24h".to_owned());
+        }
+        for job in jobs {
+            if job.plan.kind.measures_events() || job.compact_every.is_some() || !job.plan.prepare {
+                return Err(
+                    "--scenario takes neither the workload watch, --compact-every nor --no-prepare"
+                        .to_owned(),
+                );
+            }
+            if job.plan.connections < options.members || job.plan.threads > 1 {
+                return Err(
+                    "--scenario needs a client and a connection for each member, all on one thread"
+                        .to_owned(),
+                );
+            }
+            job.plan.rate.get_or_insert(DEFAULT_RATE);
+            job.inputs.insert("phases".to_owned(), json!(phases));
+            job.inputs.insert("fill_keys".to_owned(), json!(options.fill_keys));
+        }
+        Ok(Self { phases, fill_keys: options.fill_keys, length: options.duration })
+    }
+
+    /// Returns a result for each phase. The last one has the servers' logs.
+    pub(crate) fn measure(
+        &self,
+        testbed: &Testbed,
+        peer: &Peer,
+        job: &Job,
+    ) -> Result<Vec<RunResult>, String> {
+        let mut scratch = testbed.directory("probe")?;
+        let path = probed_directory(&mut scratch, &testbed.conditions)?.join("probe");
+        let file =
+            File::create_new(&path).map_err(|error| format!("{}: {error}", path.display()))?;
+        let mut fleet = Fleet::start_on(testbed, peer, "tail", testbed.members)?;
+        fleet.impose_conditions(&peer.name)?;
+        let results = self.before_and_after_filling(&mut fleet, job, &file);
+        interrupt::check()?;
+        let mut results = results
+            .map_err(|error| format!("{}: {error}; its log:\n{}", peer.name, fleet.log_end()))?;
+        for RunResult { figures, details } in &mut results {
+            details.label.clone_from(&peer.name);
+            details.floor_us = testbed.record().floor.latency_us(has_writes(figures));
+        }
+        results.last_mut().expect("there is a phase").details.logs = fleet.logs();
+        Ok(results)
+    }
+
+    fn before_and_after_filling(
+        &self,
+        fleet: &mut Fleet,
+        job: &Job,
+        probed: &File,
+    ) -> Result<Vec<RunResult>, String> {
+        let (before, after) =
+            self.phases.split_at(usize::from(self.phases[0] == Phase::NewDirectory));
+        let mut results = Vec::new();
+        if !before.is_empty() {
+            results = self.under_load(fleet, job, probed, before)?;
+        }
+        if !after.is_empty() {
+            let members = EtcdClient::for_each(&fleet.endpoints()?, limits::PHASE_REQUEST_TIMEOUT);
+            supervised(fleet, phase::fill(&members, self.fill_keys))?
+                .map_err(|error| format!("cannot fill it: {error}"))?;
+            results.extend(self.under_load(fleet, job, probed, after)?);
+        }
+        Ok(results)
+    }
+
+    /// Runs `phases` while one load goes on. Servers are restarted on this thread, with which they end.
+    fn under_load(
+        &self,
+        fleet: &mut Fleet,
+        job: &Job,
+        probed: &File,
+        phases: &[Phase],
+    ) -> Result<Vec<RunResult>, String> {
+        let unsettled = block_on(settle(&fleet.processes()))?;
+        let probes = &Probes::new(Trace::new(self.length));
+        let mut job = Job { listener: Some(probes.trace.clone()), fails_over: true, ..job.clone() };
+        job.plan.endpoints = fleet.endpoints()?;
+        let mut endless = job.clone();
+        endless.plan.end = End::After(limits::DURATION_MAX);
+        let (began, warmed_up) = mpsc::channel();
+        let ended = std::thread::scope(|scope| {
+            let stop = StopGuard(probes);
+            let load =
+                scope.spawn(move || run::run_job(&endless, &mut LoadControl { began, probes }));
+            let disk = scope.spawn(|| probes.watch_disk(probed));
+            scope.spawn(|| probes.watch_timer());
+            scope.spawn(|| probes.watch_costs());
+            let warmed_up = warmed_up.recv().map_err(|_| "the load did not begin".to_owned());
+            let ended = warmed_up.and_then(|()| self.run_phases(fleet, &job, probes, phases));
+            drop(stop);
+            load.join().map_err(|_| "the load panicked")?.map_err(|error| error.to_string())?;
+            disk.join()
+                .map_err(|_| "the disk probe panicked")?
+                .map_err(|error| format!("the disk probe: {error}"))?;
+            ended
+        })?;
+        let spans = ended.into_iter().zip(probes.trace.take());
+        let mut results: Vec<_> = spans.map(|(ended, span)| ended.result(&job, span)).collect();
+        results[0].details.warnings.extend(unsettled);
+        Ok(results)
+    }
+
+    fn run_phases(
+        &self,
+        fleet: &mut Fleet,
+        job: &Job,
+        probes: &Probes,
+        phases: &[Phase],
+    ) -> Result<Vec<Ended>, String> {
+        let (mut start, mut ended) = (probes.trace.mark(), Vec::new());
+        *probes.meter() = Meter::new(fleet.processes());
+        let loader_cpu = || proc::own_threads_cpu_time(run::THREAD_PREFIX);
+        for &phase in phases {
+            let (began_at, cpu_before, end) =
+                (SystemTime::now(), loader_cpu(), start + self.length);
+            let members = EtcdClient::for_each(&job.plan.endpoints, limits::PHASE_REQUEST_TIMEOUT);
+            let work = match phase {
+                Phase::NewDirectory | Phase::Quiet => Ok(String::new()),
+                Phase::Lists => supervised(fleet, phase::lists(&members, self.fill_keys, end))?,
+                Phase::Backup => supervised(fleet, phase::backups(&members, end))?,
+                Phase::BulkWrites => supervised(fleet, phase::bulk_writes(&members, end))?,
+                Phase::Compaction => supervised(fleet, phase::compaction(&members))?,
+                Phase::BusyCpus => Ok(phase::busy_cpus(end)),
+                Phase::FollowerRestart => Ok(restart(fleet, probes, 1)?),
+                Phase::LeaderRestart => Ok(restart(fleet, probes, 0)?),
+            };
+            wait_until(fleet, end)?;
+            let next = probes.trace.mark();
+            let window =
+                std::mem::replace(&mut *probes.meter(), Meter::new(fleet.processes())).costs.end();
+            let loader_cpu = loader_cpu().saturating_sub(cpu_before);
+            ended.push(Ended { phase, work, began_at, length: next - start, window, loader_cpu });
+            start = next;
+        }
+        // After this, every request of the last phase has been sent, or counts as unsent.
+        wait_until(fleet, start + limits::LATE_SEND_GRACE)?;
+        Ok(ended)
+    }
+}
+
+/// Runs `work`, unless a server exits or a signal arrives first.
+fn supervised<T>(fleet: &Fleet, work: impl Future<Output = T>) -> Result<T, String> {
+    let mut work = Box::pin(work);
+    block_on(async {
+        loop {
+            interrupt::check()?;
+            proc::check_running(&fleet.processes())?;
+            if let Ok(done) = tokio::time::timeout(limits::EXIT_CHECK_PAUSE, &mut work).await {
+                return Ok(done);
+            }
+        }
+    })
+}
+
+fn wait_until(fleet: &Fleet, end: Instant) -> Result<(), String> {
+    supervised(fleet, async { tokio::time::sleep_until(end.into()).await })
+}
+
+/// Restarts a member with SIGTERM, as an upgrade does, and waits until it serves reads.
+fn restart(
+    fleet: &mut Fleet,
+    probes: &Probes,
+    places_after_leader: usize,
+) -> Result<String, String> {
+    let (member, start) = ((fleet.leader()? + places_after_leader) % fleet.size(), Instant::now());
+    fleet.respawn(member, libc::SIGTERM)?;
+    probes.meter().costs.add_processes(&fleet.processes());
+    fleet.wait_ready(member)?;
+    Ok(format!("back after {:.2} s", start.elapsed().as_secs_f64()))
+}
+
+impl Ended {
+    fn result(self, job: &Job, span: Span) -> RunResult {
+        let (by_endpoint, mut measures) = (ByEndpoint::of(&span.by_endpoint), Metrics::default());
+        span.by_endpoint.values().for_each(|metrics| measures.add(metrics));
+        let work = self.work.unwrap_or_else(|error| {
+            measures.failure(&format!("{}: {error}", self.phase));
+            "failed".to_owned()
+        });
+        let finished = Finished {
+            began_at: self.began_at,
+            window: self.length,
+            window_operations: measures.operations(),
+            unsent: measures.errors.get(UNSENT).copied().unwrap_or(0),
+            measures,
+            interrupted: false,
+        };
+        let mut figures = Figures::of(&job.plan, &finished, self.loader_cpu);
+        figures.asked.workload = job.name;
+        let (costs, (timeline, samples)) =
+            (self.window.costs(figures.operations), span.course(self.length));
+        let mut details = Details {
+            warnings: [
+                warnings(&figures),
+                by_endpoint.warnings(),
+                Vec::from_iter(costs.other_processes_warning()),
+            ]
+            .concat(),
+            settings: job.settings(),
+            phase: Some(PhaseDetails { name: self.phase, work, samples }),
+            histogram: Some(SavedHistogram(finished.measures.latencies)),
+            by_endpoint,
+            costs,
+            timeline,
+            ..Details::default()
+        };
+        details.settings.insert("phase".to_owned(), json!(self.phase));
+        RunResult { figures, details }
+    }
+}
