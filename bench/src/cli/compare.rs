@@ -28,7 +28,8 @@ pub(crate) struct CompareArgs {
     #[arg(long, value_enum, value_delimiter = ',', requires = "scenario")]
     pub(crate) phases: Vec<Phase>,
     /// The keys of 2 KiB with which --scenario fills the servers.
-    #[arg(long, default_value_t = 100_000, requires = "scenario", value_name = "COUNT", value_parser = clap::value_parser!(u64).range(1..=crate::limits::KEY_SPACE_MAX))]
+    #[arg(long, default_value_t = 100_000, requires = "scenario", value_name = "COUNT")]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=crate::limits::KEY_SPACE_MAX))]
     pub(crate) fill_keys: u64,
     /// Client counts.
     #[arg(long, value_delimiter = ',', default_value = "1,64,1000")]

@@ -225,7 +225,7 @@ mod tests {
 
     #[test]
     fn files_are_counted_with_those_of_folders() {
-        let directory = ScratchDirectory::create(&std::env::temp_dir(), "test-disk").unwrap();
+        let directory = ScratchDirectory::create(&std::env::temp_dir(), "test-disk-use").unwrap();
         std::fs::create_dir(directory.path().join("inner")).unwrap();
         for name in ["one", "inner/two"] {
             let file = std::fs::File::create(directory.path().join(name)).unwrap();

@@ -56,21 +56,26 @@ impl Pair<'_> {
         format!("{} as a multiple of {}", self.runs[0].details.label, self.base[0].details.label)
     }
 
+    /// `None` if requests failed: a server would gain from failing its slowest ones.
     fn ratio(&self, figure: &Figure) -> Option<Ratio> {
         let [values, base] = self.values(figure);
-        Ratio::of(&values, &base)
+        Ratio::of(&values, &base).filter(|_| !self.has_failures())
+    }
+
+    fn has_failures(&self) -> bool {
+        self.runs.iter().chain(&self.base).any(|run| run.failed() > 0)
     }
 
     /// The load's name, with any reason to doubt the ratios.
     fn subject(&self) -> String {
-        let all = || self.runs.iter().chain(&self.base);
-        let machines = all().filter_map(|run| run.details.machine.as_ref());
+        let machines =
+            self.runs.iter().chain(&self.base).filter_map(|run| run.details.machine.as_ref());
         let mut text = self.load.clone();
         if distinct(machines.map(|machine| (&machine.processor, machine.cores))).len() > 1 {
             text += "; measured on different machines";
         }
-        if all().any(|run| run.failed() > 0) {
-            text += "; without the failed requests";
+        if self.has_failures() {
+            text += "; not judged, because requests failed";
         }
         text
     }

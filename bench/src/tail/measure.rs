@@ -4,6 +4,7 @@ use super::phase::{self, Phase, Work};
 use super::probes::{Meter, Probes, StopGuard};
 use super::trace::{PhaseDetails, Span, Trace};
 use crate::cli::compare::CompareArgs;
+use crate::compare::comparison::Unit;
 use crate::compare::fleet::Fleet;
 use crate::compare::measure::has_writes;
 use crate::compare::peer::Peer;
@@ -193,7 +194,8 @@ impl Scenario {
                 (SystemTime::now(), loader_cpu(), start + self.length);
             let members = EtcdClient::for_each(&job.plan.endpoints, limits::PHASE_REQUEST_TIMEOUT);
             let work = match phase {
-                Phase::NewDirectory | Phase::Quiet => Ok(String::new()),
+                Phase::NewDirectory => Ok(written_so_far(fleet)?),
+                Phase::Quiet => Ok(String::new()),
                 Phase::Lists => supervised(fleet, phase::lists(&members, self.fill_keys, end))?,
                 Phase::Backup => supervised(fleet, phase::backups(&members, end))?,
                 Phase::BulkWrites => supervised(fleet, phase::bulk_writes(&members, end))?,
@@ -232,6 +234,13 @@ fn supervised<T>(fleet: &Fleet, work: impl Future<Output = T>) -> Result<T, Stri
 
 fn wait_until(fleet: &Fleet, end: Instant) -> Result<(), String> {
     supervised(fleet, async { tokio::time::sleep_until(end.into()).await })
+}
+
+/// What the members wrote for their start, the load's keys and the warm-up.
+fn written_so_far(fleet: &Fleet) -> Result<String, String> {
+    let sample =
+        proc::sample_all(&fleet.processes()).map_err(|error| format!("a member ended: {error}"))?;
+    Ok(format!("{} written before", Unit::Bytes.format(sample.written_bytes as f64)))
 }
 
 /// Restarts a member with SIGTERM, as an upgrade does, and waits until it serves reads.

@@ -166,7 +166,7 @@ pub(crate) fn sections(out: &mut String, runs: &[SavedRun]) {
             out,
             "Each phase shows the round with its slowest request. A peak that a probe shares is a wait \
              for the host's disk or CPUs, which the servers may have kept busy themselves. Other peaks \
-             arose inside the servers.",
+             arose inside the servers, or on their delayed disks.",
         );
         html::full_cards(out, &charts(&rows));
         html::subheading(out, "Cost");
