@@ -42,6 +42,17 @@ fn every_workload_runs_without_errors() {
         ("--workload range --list --limit 10 --total 50 --key-space 50", 50),
         ("--workload watch --total 30 --watchers 10 --watchers-per-stream 3 --rate 300", 300),
         ("--workload put --total 300 --threads 2", 300),
+        ("--workload watch --total 30 --watchers 10 --watchers-per-stream 3 --distinct-keys", 30),
+        ("--workload watch --total 30 --watchers 10 --key-space 5 --distinct-keys --prev-kv", 60),
+        (
+            "--workload watch --total 30 --watchers 4 --old-revisions 70 --threads 2 \
+             --key-size 9 --prefix /k",
+            400,
+        ),
+        (
+            "--workload watch --total 9 --watchers-per-stream 7 --old-revisions 70 --distinct-keys",
+            79,
+        ),
         ("--mix put=1,txn-put=1,range=4,list=1,keep-alive=1 --total 300 --key-space 50", 300),
         ("--workload put --total 300 --rate 600 --compact-every 100ms", 300),
     ] {
@@ -54,6 +65,7 @@ fn every_workload_runs_without_errors() {
         let stderr_text = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{workload}: {stdout_text} {stderr_text}");
         let figures = read_json(&json);
+        assert!(figures["server_version"].as_str().unwrap().starts_with("3."), "{workload}");
         assert_eq!(figures["operations"], operations, "{workload}: {stdout_text}");
         assert_eq!(figures["errors"], Value::Object(serde_json::Map::new()), "{workload}");
         assert!(figures["latency"]["p50_us"].as_f64().unwrap() > 10.0, "{workload}: {stdout_text}");
@@ -225,7 +237,9 @@ fn a_load_removes_its_keys_and_no_others() {
     let keys = || etcdctl(&["get", "", "--prefix", "--keys-only"]).split_whitespace().count();
     etcdctl(&["put", "/shared-mine", "value"]);
     let load = format!("etcd --endpoints {address} --prefix /shared/ --key-space 20 --total 40");
-    for workload in ["put", "txn-put", "lease-flood", "range", "watch"] {
+    for workload in
+        ["put", "txn-put", "lease-flood", "range", "watch", "txn-put --key-size 40 --txn-ops 3"]
+    {
         bench_in(&files, 0, &format!("{load} --clients 2 --workload {workload}"));
         assert_eq!(keys(), 1, "{workload}");
     }
@@ -234,4 +248,18 @@ fn a_load_removes_its_keys_and_no_others() {
     bench_in(&files, 0, &format!("{load} --workload range --keep-data"));
     assert_eq!(keys(), 22, "the other key, the load's and its record");
     server.stop();
+}
+
+#[test]
+fn transactions_have_the_requested_keys() {
+    let Some(server) = etcd("test-shapes").filter(|_| has("etcdctl")) else { return };
+    let address = server.endpoint().authority();
+    let load = "--workload txn-put --txn-ops 7 --key-size 100 --total 1 --no-prepare";
+    bench_in(&scratch("test-shapes-files"), 0, &format!("etcd --endpoints {address} {load}"));
+    // Revision 2 is the claim.
+    let get =
+        ["--endpoints", address, "get", "/mainstay-bench/k", "--prefix", "--keys-only", "--rev=3"];
+    let keys =
+        String::from_utf8(Command::new("etcdctl").args(get).output().unwrap().stdout).unwrap();
+    assert_eq!(keys.split_whitespace().map(str::len).collect::<Vec<_>>(), [100; 7]);
 }

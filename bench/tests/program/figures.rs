@@ -152,3 +152,13 @@ fn flags_without_an_effect_are_refused() {
         assert!(printed.contains(&format!("{named} has no effect")), "{flags}: {printed}");
     }
 }
+
+#[test]
+fn a_stalled_endpoint_keeps_its_unsent_requests_and_is_named() {
+    let stalled = mock::start(|_| after(4000));
+    let flags = format!("--endpoints {stalled} --clients 4 --rate 20 --duration 1s");
+    let run = Outputs::of(&scratch("test-stalled"), |_| after(0), 1, &flags);
+    let own = &run.json["by_endpoint"][1];
+    assert_eq!([&own["operations"], &own["failed"]], [2, 8]);
+    assert!(run.json["warnings"].to_string().contains(&stalled), "{}", run.terminal);
+}

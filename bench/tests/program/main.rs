@@ -5,11 +5,15 @@ mod claims;
 mod cluster;
 mod conditions;
 mod etcd;
+mod faults;
 mod figures;
+mod gate;
 mod kubernetes;
 mod mock;
 mod pages;
+mod planted;
 mod servers;
+mod tail;
 
 use std::path::Path;
 use std::process::{Command, Output};

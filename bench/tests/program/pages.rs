@@ -2,11 +2,11 @@
 
 use std::process::Command;
 
-use crate::{bench_in, cluster, has, mock, scratch};
+use crate::{bench_in, cluster, has, mock, scratch, tail};
 
 /// Loads the pages in frames, and prints for each whether it has charts and fits its width.
 const FRAMES: &str = r#"<!doctype html><pre id="result"></pre><script>
-for (const name of ["rates", "compare", "cluster"]) for (const width of [1280, 360]) {
+for (const name of ["rates", "compare", "cluster", "tail"]) for (const width of [1280, 360]) {
   const frame = Object.assign(document.createElement("iframe"), {src: name + ".html", width});
   frame.onload = () => {
     const page = frame.contentDocument, root = page.documentElement;
@@ -36,6 +36,11 @@ fn pages_fit_a_desktop_and_a_phone() {
          --duration 1s --warmup 0s --idle 100ms --output compare.html"
             .to_owned(),
         format!("{} --peer one=etcd:etcd --nodes 4 --output cluster.html", cluster::SMALL),
+        format!(
+            "{} --peer one=etcd:etcd --members 1 --phases quiet --duration 1s {}",
+            tail::TAIL,
+            tail::LOAD
+        ),
     ] {
         bench_in(&files, 0, &arguments);
     }
@@ -51,5 +56,5 @@ fn pages_fit_a_desktop_and_a_phone() {
     let document = String::from_utf8_lossy(&output.stdout);
     let result = document.split("</pre>").next().unwrap();
     let errors = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(result.matches(": fine;").count(), 6, "{result}\n{errors}");
+    assert_eq!(result.matches(": fine;").count(), 8, "{result}\n{errors}");
 }

@@ -1,12 +1,12 @@
-//! Started servers that exit by themselves.
+//! Started servers that exit or freeze.
 
 use crate::cluster::SMALL;
-use crate::{bench_in, has, scratch};
+use crate::{bench_in, has, read_json, scratch};
 use mainstay_bench::compare::server::ScratchDirectory;
 use std::process::Command;
 
 /// Writes `./server`, which becomes etcd and runs `beside` in the background. `$4` is its URL.
-fn write_server(files: &ScratchDirectory, beside: &str) {
+pub(crate) fn write_server(files: &ScratchDirectory, beside: &str) {
     let script = format!("#!/bin/sh\n[ \"$1\" = --version ] || ({beside}) &\nexec etcd \"$@\"\n");
     // In another process, so that no child of this one inherits it open for writing.
     let mut write = Command::new("sh");
@@ -40,4 +40,66 @@ fn a_server_that_exits_under_load_ends_the_run() {
 fn an_api_server_that_exits_at_its_start_is_not_waited_for() {
     let printed = bench_in(&scratch("test-no-start"), 1, "cluster --peer one=mainstay:false");
     assert!(printed.contains("exited with code 1"), "{printed}");
+}
+
+#[test]
+fn finished_runs_are_saved_when_a_later_server_does_not_start() {
+    if !has("etcd") {
+        return;
+    }
+    for (command, saved) in [
+        (
+            "compare --workloads put --clients 1 --duration 1s --warmup 0s --idle 0s",
+            "/runs/0/figures/logs/m0",
+        ),
+        ("failover --kills 1 --settle 100ms --victim follower", "/outcomes/0/by_endpoint/2"),
+        ("data --keys 10 --settle 0s --rewrite 0s", "/filled/0"),
+    ] {
+        let files = scratch("test-saved");
+        bench_in(
+            &files,
+            1,
+            &format!("{command} --peer a=etcd:etcd --peer b=etcd:false --json saved"),
+        );
+        assert!(read_json(&files.path().join("saved")).pointer(saved).is_some(), "{command}");
+    }
+}
+
+#[test]
+fn a_frozen_member_shows_at_its_endpoint() {
+    if !has("etcd") || !has("etcdctl") {
+        return;
+    }
+    let check = |(command, result): (&str, &str)| {
+        let files = scratch(&format!("test-frozen-{}", &command[..7]));
+        // In a cluster, `$6` is a member's name and `${10}` its URL. A round trip makes m0 the leader.
+        let wait = "until etcdctl --endpoints ${10} get any --rev 15; \
+            do sleep 0.2; kill -0 $$ || exit; done";
+        write_server(
+            &files,
+            &format!("[ $6 = m2 ] || exit; {wait}; kill -STOP $$; sleep 3; kill -CONT $$"),
+        );
+        let options = "--peer a=etcd:./server --members 3 --round-trip 1ms --json saved";
+        bench_in(&files, 0, &command.replacen(' ', &format!(" {options} "), 1));
+        let saved = read_json(&files.path().join("saved"));
+        let frozen = &saved.pointer(result).unwrap()["by_endpoint"][2];
+        assert!(frozen["latency"]["max_us"].as_f64() > Some(2.5e6), "{command}: {frozen}");
+    };
+    let commands = [
+        (
+            "compare --workloads put --clients 3 --rounds 1 --duration 7s --warmup 0s \
+             --allow-errors -- --rate 30",
+            "/runs/0/figures",
+        ),
+        (
+            "failover --kills 1 --victim follower --settle 7s --every 30ms --request-timeout 20s",
+            "/outcomes/0",
+        ),
+        ("catchup --keys 5 --rate 30 --beside 5s", "/outcomes/0"),
+    ];
+    std::thread::scope(|scope| {
+        for command in commands {
+            scope.spawn(move || check(command));
+        }
+    });
 }

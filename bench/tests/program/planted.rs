@@ -1,0 +1,241 @@
+//! The commands that load a running server, behind proxies with planted faults. Counts must be
+//! exact. Times have lower bounds, which a busy machine cannot break.
+
+use crate::faults::{DELAY, Fault, Proxy, STALL};
+use crate::{bench_in, etcd, kubernetes, read_json, scratch};
+use mainstay_bench::compare::peer::Peer;
+use mainstay_bench::compare::server::{ScratchDirectory, Server};
+use mainstay_bench::kube::api_server::ApiServer;
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+const FAULTS: [Fault; 5] =
+    [Fault::None, Fault::Delay, Fault::Stall, Fault::Errors, Fault::LostEvents];
+const CLUSTER: &str = "cluster --shape light --nodes 6 --pods-per-node 0 --lease-interval 500ms \
+    --duration 2s --warmup 0s --json run.json --output run.html --perfdash dash.json";
+
+/// One fault at some of three endpoints.
+struct Case {
+    fault: Fault,
+    faulty: usize,
+    proxies: [Arc<Proxy>; 3],
+    files: ScratchDirectory,
+    target: String,
+}
+
+/// Runs `check` for each fault, at the last endpoint and at all, side by side.
+fn each_case(server: &Server, label: &str, faults: &[Fault], check: impl Fn(Case) + Sync) {
+    std::thread::scope(|scope| {
+        for (fault, faulty) in faults.iter().flat_map(|fault| [(*fault, 1), (*fault, 3)]) {
+            let proxies = [2, 1, 0].map(|rank| {
+                Proxy::start(
+                    server.endpoint(),
+                    None,
+                    if rank < faulty { fault } else { Fault::None },
+                )
+            });
+            let name = format!("{label}-{fault:?}-{faulty}");
+            let target = format!(
+                "--prefix /{name}/ --endpoints {}",
+                proxies.each_ref().map(|proxy| &*proxy.address).join(",")
+            );
+            let (case, check) =
+                (Case { fault, faulty, proxies, files: scratch(&name), target }, &check);
+            scope.spawn(move || check(case));
+        }
+    });
+}
+
+impl Case {
+    /// Runs a command, and checks that each output names each endpoint with its figures.
+    fn run(&self, fails: bool, arguments: &str) -> Value {
+        let printed = bench_in(&self.files, fails.into(), &format!("{arguments} {}", self.target));
+        let read = |name| std::fs::read_to_string(self.files.path().join(name)).unwrap();
+        for Proxy { address, .. } in self.proxies.iter().map(Arc::as_ref) {
+            assert!(printed.contains(&format!("endpoint {address}: ")), "{printed}");
+            assert!(read("dash.json").contains(&format!("\"Endpoint\": \"{address}")));
+            assert!(
+                [format!("{address}</th><td>"), format!("<dd>{address}: ")]
+                    .iter()
+                    .any(|row| read("run.html").contains(row))
+            );
+        }
+        read_json(&self.files.path().join("run.json"))
+    }
+
+    /// Each proxy with its endpoint's result, the faulty ones first.
+    fn endpoints<'a>(&'a self, run: &'a Value) -> impl Iterator<Item = (&'a Proxy, &'a Value)> {
+        let all = run["by_endpoint"].as_array().unwrap();
+        self.proxies.iter().rev().map(|proxy| {
+            (&**proxy, all.iter().find(|one| one["endpoint"] == proxy.address).unwrap())
+        })
+    }
+}
+
+#[track_caller]
+fn assert_slowed(fault: Fault, result: &Value, figure: &str) {
+    let least = match fault {
+        Fault::Stall if figure == "max_us" => STALL,
+        // The loads last at most two seconds of the stall's three.
+        Fault::Delay | Fault::Stall => DELAY,
+        _ => return,
+    };
+    assert!(
+        result["latency"][figure].as_f64().unwrap() >= least.as_secs_f64() * 0.99e6,
+        "{fault:?}, {figure}: {result}"
+    );
+}
+
+fn failures(run: &Value) -> u64 {
+    run["errors"].as_object().unwrap().values().map(|count| count.as_u64().unwrap()).sum()
+}
+
+const LOAD: &str =
+    "etcd --rate 60 --total 60 --clients 18 --json run.json --output run.html --perfdash dash.json";
+
+#[test]
+fn each_endpoint_gets_its_share_of_requests_whatever_it_does_with_them() {
+    let Some(server) = etcd("test-planted-puts") else { return };
+    for (label, load) in [("put", "--threads 2"), ("mix", "--mix put --no-prepare")] {
+        each_case(&server, label, &FAULTS[..4], |case| {
+            let run = case.run(case.fault == Fault::Errors, &format!("{LOAD} {load}"));
+            for (proxy, result) in case.endpoints(&run) {
+                assert_eq!(proxy.writes(), 20, "{}", case.target);
+                assert_eq!(
+                    [&result["operations"], &result["failed"]],
+                    [20 - proxy.planted(), proxy.planted()]
+                );
+            }
+            for (_, result) in case.endpoints(&run).take(case.faulty) {
+                assert_slowed(case.fault, result, "min_us");
+                assert_slowed(case.fault, result, "max_us");
+            }
+            assert_slowed(case.fault, &run, "p90_us");
+            if case.fault == Fault::Errors {
+                assert_eq!(failures(&run), 10 * case.faulty as u64);
+                assert_eq!(
+                    run["warnings"].to_string().contains("another had none"),
+                    case.faulty == 1
+                );
+            }
+        });
+    }
+}
+
+#[test]
+fn watchers_count_each_lost_event_and_writers_have_their_own_latency() {
+    let Some(server) = etcd("test-planted-events") else { return };
+    each_case(&server, "watch", &FAULTS, |case| {
+        let fails = matches!(case.fault, Fault::Errors | Fault::LostEvents);
+        let run = case.run(fails, &format!("{LOAD} --workload watch --watchers 3"));
+        for (proxy, result) in case.endpoints(&run) {
+            let lost = if case.fault == Fault::LostEvents { proxy.planted() } else { 0 };
+            assert_eq!(proxy.writes(), 20, "{}", case.target);
+            assert_eq!(
+                [&result["operations"], &result["failed"]],
+                [run["puts"].as_u64().unwrap() - lost, proxy.planted()]
+            );
+        }
+        assert_slowed(case.fault, &run, "p90_us");
+        assert_slowed(case.fault, &run["parts"]["put"], "p90_us");
+    });
+}
+
+/// Limits that only the planted fault can break.
+fn cluster(fault: Fault) -> String {
+    let request = if matches!(fault, Fault::Delay | Fault::Stall) { "900ms" } else { "20s" };
+    let watch = if fault == Fault::LostEvents { "2s" } else { "20s" };
+    format!("{CLUSTER} --request-slo {request} --watch-slo {watch}")
+}
+
+#[track_caller]
+fn assert_verdict(fault: Fault, planted: u64, run: &Value) {
+    let row = |name: &str| {
+        run["rows"].as_array().unwrap().iter().find(|row| row["name"] == name).unwrap()
+    };
+    assert_eq!(run["verdict"]["outcome"], if fault == Fault::None { "held" } else { "missed" });
+    assert_slowed(fault, row("update leases"), "p90_us");
+    assert_eq!(row("update leases")["failed"], if fault == Fault::Errors { planted } else { 0 });
+    assert_eq!(row("watch leases")["failed"] != 0, fault == Fault::LostEvents);
+}
+
+#[test]
+fn a_simulation_misses_the_slos_for_a_fault_at_any_endpoint() {
+    let Some(server) = etcd("test-planted-cluster") else { return };
+    each_case(&server, "cluster", &FAULTS, |case| {
+        let report =
+            case.run(case.fault != Fault::None, &format!("{} --api etcd", cluster(case.fault)));
+        let run = &report["servers"][0]["measurements"][0];
+        assert_verdict(case.fault, case.proxies.iter().map(|proxy| proxy.planted()).sum(), run);
+        for (proxy, result) in case.endpoints(run).take(case.faulty) {
+            assert_slowed(case.fault, result, "max_us");
+            assert_eq!(
+                result["failed"],
+                if case.fault == Fault::Errors { proxy.planted() } else { 0 }
+            );
+        }
+    });
+}
+
+fn audit_log() -> String {
+    let line = |number| {
+        let time = format!("2020-01-01T00:00:00.{number}00000Z");
+        let event = json!({
+            "kind": "Event", "apiVersion": "audit.k8s.io/v1", "stage": "ResponseComplete",
+            "auditID": format!("{number}"), "verb": "patch", "user": {"username": "u"},
+            "requestURI": format!("/api/v1/namespaces/n/configmaps/c{number}"),
+            "objectRef": {
+                "resource": "configmaps", "namespace": "n", "name": format!("c{number}"),
+                "apiVersion": "v1",
+            },
+            "responseStatus": {"code": 200}, "requestReceivedTimestamp": time, "stageTimestamp": time,
+        });
+        format!("{event}\n")
+    };
+    (0..10).map(line).collect()
+}
+
+#[test]
+fn the_commands_for_api_servers_report_each_fault() {
+    let Some(mainstay) = kubernetes::mainstay() else { return };
+    let peer = Peer::parse(&format!("one=mainstay:{}", mainstay.display())).unwrap();
+    let check = |fault| {
+        let files = scratch(&format!("test-planted-kube-{fault:?}"));
+        let server = ApiServer::start(&peer, files.path(), "server").unwrap();
+        let write = |name, text: String| std::fs::write(files.path().join(name), text).unwrap();
+        let run = |fails: bool, arguments: &str| {
+            let proxy = Proxy::start(&server.target().endpoint, Some(&server.target().tls), fault);
+            let url = format!("https://{}", proxy.address);
+            let cluster = json!({"server": url, "insecure-skip-tls-verify": true});
+            let config = json!({
+                "current-context": "c", "clusters": [{"name": "c", "cluster": cluster}],
+                "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}],
+                "users": [{"name": "c", "user": {}}],
+            });
+            write("config", config.to_string());
+            bench_in(&files, fails.into(), &format!("{arguments} --kubeconfig config"));
+            (read_json(&files.path().join("run.json")), proxy.planted())
+        };
+        write("log", audit_log());
+        write(
+            "mix.json",
+            json!({"name": "m", "actions": {"config-map": 1}, "watchers": 2}).to_string(),
+        );
+        let kube = "kube --mix mix.json --clients 10 --objects 10 --rate 5 --duration 2s --warmup 0s \
+            --request-timeout 10s";
+        for (command, checks_events) in [(kube, true), ("replay log --identity shared", false)] {
+            let fails = fault == Fault::Errors || (checks_events && fault == Fault::LostEvents);
+            let (result, planted) = run(fails, &format!("{command} --json run.json"));
+            assert_eq!(failures(&result), planted, "{fault:?}: {result}");
+            assert_slowed(fault, &result, "p50_us");
+        }
+        let (report, planted) =
+            run(fault != Fault::None, &format!("{} --identity shared", cluster(fault)));
+        assert_verdict(fault, planted, &report["servers"][0]["measurements"][0]);
+    };
+    std::thread::scope(|scope| {
+        for fault in FAULTS {
+            scope.spawn(move || check(fault));
+        }
+    });
+}
