@@ -32,10 +32,10 @@ impl Failure {
         move |source| Failure::File { doing, path: path.clone(), source }
     }
 
-    pub(crate) fn at(
+    pub(crate) fn at<Kind>(
         doing: &'static str,
-        location: &Location,
-    ) -> impl Fn(io::Error) -> Failure + use<> {
+        location: &Location<Kind>,
+    ) -> impl Fn(io::Error) -> Failure + use<Kind> {
         Failure::file(doing, location.to_string().as_ref())
     }
 

@@ -8,7 +8,7 @@ use aws_lc_rs::digest;
 use mainstay_bbolt::etcd::write::{Chunks, Contents, KeyVersion};
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader::{FileSource, Source};
-use mainstay_location::{Kind, Location, Upload};
+use mainstay_location::{Location, Object, Resolved, Upload};
 
 use crate::failure::Failure;
 use crate::progress::Progress;
@@ -27,7 +27,7 @@ const SECTOR_BYTES: u64 = 512;
 
 /// A file that is written under a temporary name.
 pub(crate) struct Draft {
-    path: Location,
+    path: Object,
     upload: Upload,
 }
 
@@ -40,18 +40,18 @@ impl Draft {
                 "standard output is a terminal: redirect it, or give a file",
             ));
         }
-        match path.kind().map_err(&failed)? {
-            Kind::File if !path.is_pipe() => {
+        let path = match path.resolve().map_err(&failed)? {
+            Resolved::Object(_) if !path.is_pipe() => {
                 return Err(Failure::other(format!("{path} already exists")));
             }
-            Kind::Folder => {
-                let example = path.join("manual.db");
+            Resolved::Folder(folder) => {
+                let example = folder.object("manual.db");
                 return Err(Failure::other(format!(
                     "{path} already exists as a folder or prefix: name a file, such as {example}"
                 )));
             }
-            Kind::File | Kind::Absent => {}
-        }
+            Resolved::Object(file) | Resolved::Absent(file) => file,
+        };
         Ok(Draft {
             path: path.clone(),
             upload: path.create(&format!("{}.part", path.name())).map_err(failed)?,

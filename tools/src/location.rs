@@ -5,7 +5,7 @@ use std::io::{self, Read as _, Seek as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use mainstay_location::{Codec, Location, is_encoded};
+use mainstay_location::{Codec, Location, Object, is_encoded};
 
 use crate::failure::Failure;
 
@@ -46,7 +46,7 @@ impl Encoding {
 
 /// A file's content, for random access. Unless it is local and plain, that is a nameless copy in
 /// `scratch`, or else in the directory for large temporary files.
-pub(crate) fn open_unpacked(file: &Location, scratch: Option<&Path>) -> io::Result<File> {
+pub(crate) fn open_unpacked(file: &Object, scratch: Option<&Path>) -> io::Result<File> {
     let default = std::env::var_os("TMPDIR").unwrap_or("/var/tmp".into());
     let scratch = scratch.unwrap_or(default.as_ref());
     let copy = |content: &mut dyn io::Read| {

@@ -8,7 +8,7 @@ use mainstay_engine::cluster::Initial;
 use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
 use mainstay_engine::runtime::disk::offline;
 use mainstay_etcd::membership;
-use mainstay_location::{Kind, Location};
+use mainstay_location::Resolved;
 
 use crate::archive::{Catalog, SourceFlags, Target, TargetFlags, format_time};
 use crate::failure::Failure;
@@ -130,11 +130,14 @@ impl Restore {
         let reading =
             Reading { skip_hash_check: self.skip_hash_check, scratch: Some(staging.folder()) };
         let file = self.source.decryption.location(&self.file)?;
-        let is_one = match file.local() {
-            Some(path) => !path.is_dir() || path.join("member").is_dir(),
-            None => file.kind().map_err(Failure::at("reading", &file))? == Kind::File,
+        let failed = Failure::at("reading", &file);
+        let one = match (file.resolve().map_err(&failed)?, file.local()) {
+            (Resolved::Object(one), _) | (Resolved::Absent(one), Some(_)) => Some(one),
+            // An etcd's data directory stands for the database in it.
+            (_, Some(path)) if path.join("member").is_dir() => Some(path.into()),
+            _ => None,
         };
-        if is_one && self.target.given().is_none() {
+        if let (Some(file), None) = (one, self.target.given()) {
             // The file need not lie among backups, nor its folder be readable.
             let beside = Catalog::read(&file.parent()).ok();
             let backup = beside.as_ref().and_then(|it| it.inventory.named(file.name())).cloned();
@@ -162,11 +165,11 @@ impl Restore {
         }
         let rebuilt = target.rebuild(&copies, reading)?;
         println!("{rebuilt}");
-        let scratch = Location::from(&staging.scratch());
-        crate::export::save(rebuilt.state, &rebuilt.keys, &scratch)?;
+        let scratch = &staging.scratch();
+        crate::export::save(rebuilt.state, &rebuilt.keys, &scratch.into())?;
         // It has just been read back.
         Ok((
-            Database::of_backup(&scratch, Reading { skip_hash_check: true, ..reading })?,
+            Database::of_backup(&scratch.into(), Reading { skip_hash_check: true, ..reading })?,
             Some(copies.history),
             Some(catalog),
         ))

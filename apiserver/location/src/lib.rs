@@ -1,48 +1,67 @@
 //! Where backups are kept: a folder, an S3 bucket or a pipe. Every operation blocks.
 //!
-//! A [`Location`] names a file or a folder of files. What is written through it is compressed and
-//! encrypted as its [`Codec`] says, appears whole or not at all, and is read back. What is read is
-//! recognized by its content.
+//! An [`Object`] is read and written, and a [`Folder`] is listed. A plain [`Location`] is a user's path
+//! or URL, which must first become one of the two. What is written is compressed and encrypted as the
+//! [`Codec`] says, appears whole or not at all, and is read back. What is read is recognized by its content.
 
 #![doc(hidden)]
 
 mod bucket;
 mod codec;
+mod folder;
 pub mod http_agent;
 mod limits;
+mod object;
 mod upload;
 
 use std::fmt;
-use std::fs::{self, DirBuilder, File};
-use std::io::{self, Read, Write as _};
-use std::os::unix::fs::DirBuilderExt as _;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::SystemTime;
 
 use bucket::Bucket;
 pub use codec::{Codec, Recipient, is_encoded, without_suffix};
+pub use folder::Entry;
 pub use upload::Upload;
 
 /// A file or folder, with the encoding of its files.
 #[derive(Debug, Clone)]
-pub struct Location {
+pub struct Location<Kind = kind::Unresolved> {
     medium: Medium,
     /// In a bucket, the key or prefix.
     path: PathBuf,
     codec: Arc<Codec>,
-    /// The URL names a whole bucket or ends in a slash, so it can never be an object's.
-    is_prefix: bool,
+    kind: Kind,
 }
 
-/// What a location turns out to name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
-    /// A file, an object or a pipe.
-    File,
-    /// A folder or a prefix.
-    Folder,
-    Absent,
+/// A file, an object in a bucket, or a pipe.
+pub type Object = Location<kind::Object>;
+
+/// A folder, or a prefix in a bucket.
+pub type Folder = Location<kind::Folder>;
+
+/// The type parameters of [`Location`].
+pub mod kind {
+    #[derive(Debug, Clone, Default)]
+    pub struct Unresolved {
+        /// The URL names a whole bucket or ends in a slash, so it can never be an object's.
+        pub(crate) is_prefix: bool,
+    }
+
+    #[derive(Debug, Clone, Default)]
+    pub struct Object;
+
+    #[derive(Debug, Clone, Default)]
+    pub struct Folder;
+}
+
+/// What a user's path or URL turns out to name.
+#[derive(Debug)]
+pub enum Resolved {
+    Object(Object),
+    Folder(Folder),
+    /// Nothing has the name, so this object may be created.
+    Absent(Object),
 }
 
 #[derive(Debug, Clone)]
@@ -52,28 +71,19 @@ enum Medium {
     Pipe,
 }
 
-/// A file or folder in a listing.
-#[derive(Debug, Clone)]
-pub struct Entry {
-    pub name: String,
-    pub is_folder: bool,
-    pub bytes: u64,
-    pub modified: Option<SystemTime>,
-}
-
 /// A local path, whatever it looks like.
-impl<P: AsRef<Path> + ?Sized> From<&P> for Location {
-    fn from(path: &P) -> Location {
+impl<P: AsRef<Path> + ?Sized, Kind: Default> From<&P> for Location<Kind> {
+    fn from(path: &P) -> Self {
         Location {
             medium: Medium::Disk,
             path: path.as_ref().to_owned(),
             codec: Arc::default(),
-            is_prefix: false,
+            kind: Kind::default(),
         }
     }
 }
 
-impl fmt::Display for Location {
+impl<Kind> fmt::Display for Location<Kind> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.medium {
             Medium::Bucket(bucket) => write!(formatter, "s3://{}/{}", bucket.name(), self.key()),
@@ -94,7 +104,7 @@ fn only_one_file() -> io::Error {
 impl Location {
     /// Reads a path, `s3://BUCKET/PREFIX` or `-`. Contacts nobody.
     pub fn parse(text: &Path) -> Result<Location, String> {
-        let (local, text) = (Location::from(text), text.to_string_lossy());
+        let (local, text) = (Self::from(text), text.to_string_lossy());
         let is_scheme =
             |name: &str| name.chars().all(|one| one.is_ascii_alphanumeric() || "+-".contains(one));
         match text.split_once(":/").filter(|(scheme, _)| is_scheme(scheme)) {
@@ -111,7 +121,7 @@ impl Location {
                 Ok(Location {
                     medium: Medium::Bucket(Bucket::new(name)?.into()),
                     path: parts.join("/").into(),
-                    is_prefix: parts.is_empty() || prefix.ends_with('/'),
+                    kind: kind::Unresolved { is_prefix: parts.is_empty() || prefix.ends_with('/') },
                     ..local
                 })
             }
@@ -122,12 +132,51 @@ impl Location {
         }
     }
 
-    pub fn with_codec(self, codec: Codec) -> Location {
+    /// Finds out what a user's path or URL names. In a bucket, one name may be both an object and a
+    /// prefix. It then means the prefix, and nothing outside of that is requested.
+    pub fn resolve(&self) -> io::Result<Resolved> {
+        let is_folder = match &self.medium {
+            Medium::Disk => self.path.is_dir(),
+            Medium::Bucket(bucket) => self.kind.is_prefix || bucket.has_below(self.key())?,
+            Medium::Pipe => false,
+        };
+        if is_folder {
+            return Ok(Resolved::Folder(self.to_folder()));
+        }
+        let object = self.to_object()?;
+        Ok(if object.exists()? { Resolved::Object(object) } else { Resolved::Absent(object) })
+    }
+
+    /// Takes it for a folder, where a flag can mean nothing else.
+    pub fn to_folder(&self) -> Folder {
+        self.at(self.path.clone())
+    }
+
+    /// Takes it for an object, where a flag can mean nothing else.
+    pub fn to_object(&self) -> io::Result<Object> {
+        let refusal =
+            || io::Error::new(io::ErrorKind::IsADirectory, "it is a prefix, not an object");
+        (!self.kind.is_prefix).then(|| self.at(self.path.clone())).ok_or_else(refusal)
+    }
+}
+
+impl<Kind> Location<Kind> {
+    /// Another path on the same medium.
+    fn at<Other: Default>(&self, path: PathBuf) -> Location<Other> {
+        Location {
+            medium: self.medium.clone(),
+            path,
+            codec: self.codec.clone(),
+            kind: Other::default(),
+        }
+    }
+
+    pub fn with_codec(self, codec: Codec) -> Self {
         Location { codec: codec.into(), ..self }
     }
 
     /// The same location, for files that are neither compressed nor encrypted.
-    pub fn plain(self) -> Location {
+    pub fn plain(self) -> Self {
         self.with_codec(Codec::default())
     }
 
@@ -149,22 +198,12 @@ impl Location {
         matches!(self.medium, Medium::Bucket(_)) && self.codec.recipients.is_empty()
     }
 
-    pub fn join(&self, name: &str) -> Location {
-        Location { path: self.path.join(name), is_prefix: false, ..self.clone() }
-    }
-
-    pub fn parent(&self) -> Location {
+    pub fn parent(&self) -> Folder {
         let path = match (self.path.parent().unwrap_or(&self.path), &self.medium) {
             (path, Medium::Disk) if path.as_os_str().is_empty() => ".".into(),
             (path, _) => path.to_owned(),
         };
-        Location { path, ..self.clone() }
-    }
-
-    /// With a local path that is absolute and has no links.
-    pub fn canonical(&self) -> io::Result<Location> {
-        let path = self.local().map_or_else(|| Ok(self.path.clone()), Path::canonicalize)?;
-        Ok(Location { path, ..self.clone() })
+        self.at(path)
     }
 
     pub fn name(&self) -> &str {
@@ -174,127 +213,6 @@ impl Location {
     fn key(&self) -> &str {
         self.path.to_str().expect("a key is made of text")
     }
-
-    /// Finds out what a user's path or URL names. In a bucket, one name may be both an object and a
-    /// prefix. It then means the prefix, and nothing outside of that is requested.
-    pub fn kind(&self) -> io::Result<Kind> {
-        let is_folder = match &self.medium {
-            Medium::Disk => self.path.is_dir(),
-            Medium::Bucket(bucket) => self.is_prefix || bucket.has_below(self.key())?,
-            Medium::Pipe => false,
-        };
-        Ok(match is_folder {
-            true => Kind::Folder,
-            false if self.is_file()? => Kind::File,
-            false => Kind::Absent,
-        })
-    }
-
-    /// The key for reading or writing an object.
-    fn object_key(&self) -> io::Result<&str> {
-        let refusal =
-            || io::Error::new(io::ErrorKind::IsADirectory, "it is a prefix, not an object");
-        (!self.is_prefix).then(|| self.key()).ok_or_else(refusal)
-    }
-
-    /// Whether this names a file, and not a folder or nothing.
-    pub fn is_file(&self) -> io::Result<bool> {
-        match &self.medium {
-            Medium::Disk => Ok(self.path.try_exists()? && !self.path.is_dir()),
-            Medium::Bucket(bucket) => Ok(!self.is_prefix && bucket.has(self.key())?),
-            Medium::Pipe => Ok(true),
-        }
-    }
-
-    /// The contents of a folder, by name.
-    pub fn list(&self) -> io::Result<Vec<Entry>> {
-        let mut entries = match &self.medium {
-            Medium::Disk => list_folder(&self.path)?,
-            Medium::Bucket(bucket) => bucket.list(self.key())?,
-            Medium::Pipe => return Err(only_one_file()),
-        };
-        entries.sort_unstable_by(|left, right| left.name.cmp(&right.name));
-        Ok(entries)
-    }
-
-    /// Durably makes this a folder, unless it is one. Its parent must exist.
-    pub fn create_folder(&self) -> io::Result<()> {
-        let Some(path) = self.local().filter(|path| !path.is_dir()) else { return Ok(()) };
-        DirBuilder::new()
-            .mode(0o700)
-            .create(path)
-            .or_else(|error| if path.is_dir() { Ok(()) } else { Err(error) })?;
-        File::open(self.parent().path)?.sync_all()
-    }
-
-    fn open_stored(&self) -> io::Result<Box<dyn Read + Send>> {
-        Ok(match &self.medium {
-            Medium::Disk => Box::new(File::open(&self.path)?),
-            Medium::Bucket(bucket) => Box::new(bucket.download(self.object_key()?)),
-            Medium::Pipe => Box::new(io::stdin()),
-        })
-    }
-
-    /// The content of a file, decrypted and decompressed.
-    pub fn open(&self) -> io::Result<Box<dyn Read + Send>> {
-        self.codec.decode(self.open_stored()?)
-    }
-
-    /// The same for a small file. Only its first `most_bytes` are read.
-    pub fn read(&self, most_bytes: u64) -> io::Result<Vec<u8>> {
-        let mut bytes = Vec::new();
-        self.open()?.take(most_bytes).read_to_end(&mut bytes).map(|_| bytes)
-    }
-
-    /// Begins a file. In a folder it has the name `draft` until it is complete, so the next upload with
-    /// that name replaces what a crash has left.
-    pub fn create(&self, draft: &str) -> io::Result<Upload> {
-        Upload::begin(self, draft)
-    }
-
-    /// Creates or replaces a small file.
-    pub fn write(&self, draft: &str, bytes: &[u8]) -> io::Result<()> {
-        let mut upload = self.create(draft)?;
-        upload.write_all(bytes)?;
-        upload.finish()
-    }
-
-    /// Removes a file, unless it is gone.
-    pub fn remove(&self) -> io::Result<()> {
-        let removed = match &self.medium {
-            Medium::Disk => fs::remove_file(&self.path),
-            Medium::Bucket(bucket) => bucket.delete(self.key()),
-            Medium::Pipe => Err(only_one_file()),
-        };
-        removed.or_else(
-            |error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) },
-        )
-    }
-
-    /// Removes a folder that has only files.
-    pub fn remove_folder(&self) -> io::Result<()> {
-        self.list()?.iter().try_for_each(|entry| self.join(&entry.name).remove())?;
-        self.local().map_or(Ok(()), fs::remove_dir)
-    }
-}
-
-fn list_folder(path: &Path) -> io::Result<Vec<Entry>> {
-    let mut entries = Vec::new();
-    for entry in fs::read_dir(path)? {
-        let entry = entry?;
-        let found = match fs::metadata(entry.path()) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
-            found => found?,
-        };
-        let name = entry.file_name().to_string_lossy().into_owned();
-        entries.push(Entry {
-            name,
-            is_folder: found.is_dir(),
-            bytes: found.len(),
-            modified: found.modified().ok(),
-        });
-    }
-    Ok(entries)
 }
 
 #[cfg(test)]
@@ -318,7 +236,8 @@ mod tests {
         ] {
             assert!(!parse(url).unwrap_err().contains("secret"), "{url}");
         }
+        assert!(["s3://a", "s3://a/b/"].iter().all(|url| parse(url).unwrap().to_object().is_err()));
         assert!(parse("-").unwrap().is_pipe());
-        assert_eq!(parse("S3://a//b/c/").unwrap().parent().join("d").to_string(), "s3://a/b/d");
+        assert_eq!(parse("S3://a//b/c/").unwrap().parent().object("d").to_string(), "s3://a/b/d");
     }
 }

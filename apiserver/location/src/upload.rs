@@ -8,11 +8,11 @@ use aws_lc_rs::digest::{Context, SHA256};
 
 use crate::bucket::Parts;
 use crate::codec::Stage;
-use crate::{Location, Medium};
+use crate::{Medium, Object};
 
 /// A file that is being written. Dropping it removes what was written.
 pub struct Upload {
-    target: Location,
+    target: Object,
     stages: Box<dyn Stage>,
 }
 
@@ -28,7 +28,7 @@ enum Sink {
     Pipe,
 }
 
-struct Draft(Location);
+struct Draft(Object);
 
 impl Drop for Draft {
     fn drop(&mut self) {
@@ -37,10 +37,10 @@ impl Drop for Draft {
 }
 
 impl Upload {
-    pub(crate) fn begin(target: &Location, draft: &str) -> io::Result<Upload> {
+    pub(crate) fn begin(target: &Object, draft: &str) -> io::Result<Upload> {
         let sink = match &target.medium {
             Medium::Disk => {
-                let draft = target.parent().join(draft);
+                let draft = target.parent().object(draft);
                 Sink::Disk(
                     File::options()
                         .write(true)
@@ -51,7 +51,7 @@ impl Upload {
                     Draft(draft),
                 )
             }
-            Medium::Bucket(bucket) => Sink::Bucket(bucket.upload(target.object_key()?)),
+            Medium::Bucket(bucket) => Sink::Bucket(bucket.upload(target.key())),
             Medium::Pipe => Sink::Pipe,
         };
         let stages =
@@ -82,7 +82,7 @@ impl Upload {
     }
 }
 
-fn reads_as(file: &Location, written: Context) -> io::Result<bool> {
+fn reads_as(file: &Object, written: Context) -> io::Result<bool> {
     let (mut file, mut digest, mut piece) =
         (file.open_stored()?, Context::new(&SHA256), vec![0; 1 << 16]);
     while let length @ 1.. = file.read(&mut piece)? {
@@ -132,7 +132,8 @@ mod tests {
     fn a_file_that_reads_back_changed_or_truncated_is_not_published() {
         let folder = tempfile::tempdir().unwrap();
         for (stored, is_published) in [("abd", false), ("ab", false), ("", false), ("abc", true)] {
-            let mut upload = Location::from(folder.path()).join("file").create("draft").unwrap();
+            let mut upload =
+                crate::Folder::from(folder.path()).object("file").create("draft").unwrap();
             upload.write_all(b"abc").unwrap();
             fs::write(folder.path().join("draft"), stored).unwrap();
             assert_eq!(upload.finish().is_ok(), is_published);

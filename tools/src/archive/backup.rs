@@ -5,7 +5,7 @@ use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader;
 use mainstay_engine::Record;
 use mainstay_etcd::archive::Base;
-use mainstay_location::Location;
+use mainstay_location::Object;
 
 use crate::failure::Failure;
 use crate::import::{Database, Reading};
@@ -13,7 +13,7 @@ use crate::import::{Database, Reading};
 /// Visits the backup's records, and returns the rest of it. Fails unless it is the backup that
 /// `base` describes.
 pub(crate) fn read_backup(
-    path: &Location,
+    path: &Object,
     base: Option<&Base>,
     reading: Reading<'_>,
     mut visit: impl FnMut(Record),

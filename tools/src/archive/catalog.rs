@@ -7,7 +7,7 @@ use clap::Args;
 use mainstay_engine::Revision;
 use mainstay_etcd::archive::Archive;
 use mainstay_etcd::backup::{Backup, Inventory};
-use mainstay_location::{Kind, Location};
+use mainstay_location::{Folder, Resolved};
 
 use super::{Copies, Target, format_time};
 use crate::failure::Failure;
@@ -41,12 +41,12 @@ impl SourceFlags {
     pub(crate) fn catalog(&self, text: &Path) -> Result<Catalog, Failure> {
         let given = self.decryption.location(text)?;
         let failed = Failure::at("reading", &given);
-        if given.kind().map_err(&failed)? == Kind::File {
+        if let Resolved::Object(_) = given.resolve().map_err(&failed)? {
             return Err(Failure::other(format!(
                 "{given} is a file: give the server's --backup-dir, which has the backups and the archive"
             )));
         }
-        let given = given.canonical().map_err(&failed)?;
+        let given = given.to_folder().canonical().map_err(&failed)?;
         let is_one_archive = Archive::at(&given).is_some();
         let location = if is_one_archive { given.parent() } else { given.clone() };
         let mut catalog = Catalog { is_one_archive, ..Catalog::read(&location)? };
@@ -118,7 +118,7 @@ impl SourceFlags {
 }
 
 impl Catalog {
-    pub(crate) fn read(location: &Location) -> Result<Catalog, Failure> {
+    pub(crate) fn read(location: &Folder) -> Result<Catalog, Failure> {
         let failed = Failure::at("reading", location);
         let (listed, mut archives) = (Inventory::read(location).map_err(&failed)?, Vec::new());
         let (mut inventory, mut continued_in) = (listed.clone(), BTreeMap::new());

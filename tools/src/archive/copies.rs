@@ -7,7 +7,7 @@ use std::fmt;
 use mainstay_engine::{Record, Revision};
 use mainstay_etcd::archive::{Base, Point};
 use mainstay_etcd::backup::Backup;
-use mainstay_location::Location;
+use mainstay_location::{Folder, Object};
 
 use super::span::Span;
 use super::{Catalog, Target, format_time, scan};
@@ -15,9 +15,9 @@ use crate::failure::Failure;
 
 pub(crate) struct Copies {
     pub(crate) history: u64,
-    pub(crate) location: Location,
+    pub(crate) location: Folder,
     /// The backups whose place in the log is known, in that order.
-    pub(crate) bases: Vec<(Location, Base)>,
+    pub(crate) bases: Vec<(Object, Base)>,
     /// The other backups, oldest first.
     pub(super) standalone: Vec<Backup>,
     /// The names and revisions of backups that were written and are gone.

@@ -11,7 +11,7 @@ use mainstay_engine::effect::{Batch, Item};
 use mainstay_engine::log::replay::LogPosition;
 use mainstay_etcd::archive::Base;
 use mainstay_etcd::backup::Backup;
-use mainstay_location::Location;
+use mainstay_location::Object;
 
 use super::clocks::{Position, position_at};
 use super::log::{Log, describe_gap};
@@ -69,7 +69,7 @@ pub(crate) struct Rebuilt {
     pub(crate) state: State,
     pub(crate) keys: Keys,
     history: u64,
-    backup: Location,
+    backup: Object,
     uses_archive: bool,
     /// When the state was current, by some member's clock.
     time_ms: i64,
@@ -214,12 +214,12 @@ impl Search<'_> {
 
     fn load_standalone(&mut self, backup: &Backup) -> Option<Rebuilt> {
         let revision = backup.record.map_or(Revision::MAX, |record| record.revision);
-        self.load(&self.copies.location.join(&backup.name), None, revision, backup.time * 1000)
+        self.load(&self.copies.location.object(&backup.name), None, revision, backup.time * 1000)
     }
 
     fn load(
         &mut self,
-        file: &Location,
+        file: &Object,
         base: Option<&Base>,
         revision: Revision,
         time_ms: i64,
@@ -249,7 +249,7 @@ impl Search<'_> {
     /// Takes a backup to a position, or to the end of the log. Returns `None` if it is unreadable.
     fn replay(
         &mut self,
-        file: &Location,
+        file: &Object,
         base: &Base,
         to: Option<Position>,
     ) -> Option<Result<Rebuilt, Failure>> {
@@ -332,7 +332,7 @@ impl Search<'_> {
 }
 
 fn load_backup(
-    path: &Location,
+    path: &Object,
     base: Option<&Base>,
     reading: Reading<'_>,
 ) -> Result<(State, Keys), Failure> {

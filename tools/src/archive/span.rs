@@ -4,7 +4,7 @@ use std::fmt;
 
 use mainstay_etcd::archive::{Archive, ArchiveError, Base, Listing, Point, Reader};
 use mainstay_etcd::backup::Inventory;
-use mainstay_location::Location;
+use mainstay_location::Object;
 
 use super::format_time;
 use crate::failure::Failure;
@@ -12,7 +12,7 @@ use crate::failure::Failure;
 /// An archive with its end and its member's backups. What lies before the end has not been read.
 pub(super) struct Span {
     pub(super) listing: Listing,
-    pub(super) bases: Vec<(Location, Base)>,
+    pub(super) bases: Vec<(Object, Base)>,
     pub(super) unreadable_bases: Vec<ArchiveError>,
     pub(super) end: Option<Point>,
     /// What prevents reading beyond `end`.

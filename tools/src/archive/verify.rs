@@ -39,7 +39,8 @@ fn verify(copies: &Copies) -> Vec<Problem> {
         problems.push(Problem::new(0, "no backup leads into the archive"));
     }
     let bases = copies.bases.iter().map(|(file, base)| (file.clone(), Some(base)));
-    let others = copies.standalone.iter().map(|backup| (copies.location.join(&backup.name), None));
+    let others =
+        copies.standalone.iter().map(|backup| (copies.location.object(&backup.name), None));
     let failures = bases
         .chain(others)
         .filter_map(|(file, base)| read_backup(&file, base, Default::default(), drop).err());

@@ -62,7 +62,10 @@ impl Import {
         let staging = Staging::begin(&self.data_dir)?.with_keys(&self.keys)?;
         let database = match (&self.from.from, &self.from.endpoints) {
             (Some(path), _) => Database::find(
-                &Location::parse(path).map_err(Failure::Other)?,
+                &Location::parse(path)
+                    .map_err(Failure::Other)?
+                    .to_object()
+                    .map_err(Failure::file("opening", path))?,
                 Reading { skip_hash_check: self.skip_hash_check, scratch: Some(staging.folder()) },
             )?,
             (None, Some(endpoint)) => Database::fetch(endpoint, &self.access, &staging.scratch())?,

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader::{FileSource, Source};
-use mainstay_location::Location;
+use mainstay_location::Object;
 
 use crate::failure::Failure;
 use crate::files::{SUM_BYTES, check_sum, has_sum};
@@ -32,7 +32,7 @@ pub(crate) struct Reading<'a> {
 
 impl Database {
     /// A snapshot file, a database file, or that of an etcd's data directory.
-    pub(super) fn find(file: &Location, reading: Reading<'_>) -> Result<Database, Failure> {
+    pub(super) fn find(file: &Object, reading: Reading<'_>) -> Result<Database, Failure> {
         if let Some(path) = file.local().filter(|path| path.is_dir()) {
             return Database::of_directory(path);
         }
@@ -44,7 +44,7 @@ impl Database {
     }
 
     /// A backup file. Unlike a database that was copied from an etcd, it must have a checksum.
-    pub(crate) fn of_backup(file: &Location, reading: Reading<'_>) -> Result<Database, Failure> {
+    pub(crate) fn of_backup(file: &Object, reading: Reading<'_>) -> Result<Database, Failure> {
         let database = Database::find(file, reading)?;
         if !has_sum(database.source.length()) && !reading.skip_hash_check {
             return Err(Failure::other(format!(
@@ -86,7 +86,7 @@ impl Database {
         Ok(Database { note: Some(note.to_owned()), ..database })
     }
 
-    fn open(file: &Location, scratch: Option<&Path>) -> Result<Database, Failure> {
+    fn open(file: &Object, scratch: Option<&Path>) -> Result<Database, Failure> {
         let path = PathBuf::from(file.to_string());
         let file = crate::location::open_unpacked(file, scratch)
             .map_err(Failure::file("opening", &path))?;

@@ -6,7 +6,7 @@ use std::{fs, io};
 
 use mainstay_engine::runtime::disk::lineage::{self, Origin};
 use mainstay_join::recorded::{self, BACKUP, Record};
-use mainstay_location::Location;
+use mainstay_location::{Folder, Location};
 use mainstay_net::atomic_file;
 
 use super::machine::{CONFIG_FILE, Machine};
@@ -29,7 +29,7 @@ impl RecordedSettings {
 
     /// Writes the newest record, with the names of all. It has `backup-dir` only if that
     /// names `source`: whoever restores from a copy of the backups must not write to the original.
-    pub(crate) fn leave_for_init(&self, data_dir: &Path, source: &Location) -> Result<(), Failure> {
+    pub(crate) fn leave_for_init(&self, data_dir: &Path, source: &Folder) -> Result<(), Failure> {
         let records = || self.0.iter().rev().map(|(_, record)| &record.flags);
         let Some(mut settings) = records().next().cloned() else { return Ok(()) };
         let names: BTreeSet<_> = records()
@@ -38,11 +38,11 @@ impl RecordedSettings {
             .flat_map(|list| list.split(','))
             .collect();
         settings.insert("tls-san".to_owned(), vec![Vec::from_iter(names).join(",")]);
-        let resolved = |location: &Location| Some(location.canonical().ok()?.to_string());
+        let resolved = |location: &Folder| Some(location.canonical().ok()?.to_string());
         let is_source = |text: &String| {
             Location::parse(text.as_ref())
                 .ok()
-                .and_then(|it| resolved(&it))
+                .and_then(|it| resolved(&it.to_folder()))
                 .is_some_and(|it| Some(it) == resolved(source))
         };
         let writers = || records().filter_map(|it| Some((it, it.get("backup-dir")?.last()?)));

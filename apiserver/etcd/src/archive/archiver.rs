@@ -11,7 +11,7 @@ use mainstay_engine::log::replay::LogPosition;
 use mainstay_engine::runtime::archive_source::ArchiveSource;
 use mainstay_engine::runtime::{run_blocking, spawn_local, timer};
 use mainstay_engine::{Revision, Store};
-use mainstay_location::Location;
+use mainstay_location::{Folder, Object};
 
 use super::Archive;
 use super::format::{Base, Window};
@@ -109,7 +109,7 @@ pub struct Archiver {
 
 impl Archiver {
     /// Starts on core 0. The archive leaves room on the file systems of `store_dirs`.
-    pub fn start(store: Store, backup_dir: Location, store_dirs: Vec<PathBuf>) -> Archiver {
+    pub fn start(store: Store, backup_dir: Folder, store_dirs: Vec<PathBuf>) -> Archiver {
         metrics::archive().is_enabled.set(1);
         let link = BackupLink { shared: Arc::default(), wal: ArchiveSource::of(&store) };
         let ids = (store.cluster_id(), store.member_id());
@@ -236,7 +236,7 @@ impl BackupLink {
 
 impl PendingBase {
     /// Blocks, and returns whether it succeeded. A failure is the archive's, and leaves the backup valid.
-    pub(crate) fn record(self, backup: &Location) -> bool {
+    pub(crate) fn record(self, backup: &Object) -> bool {
         let added = self.archive.add_base(backup, &self.base);
         if let Err(error) = &added {
             tracing::error!(%error, "{backup} cannot be recorded in the WAL archive {}", self.archive.path);

@@ -10,7 +10,7 @@
 
 use std::io;
 
-use mainstay_location::{Location, without_suffix};
+use mainstay_location::{Folder, Object, without_suffix};
 
 use super::ArchiveError;
 use super::format::{Base, Point};
@@ -26,7 +26,7 @@ const HISTORY: &str = "history";
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Archive {
-    pub path: Location,
+    pub path: Folder,
     pub cluster_id: u64,
     /// `None` before layout 3.
     pub history: Option<u64>,
@@ -37,7 +37,7 @@ pub struct Archive {
 
 #[derive(Debug, Clone)]
 pub(super) struct SegmentFile {
-    pub(super) path: Location,
+    pub(super) path: Object,
     pub(super) after_index: u64,
     /// Known if it is sealed.
     pub(super) end: Option<Point>,
@@ -52,13 +52,13 @@ pub struct Listing {
     pub(super) segments: Vec<SegmentFile>,
     /// Segments with the same start as one that reaches further.
     pub(super) superseded: Vec<SegmentFile>,
-    pub(super) base_files: Vec<Location>,
+    pub(super) base_files: Vec<Object>,
     has_history_file: bool,
 }
 
 impl Archive {
     /// The archive at `path`, if that is named like one.
-    pub fn at(path: &Location) -> Option<Archive> {
+    pub fn at(path: &Folder) -> Option<Archive> {
         let ids = path.name().strip_prefix("archive-")?;
         let (cluster, history, member, number) = match ids.split('-').collect::<Vec<_>>()[..] {
             [cluster, member, number] => (cluster, None, member, number),
@@ -77,14 +77,14 @@ impl Archive {
     }
 
     pub(super) fn create(
-        location: &Location,
+        location: &Folder,
         (cluster_id, member_id): (u64, u64),
         history: u64,
         number: u64,
     ) -> io::Result<Archive> {
         let path = location
-            .join(&format!("archive-{cluster_id:016x}-{history:016x}-{member_id:016x}-{number}"));
-        path.create_folder()?;
+            .folder(&format!("archive-{cluster_id:016x}-{history:016x}-{member_id:016x}-{number}"));
+        path.create()?;
         Ok(Archive { path, cluster_id, history: Some(history), member_id, number })
     }
 
@@ -107,7 +107,7 @@ impl Archive {
             ),
             _ => return None,
         };
-        Some(SegmentFile { path: self.path.join(name), after_index, end })
+        Some(SegmentFile { path: self.path.object(name), after_index, end })
     }
 
     /// The archives of one history. Those that are named after another are not listed.
@@ -145,25 +145,25 @@ impl Archive {
             superseded,
             base_files: names()
                 .filter(|name| name.ends_with(BASE))
-                .map(|name| self.path.join(name))
+                .map(|name| self.path.object(name))
                 .collect(),
             has_history_file: names().any(|name| name == HISTORY),
         })
     }
 
-    pub(super) fn segment_path(&self, after_index: u64) -> Location {
-        self.path.join(&format!("{after_index:016x}{SEGMENT}"))
+    pub(super) fn segment_path(&self, after_index: u64) -> Object {
+        self.path.object(&format!("{after_index:016x}{SEGMENT}"))
     }
 
-    pub(super) fn sealed_path(&self, after_index: u64, end: Point) -> Location {
+    pub(super) fn sealed_path(&self, after_index: u64, end: Point) -> Object {
         let (Point { index, term, revision, entry_crc, complete_ms }, suffix) =
             (end, self.path.codec().suffix());
-        self.path.join(&format!("{after_index:016x}-{index:x}-{term:x}-{revision:x}-{entry_crc:x}-{complete_ms:x}{SEALED}{suffix}"))
+        self.path.object(&format!("{after_index:016x}-{index:x}-{term:x}-{revision:x}-{entry_crc:x}-{complete_ms:x}{SEALED}{suffix}"))
     }
 
-    pub(super) fn add_base(&self, backup: &Location, base: &Base) -> io::Result<()> {
+    pub(super) fn add_base(&self, backup: &Object, base: &Base) -> io::Result<()> {
         let name = base_name(backup.name()).ok_or(io::ErrorKind::InvalidFilename)?;
-        self.path.join(&name).plain().write("base.part", &base.encode())
+        self.path.object(&name).plain().write("base.part", &base.encode())
     }
 }
 
@@ -175,7 +175,7 @@ impl Listing {
         }
         // Such an archive went on through a forced new cluster, so its backups may be of the parent.
         if self.has_history_file {
-            match self.archive.path.join(HISTORY).read(limits::DESCRIPTION_BYTES) {
+            match self.archive.path.object(HISTORY).read(limits::DESCRIPTION_BYTES) {
                 Ok(text) => {
                     if let Ok(id) = u64::from_str_radix(String::from_utf8_lossy(&text).trim(), 16) {
                         return Ok(Some(id));
@@ -196,7 +196,7 @@ impl Listing {
     pub fn backups<'a>(
         &'a self,
         inventory: &'a Inventory,
-    ) -> impl Iterator<Item = (&'a Location, &'a Backup)> {
+    ) -> impl Iterator<Item = (&'a Object, &'a Backup)> {
         inventory.backups.iter().filter_map(|backup| {
             let name = base_name(&backup.name)?;
             let found = self.base_files.binary_search_by(|file| file.name().cmp(&name)).ok()?;
@@ -205,13 +205,13 @@ impl Listing {
     }
 
     /// Reads where those backups lie in the log.
-    pub fn bases(&self, inventory: &Inventory) -> Vec<(Location, Result<Base, ArchiveError>)> {
-        let read = |path: &Location| {
+    pub fn bases(&self, inventory: &Inventory) -> Vec<(Object, Result<Base, ArchiveError>)> {
+        let read = |path: &Object| {
             let bytes = path.read(limits::DESCRIPTION_BYTES).map_err(ArchiveError::file(path))?;
             Base::decode(&bytes).map_err(ArchiveError::at(path, 0))
         };
         self.backups(inventory)
-            .map(|(file, backup)| (inventory.location.join(&backup.name), read(file)))
+            .map(|(file, backup)| (inventory.location.object(&backup.name), read(file)))
             .collect()
     }
 
@@ -239,6 +239,6 @@ fn base_name(backup: &str) -> Option<String> {
 }
 
 /// Whether new segments at this location are sealed.
-pub(super) fn seals(location: &Location) -> bool {
+pub(super) fn seals(location: &Folder) -> bool {
     location.local().is_none() || !location.codec().suffix().is_empty()
 }

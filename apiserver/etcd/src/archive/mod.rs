@@ -21,7 +21,7 @@ pub use archiver::{Archiver, BackupLink};
 pub use directory::{Archive, Listing};
 pub use format::{Base, Point};
 use mainstay_engine::Revision;
-use mainstay_location::Location;
+use mainstay_location::Object;
 pub use reader::{Block, Reader};
 pub(crate) use retention::prune;
 
@@ -30,21 +30,21 @@ pub(crate) use retention::prune;
 #[non_exhaustive]
 pub enum ArchiveError {
     #[error("reading {path}: {source}")]
-    File { path: Location, source: io::Error },
+    File { path: Object, source: io::Error },
     #[error("{path} is damaged at byte {offset}: {reason}")]
-    Damaged { path: Location, offset: u64, reason: String },
+    Damaged { path: Object, offset: u64, reason: String },
     #[error(
         "{} has archive format {number}, and this version reads format {}: use a newer version",
         path,
         format::NUMBER
     )]
-    Format { path: Location, number: u32 },
+    Format { path: Object, number: u32 },
     #[error(
         "the archive has a gap before {}: the WAL entries between revisions {after} and {before} \
          are missing",
         next
     )]
-    Gap { next: Location, after: Revision, before: Revision },
+    Gap { next: Object, after: Revision, before: Revision },
 }
 
 impl ArchiveError {
@@ -61,11 +61,11 @@ impl ArchiveError {
         matches!(self, ArchiveError::File { source, .. } if mainstay_location::is_inaccessible(source))
     }
 
-    fn file(path: &Location) -> impl Fn(io::Error) -> ArchiveError {
+    fn file(path: &Object) -> impl Fn(io::Error) -> ArchiveError {
         move |source| ArchiveError::File { path: path.to_owned(), source }
     }
 
-    fn at(path: &Location, offset: u64) -> impl Fn(format::Defect) -> ArchiveError {
+    fn at(path: &Object, offset: u64) -> impl Fn(format::Defect) -> ArchiveError {
         move |defect| match defect {
             format::Defect::Format(number) => {
                 ArchiveError::Format { path: path.to_owned(), number }

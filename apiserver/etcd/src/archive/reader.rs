@@ -11,7 +11,7 @@ use std::thread::JoinHandle;
 
 use mainstay_engine::effect::Batch;
 use mainstay_engine::runtime::thread;
-use mainstay_location::Location;
+use mainstay_location::Object;
 
 use super::directory::SegmentFile;
 use super::format::{
@@ -47,7 +47,7 @@ pub struct Reader {
 type Opened = Result<(Segment, Point), ArchiveError>;
 
 struct Segment {
-    path: Location,
+    path: Object,
     file: BufReader<Box<dyn Read + Send>>,
     offset: u64,
     /// Of the last header.

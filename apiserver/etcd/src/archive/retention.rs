@@ -2,7 +2,7 @@
 
 use std::io;
 
-use mainstay_location::Location;
+use mainstay_location::{Folder, Object};
 
 use super::{Archive, Listing};
 use crate::backup::Inventory;
@@ -10,7 +10,7 @@ use crate::backup::Inventory;
 /// Trims the archive of `member_id`, and removes expired archives that none of `writers` continues.
 /// An archive may fill another's gap, so each reaches back to the oldest backup of any member.
 pub(crate) fn prune(
-    location: &Location,
+    location: &Folder,
     history: u64,
     member_id: u64,
     writers: &[u64],
@@ -30,7 +30,7 @@ pub(crate) fn prune(
                 || needed_after.zip(listing.end().0).is_some_and(|(index, end)| end.index > index)
         };
         if !is_continued && !is_needed() {
-            listing.archive.path.remove_folder()?;
+            listing.archive.path.remove_all()?;
         } else if let Some(index) = needed_after.filter(|_| writer == member_id) {
             trim(listing, &inventory, index)?;
         }
@@ -45,7 +45,7 @@ fn trim(listing: &Listing, inventory: &Inventory, needed_after: u64) -> io::Resu
         .base_files
         .iter()
         .filter(|file| !retained.contains(&file.name()))
-        .try_for_each(Location::remove)?;
+        .try_for_each(Object::remove)?;
     let first_needed = listing.starts().filter(|after| *after <= needed_after).max();
     let files = listing.superseded.iter().chain(&listing.segments);
     files

@@ -13,7 +13,7 @@ use mainstay_engine::log::replay::LogPosition;
 use mainstay_engine::runtime::archive_source::ArchiveSource;
 use mainstay_engine::runtime::disk::EntriesRead;
 use mainstay_engine::sequencer::LogEntry;
-use mainstay_location::Location;
+use mainstay_location::{Folder, Object};
 use mainstay_net::metrics::process::available_bytes;
 
 use super::archiver::{Mark, Shared, now_ms};
@@ -30,7 +30,7 @@ pub(super) struct Writer {
     wal: ArchiveSource,
     /// Of the cluster and the member.
     ids: (u64, u64),
-    backup_dir: Location,
+    backup_dir: Folder,
     store_dirs: Vec<PathBuf>,
     tail: Option<Tail>,
 }
@@ -42,7 +42,7 @@ pub(super) struct Tail {
     /// `None` if the next block starts a new one.
     pub(super) segment: Option<Segment>,
     /// The last sealed segment, and whether it has entries.
-    pub(super) sealed: Option<(Location, bool)>,
+    pub(super) sealed: Option<(Object, bool)>,
 }
 
 pub(super) struct Segment {
@@ -75,7 +75,7 @@ impl Writer {
         shared: Arc<Shared>,
         wal: ArchiveSource,
         ids: (u64, u64),
-        backup_dir: Location,
+        backup_dir: Folder,
         store_dirs: Vec<PathBuf>,
     ) -> Writer {
         Writer { shared, wal, ids, backup_dir, store_dirs, tail: None }
@@ -185,7 +185,7 @@ impl Writer {
     }
 
     /// Creates this member's next archive, which starts at `end`. Returns its path.
-    fn create(&mut self, history: u64, end: Point) -> io::Result<Location> {
+    fn create(&mut self, history: u64, end: Point) -> io::Result<Folder> {
         let archives = Inventory::read(&self.backup_dir)?.archives;
         let number = archives.iter().rfind(|it| self.is_own(it)).map_or(0, |it| it.number) + 1;
         let archive = Archive::create(&self.backup_dir, self.ids, history, number)?;
@@ -228,7 +228,7 @@ impl Writer {
     }
 
     /// Starts a new archive at `newest`. Returns its path.
-    fn begin(&mut self, history: u64, newest: &Mark) -> io::Result<Location> {
+    fn begin(&mut self, history: u64, newest: &Mark) -> io::Result<Folder> {
         let (LogPosition { index, term, revision }, complete_ms) = (newest.end, newest.complete_ms);
         let end = match self.read(index, index) {
             Ok(entries) => Point::after(&entries[0], complete_ms),
@@ -316,7 +316,7 @@ impl Tail {
             (Some(open), _) => {
                 fs::metadata(&open.path).is_ok_and(|found| found.len() == open.length)
             }
-            (None, Some((last, _))) => last.is_file()?,
+            (None, Some((last, _))) => last.exists()?,
             (None, None) => self.archive.path.local().is_none_or(Path::is_dir),
         })
     }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use mainstay_engine::Revision;
-use mainstay_location::{Location, without_suffix};
+use mainstay_location::{Folder, Object, without_suffix};
 use time::format_description::BorrowedFormatItem;
 use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
@@ -49,12 +49,12 @@ pub struct Record {
 }
 
 impl Record {
-    fn file(&self, location: &Location, backup: &str) -> Location {
+    fn file(&self, location: &Folder, backup: &str) -> Object {
         let state = if self.is_verified { "verified" } else { "begun" };
         let Record { history, revision, round, flags, .. } = self;
         let rest = if *round == 0 { String::new() } else { format!("_{round}_{flags:08x}") };
         let name = format!("{history:016x}_{revision}_{state}_{backup}{rest}.record");
-        location.join(HISTORIES).join(&name).plain()
+        location.folder(HISTORIES).object(&name).plain()
     }
 
     fn parse(name: &str) -> Option<(String, Record)> {
@@ -79,7 +79,7 @@ impl Record {
 /// What a location had when it was listed.
 #[derive(Debug, Clone)]
 pub struct Inventory {
-    pub location: Location,
+    pub location: Folder,
     /// Oldest first.
     pub backups: Vec<Backup>,
     /// By cluster, member and number.
@@ -110,11 +110,11 @@ fn parse_file_name(name: &str) -> Option<(u64, i64, Option<u64>)> {
 }
 
 impl Inventory {
-    pub fn read(location: &Location) -> io::Result<Inventory> {
+    pub fn read(location: &Folder) -> io::Result<Inventory> {
         let (files, mut records) = (location.list()?, BTreeMap::<_, BTreeSet<Record>>::new());
         if files.iter().any(|entry| entry.is_folder && entry.name == HISTORIES) {
             for (backup, record) in location
-                .join(HISTORIES)
+                .folder(HISTORIES)
                 .list()?
                 .iter()
                 .filter_map(|entry| Record::parse(&entry.name))
@@ -124,7 +124,7 @@ impl Inventory {
         }
         let folders = files.iter().filter(|entry| entry.is_folder);
         let mut archives: Vec<_> =
-            folders.filter_map(|entry| Archive::at(&location.join(&entry.name))).collect();
+            folders.filter_map(|entry| Archive::at(&location.folder(&entry.name))).collect();
         archives.sort_by_key(|archive| (archive.cluster_id, archive.member_id, archive.number));
         let mut backups = Vec::new();
         for file in files.into_iter().filter(|entry| !entry.is_folder) {
@@ -189,8 +189,8 @@ impl Inventory {
         (time..i64::MAX).find(|time| !taken.contains(&(cluster_id, *time))).unwrap_or(time)
     }
 
-    fn description(&self, history: u64) -> Location {
-        self.location.join(HISTORIES).join(&format!("{history:016x}.json")).plain()
+    fn description(&self, history: u64) -> Object {
+        self.location.folder(HISTORIES).object(&format!("{history:016x}.json")).plain()
     }
 
     pub fn history(&self, id: u64) -> Option<History> {
@@ -207,7 +207,7 @@ impl Inventory {
     ) -> io::Result<()> {
         let [begun, verified] = [false, true]
             .map(|is_verified| Record { is_verified, ..record }.file(&self.location, name));
-        self.location.join(HISTORIES).create_folder()?;
+        self.location.folder(HISTORIES).create()?;
         if self.of(history.id).next().is_none() {
             // Several members may write it at once, so all write the same bytes.
             self.description(history.id)
@@ -237,7 +237,7 @@ impl Inventory {
                     .iter()
                     .all(|one| one.history == history && one.revision <= retained.revision)
             {
-                self.location.join(name).remove()?;
+                self.location.object(name).remove()?;
                 records.iter().try_for_each(|record| record.file(&self.location, name).remove())?;
             }
         }
@@ -252,7 +252,7 @@ mod tests {
     #[test]
     fn only_a_newer_verified_backup_of_the_same_history_supersedes_one() {
         let folder = tempfile::tempdir().unwrap();
-        let location = Location::from(folder.path());
+        let location = Folder::from(folder.path());
         let read = || Inventory::read(&location).unwrap();
         // The time, the history (0 for none), the revision, and whether it is read back.
         for (time, id, revision, is_verified) in [
@@ -267,7 +267,7 @@ mod tests {
             (8, 7, 9, false),
         ] {
             let name = file_name(1, time, None).unwrap();
-            location.join(&name).write("draft", b"").unwrap();
+            location.object(&name).write("draft", b"").unwrap();
             let history =
                 History { id, lineage: Default::default(), last_backup: time, directory: None };
             let record = Record { history: id, revision, is_verified, round: 0, flags: 0 };

@@ -20,7 +20,7 @@ use std::time::Duration;
 use futures_util::future::select;
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_location::Location;
+use mainstay_location::Folder;
 
 pub use self::compat::Schedule;
 #[doc(hidden)]
@@ -34,7 +34,7 @@ use super::{EtcdServerOptions, metrics};
 #[doc(hidden)]
 #[derive(Debug, Clone)]
 pub struct Backups {
-    pub location: Location,
+    pub location: Folder,
     pub interval: Duration,
     pub retention: usize,
     /// The data directory whose certificate authority and service account key are included.

@@ -257,7 +257,7 @@ impl Task<'_> {
         let base = self.link.zip(start).map(|(link, start)| link.after_backup(start, revision));
         let prune = self.pruning().await?;
         run_blocking(move || {
-            let file = inventory.location.join(&name);
+            let file = inventory.location.object(&name);
             let upload = || write(contents, file.create(&draft)?, &shutdown);
             match &history {
                 Some(history) => {
