@@ -31,7 +31,7 @@ fn formats(cluster: &Cluster) -> Vec<String> {
     (0..cluster.size()).map(format).collect()
 }
 
-fn program(variable: &str) -> Option<PathBuf> {
+pub(crate) fn program(variable: &str) -> Option<PathBuf> {
     let path = std::env::var_os(variable).map(PathBuf::from);
     if path.is_none() {
         mainstay_tests::skip(WHAT, format_args!("{variable} is not set"));

@@ -72,7 +72,7 @@ impl Archive {
             cluster_id: u64::from_str_radix(cluster, 16).ok()?,
             history,
             member_id: u64::from_str_radix(member, 16).ok()?,
-            number: number.parse().ok()?,
+            number: number.parse().ok().filter(|number| *number != super::marker::NUMBER)?,
         })
     }
 
@@ -234,7 +234,7 @@ impl Listing {
     }
 }
 
-fn base_name(backup: &str) -> Option<String> {
+pub(super) fn base_name(backup: &str) -> Option<String> {
     Some(without_suffix(backup).strip_suffix(".db")?.to_owned() + BASE)
 }
 

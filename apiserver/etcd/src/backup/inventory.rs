@@ -36,6 +36,13 @@ pub struct Backup {
     pub record: Option<Record>,
 }
 
+impl Backup {
+    /// Whether its name is one that releases before layout 3 recognize.
+    pub(crate) fn has_earlier_layout(&self) -> bool {
+        matches!(parse_file_name(&self.name), Some((_, _, None)))
+    }
+}
+
 /// Whose a backup is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Record {
@@ -84,6 +91,7 @@ pub struct Inventory {
     pub backups: Vec<Backup>,
     /// By cluster, member and number.
     pub archives: Vec<Archive>,
+    folders: Vec<String>,
     /// By the name of their backup, which may be missing.
     records: BTreeMap<String, BTreeSet<Record>>,
 }
@@ -122,9 +130,10 @@ impl Inventory {
                 records.entry(backup).or_default().insert(record);
             }
         }
-        let folders = files.iter().filter(|entry| entry.is_folder);
+        let folders =
+            Vec::from_iter(files.iter().filter(|it| it.is_folder).map(|it| it.name.clone()));
         let mut archives: Vec<_> =
-            folders.filter_map(|entry| Archive::at(&location.folder(&entry.name))).collect();
+            folders.iter().filter_map(|name| Archive::at(&location.folder(name))).collect();
         archives.sort_by_key(|archive| (archive.cluster_id, archive.member_id, archive.number));
         let mut backups = Vec::new();
         for file in files.into_iter().filter(|entry| !entry.is_folder) {
@@ -144,7 +153,11 @@ impl Inventory {
             });
         }
         backups.sort_by_key(|backup| backup.time);
-        Ok(Inventory { location: location.clone(), backups, archives, records })
+        Ok(Inventory { location: location.clone(), backups, archives, folders, records })
+    }
+
+    pub(crate) fn has_folder(&self, name: &str) -> bool {
+        self.folders.iter().any(|folder| folder == name)
     }
 
     pub fn named(&self, name: &str) -> Option<&Backup> {

@@ -115,6 +115,15 @@ impl Task<'_> {
         };
         progress.has_failed = history.is_none();
         let id = history.map(|history| history.id);
+        if let Some(id) = id {
+            let (inventory, ids) =
+                (inventory.clone(), (self.store.cluster_id(), self.store.member_id()));
+            if let Err(error) =
+                run_blocking(move || archive::update_marker(&inventory, ids, id)).await?
+            {
+                tracing::warn!(%error, "the marker for earlier releases of mainstayctl cannot be updated");
+            }
+        }
         if progress.history != id {
             *progress = self.begin(id);
             if let Some(history) = history {

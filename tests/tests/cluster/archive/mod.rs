@@ -5,6 +5,7 @@ mod choice;
 mod credentials;
 mod faults;
 mod histories;
+mod marker;
 mod model;
 mod restore;
 mod retention;
