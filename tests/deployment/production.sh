@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs every command of docs/how-to/production.md from the package, on three members and a worker. Each
-# machine is a bed with containerd, and in it a container with systemd on the same network.
+# machine is a bed with containerd, and in it a container with systemd on the same network. At the end,
+# three new machines replace the members.
 # shellcheck source-path=SCRIPTDIR source=common.sh
 . "$(dirname "$0")/common.sh"
 
@@ -42,18 +43,22 @@ boot() {
     done
 }
 
+# set_address MACHINE HOST_NUMBER
+set_address() {
+    on "$1" sh -ec "ip address flush dev node0; ip address add $network.$2/24 dev node0
+        ip route replace default via $network.254; echo 127.0.0.1 localhost kubernetes.example.com >/etc/hosts"
+}
+
 # set_addresses NETWORK
 set_addresses() {
     local index
     network=$1
-    for index in "${!machines[@]}"; do
-        on "${machines[index]}" sh -ec "ip address flush dev node0; ip address add $1.$((index + 1))/24 dev node0
-            ip route replace default via $1.254; echo 127.0.0.1 localhost kubernetes.example.com >/etc/hosts"
-    done
+    for index in "${!machines[@]}"; do set_address "${machines[index]}" $((index + 1)); done
 }
 
-# The guide's code block, for the present network.
-block() { guide "$1" "${2:-1}" production | sed "s/10\.200\.0\./$network./g" | grep .; }
+# The guide's code block, for the present network. The members' addresses end in ${tens}1 to ${tens}3.
+tens=
+block() { guide "$1" "${2:-1}" production | sed "s/10\.200\.0\./$network.$tens/g" | grep .; }
 
 # follow MACHINE HEADING [N]: runs a code block, with the guide's variables. scp copies to the worker.
 follow() {
@@ -62,29 +67,29 @@ follow() {
         scp() { cp \"\$1\" \"\$2\" worker/var-lib; }
         $(block "${@:2}")"
 }
-admin() { at "${through:-one}" kubectl --request-timeout=20s "$@"; }
-member_list() { at one bash -c "$variables; etcdctl member list"; }
+admin() { at "${through:-${members[0]}}" kubectl --request-timeout=20s "$@"; }
+member_list() { at "${members[0]}" bash -c "$variables; etcdctl member list"; }
 property() { at "$1" systemctl show --value --property="$3" "$2"; }
-has_three_voters() { [ "$(member_list | grep -c "https://$network\..:2380.*false$")" = 3 ]; }
+has_three_voters() { [ "$(member_list | grep -c "https://$network\.$tens.:2380.*false$")" = 3 ]; }
 are_ready() { [ "$(admin get nodes -o wide | grep -w Ready | grep -cF " $network.")" = 4 ]; }
 
 # grow HEADING: runs that section's `init`, and joins the others with the token that it prints.
 grow() {
-    follow one "$1" | tee init.log
-    TOKEN=$(sed -n "s/^  mainstayctl join $network.1 --token //p" init.log)
+    follow "${members[0]}" "$1" | tee init.log
+    TOKEN=$(sed -n "s/^  mainstayctl join $network.${tens}1 --token //p" init.log)
     export TOKEN
-    cp two/machine/upper/etc/mainstay/mainstay.yaml before.yaml
-    ! TOKEN=${TOKEN%.*}0.${TOKEN##*.} follow two "Start the cluster" 2 2>refusal || fail "a wrong token was accepted"
+    cp "${members[1]}"/machine/upper/etc/mainstay/mainstay.yaml before.yaml
+    ! TOKEN=${TOKEN%.*}0.${TOKEN##*.} follow "${members[1]}" "Start the cluster" 2 2>refusal || fail "a wrong token was accepted"
     grep "the token is wrong" refusal
-    at two cmp before.yaml /etc/mainstay/mainstay.yaml
-    follow two "Start the cluster" 2
-    follow three "Start the cluster" 2
+    at "${members[1]}" cmp before.yaml /etc/mainstay/mainstay.yaml
+    follow "${members[1]}" "Start the cluster" 2
+    follow "${members[2]}" "Start the cluster" 2
     retry 30 has_three_voters
 }
 
 balance() {
     block "Put a load balancer in front" >haproxy.cfg
-    at one cat /var/lib/mainstay/pki/ca.crt | at worker tee /etc/haproxy/ca.crt >/dev/null
+    at "${members[0]}" cat /var/lib/mainstay/pki/ca.crt | at worker tee /etc/haproxy/ca.crt >/dev/null
     # shellcheck disable=SC2016
     at worker sh -c 'haproxy -D -n 500 -f haproxy.cfg -p /run/haproxy.pid -st $(cat /run/haproxy.pid 2>/dev/null)' >>worker/log/haproxy.log 2>&1
 }
@@ -231,32 +236,53 @@ grow "Rebuild from a backup"
 add_replica
 first_pod_still_runs
 
-section "The members are erased, and the cluster is rebuilt from a bucket and its key"
+section "The members are lost, and the cluster is rebuilt on new machines from a bucket and its key"
 mkdir -p objects/backups
 on worker env HOME="$work" MINIO_ROOT_USER=user MINIO_ROOT_PASSWORD=password MINIO_UPDATE=off MINIO_BROWSER=off \
     setsid -f "$(command -v minio)" server "$work/objects" --address "$network.4:9000" >worker/log/minio.log 2>&1
 age-keygen -o backup.key
 credentials=(AWS_ACCESS_KEY_ID=user AWS_SECRET_ACCESS_KEY=password "AWS_ENDPOINT_URL=http://$network.4:9000")
 printf '%s\n' "${credentials[@]}" >environment
-for name in "${members[@]}"; do at "$name" install -m 0600 environment /etc/mainstay; done
+at one install -m 0600 environment /etc/mainstay
 at one sed -i "s|^backup-dir: .*|backup-dir: s3://backups/production\nbackup-archive: true\nbackup-encrypt-to: $(age-keygen -y backup.key)|" /etc/mainstay/mainstay.yaml
 at one systemctl restart mainstay
-from_bucket() { at one env "${credentials[@]}" mainstayctl "$@" s3://backups/production --identity backup.key; }
+from_bucket() { at worker env "${credentials[@]}" mainstayctl "$@" s3://backups/production --identity backup.key; }
 retry 120 from_bucket archive
 retry 60 admin create configmap last
 retry 120 from_bucket history --object configmap/last --backup-dir
-cp "$project/tools/packaging/mainstay.yaml" packaged.yaml
 for name in "${members[@]}"; do
-    at "$name" sh -ec 'systemctl stop mainstay mainstay-node.target; cp packaged.yaml /etc/mainstay/mainstay.yaml
-        rm -rf /var/lib/mainstay /var/lib/mainstay.* /var/backups/mainstay/* /var/lib/mainstay-node/*.kubeconfig /var/lib/mainstay-node/*.flags'
+    at "$name" sh -ec 'systemctl stop mainstay mainstay-node.target; rm -rf /var/lib/mainstay /var/lib/mainstay.* /var/backups/mainstay'
+    # The first bed's bridge goes on as the network's switch.
+    on "$name" ip address flush dev node0
+done
+members=(four five six) tens=1
+for index in 0 1 2; do
+    name=${members[index]}
+    new_bed "$name"
+    connect one "$name" "$name" "10.200.0.${#beds[@]}"
+    set_address "$name" "$tens$((index + 1))"
+    boot "$name"
+    follow "$name" "Prepare the machines" >/dev/null
+    at "$name" install -m 0600 environment /etc/mainstay
 done
 variables+="; export ${credentials[*]}"
 grow "Rebuild from a bucket"
+balance
+follow four "Rebuild from a bucket" 2
 admin get configmap last
+grep -qx -- --cluster-cidr=10.244.0.0/16 six/var-lib/mainstay-node/kube-controller-manager.flags
+retry 240 are_ready
+has_new_endpoints() { [ "$(admin get endpointslice kubernetes -o 'jsonpath={.endpoints[*].addresses[0]}')" = "$(echo "$network".1{1,2,3})" ]; }
+retry 120 has_new_endpoints
+# Only the worker can run the next replica, and it knows only the load balancer.
+admin taint nodes "${members[@]}" node-role.kubernetes.io/control-plane:NoSchedule
 add_replica
 first_pod_still_runs
 has_backed_up() { through=$1 admin get --raw /metrics | grep '^mainstay_backup_last_success_timestamp_seconds [1-9]'; }
 for name in "${members[@]}"; do retry 120 has_backed_up "$name"; done
+admin create configmap rebuilt
+is_archived() { from_bucket history --object configmap/rebuilt --backup-dir | grep created; }
+retry 120 is_archived
 show from_bucket archive
 show admin get nodes,pods -o wide
 section "Done"
