@@ -9,6 +9,7 @@
 mod bucket;
 mod codec;
 mod folder;
+mod forward_proxy;
 pub mod http_agent;
 mod limits;
 mod object;

@@ -25,8 +25,7 @@ fn serve(mut client: &TcpStream, requests: &Sender<String>) -> io::Result<()> {
     reader.take(length.unwrap_or(0)).read_to_string(&mut request)?;
     requests.send(request.clone()).unwrap();
     if request.starts_with("CONNECT") {
-        client.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
-        return serve(client, requests);
+        return client.write_all(b"HTTP/1.1 403 Forbidden\r\n\r\n");
     }
     let (status, body) = match request.split_once("WebIdentityToken=") {
         Some((_, "wrong")) => (400, "<Error><Code>InvalidIdentityToken</Code></Error>".to_owned()),
@@ -122,6 +121,15 @@ fn a_proxy_is_used_for_its_own_scheme_and_not_for_loopback() {
         [("HTTP_PROXY", &*mock.url), ("HTTPS_PROXY", &other.url), ("ALL_PROXY", &other.url)];
     assert!(mock.list(&proxies, EMPTY).starts_with("GET"));
     let remote = [&proxies[..], &[("AWS_ENDPOINT_URL", "http://bucket.invalid")]].concat();
-    assert!(mock.list(&remote, EMPTY).starts_with("CONNECT bucket.invalid:80"));
+    assert!(mock.list(&remote, EMPTY).starts_with("GET http://bucket.invalid/backups/?"));
+    let with_password = mock.url.replace("//", "//a:b%40@");
+    for (variable, server, expected) in [
+        ("HTTP_PROXY", "http://bucket.invalid", EMPTY),
+        ("HTTPS_PROXY", "https://bucket.invalid", "403"),
+    ] {
+        let requests =
+            mock.list(&[(variable, &with_password), ("AWS_ENDPOINT_URL", server)], expected);
+        assert!(requests.contains("uthorization: Basic YTpiQA=="), "{requests}");
+    }
     assert_eq!(other.requests.try_iter().count(), 0);
 }
