@@ -14,7 +14,7 @@ pub const AUTHORITY: &str = "/v1/ca";
 pub const DEFAULTS: &str = "/v1/defaults";
 /// Checks a [`Candidate`], and changes nothing.
 pub const CHECK: &str = "/v1/check";
-/// Connects to a [`Candidate`]'s peer URLs, and returns the member's own, for the opposite test.
+/// Connects to a [`Candidate`]'s peer URLs, and returns those of each running voter, for the opposite test.
 pub const REACH: &str = "/v1/reach";
 /// The refusal of a path that the member's release lacks.
 pub const UNKNOWN_REQUEST: &str = "this member does not know that request";

@@ -370,6 +370,34 @@ fn a_peer_port_that_the_cluster_cannot_reach_is_named_before_the_member_is_added
 }
 
 #[test]
+fn a_blocked_peer_port_of_another_member_is_named_unless_that_member_is_down() {
+    if !has_programs("joining with a token", &[PROGRAMS, &["cc"]].concat()) {
+        return;
+    }
+    let [one, two, three, four] = Machine::all("store", ["one", "two", "three", "four"]);
+    let _first = one.start("--cluster-init");
+    let invitation = one.invitation();
+    let (_second, third) = (two.start(&invitation), three.start(&invitation));
+    one.sees(3, 0);
+    let filter = format!(
+        "#include <errno.h>\n#include <netinet/in.h>\n#include <sys/syscall.h>\n#include <unistd.h>
+        int connect(int socket, const struct sockaddr *to, socklen_t length) {{
+            if (((struct sockaddr_in *)to)->sin_port == htons({})) return errno = EPERM, -1;
+            return syscall(SYS_connect, socket, to, length);
+        }}",
+        three.peer
+    );
+    fs::write(four.directory.path().join("filter.c"), filter).unwrap();
+    assert!(four.command("cc", "-shared -fPIC -o filter.so filter.c").status().unwrap().success());
+    let mut blocked = four.command("timeout", "90 env LD_PRELOAD=./filter.so");
+    let error =
+        text(&blocked.arg(binary()).args(four.server(&invitation).get_args()).output().unwrap());
+    assert!(error.contains(&format!("open TCP port {}", three.peer)), "{error}");
+    third.kill();
+    let _fourth = four.start(&invitation);
+}
+
+#[test]
 fn a_certificate_that_is_not_yet_valid_is_replaced_unless_its_ca_is_not_either() {
     let (directory, now) = (Directory::new(), SystemTime::now());
     let authority = MemberAuthority::create(directory.path(), now.into()).unwrap();

@@ -181,6 +181,15 @@ impl Machine {
         let data_dir = DataDir { data_dir: self.data_dir.clone() };
         let api = Api::connect(&data_dir)?;
         let pod_cidr = super::pod_range::agree(&api, pod_cidr, is_rebuilt)?;
+        let address = api.advertised_address()?;
+        let host = address.rsplit_once(':').map_or(&*address, |(host, _)| host);
+        // A range from the cluster or its backup is known only now, when the machine is a member.
+        if let Some(pods) = &pod_cidr
+            && let Err(reason) =
+                super::pod_range::check(pods, "", host.trim_matches(['[', ']']).parse().ok())
+        {
+            eprintln!("warning: the cluster's range for pods, {pods}, {reason}");
+        }
         components::write(NODE_DIRECTORY.as_ref(), &data_dir, &api, &name, pod_cidr)?;
         systemctl(&["enable", NODE])?;
         systemctl(&["restart", NODE])?;
@@ -188,8 +197,7 @@ impl Machine {
             "This member is ready. To use the cluster:\n  export KUBECONFIG={}",
             crate::link::shell_word(&self.data_dir.join("admin.kubeconfig"))
         );
-        let address = api.advertised_address()?;
-        Ok(address.rsplit_once(':').map_or(&*address, |(host, _)| host).to_owned())
+        Ok(host.to_owned())
     }
 }
 

@@ -51,9 +51,9 @@ fn check_at(
     cluster.call::<()>(protocol::CHECK, candidate)?;
     let addresses = flags.cluster.listen_peer_urls.iter().filter_map(|url| url.tcp());
     let _listening: Vec<_> = addresses.map(TcpListener::bind).collect();
-    match cluster.call::<Vec<String>>(protocol::REACH, candidate) {
+    match cluster.call::<Vec<Vec<String>>>(protocol::REACH, candidate) {
         Err(reason) if reason.ends_with(protocol::UNKNOWN_REQUEST) => Ok(()),
-        urls => check_reachable("this machine", &urls?),
+        members => members?.iter().try_for_each(|urls| check_reachable("this machine", urls)),
     }
 }
 

@@ -143,11 +143,7 @@ impl JoinPort {
         match path {
             protocol::DEFAULTS => Ok(json!(self.defaults)),
             protocol::CHECK => self.check(store, &candidate()?).await.map(|_| Value::Null),
-            protocol::REACH => {
-                let urls = membership::peer_urls(&candidate()?.peer_urls).map_err(invalid)?;
-                let reached = run_blocking(move || check_reachable("the cluster", &urls)).await;
-                reached.map_err(invalid)?.map_err(invalid).map(|()| json!(self.peer_urls))
-            }
+            protocol::REACH => Ok(json!(self.reach(store, &candidate()?).await?)),
             protocol::MEMBERS => Ok(json!(self.admit(store, &candidate()?).await?)),
             _ => Err((StatusCode::NOT_FOUND, protocol::UNKNOWN_REQUEST.to_owned())),
         }
@@ -167,6 +163,24 @@ impl JoinPort {
         let known = admission::find(&members, candidate).map_err(invalid)?.cloned();
         members.retain(|member| Some(member) != known.as_ref());
         Ok((known, members))
+    }
+
+    /// Connects to the candidate. Returns the peer URLs of this member and of the voters that it reaches.
+    async fn reach(
+        &self,
+        store: &Store,
+        candidate: &Candidate,
+    ) -> Result<Vec<Vec<String>>, Refusal> {
+        let urls = membership::peer_urls(&candidate.peer_urls).map_err(invalid)?;
+        let (own, (_, mut others)) = (self.peer_urls.clone(), self.check(store, candidate).await?);
+        others.retain(|member| !member.is_learner && member.id != store.member_id());
+        let probe = move || {
+            check_reachable("the cluster", &urls).map_err(invalid)?;
+            let others = others.into_iter().map(|member| member.peer_urls);
+            let running = others.filter(|urls| check_reachable("the cluster", urls).is_ok());
+            Ok([own].into_iter().chain(running).collect())
+        };
+        run_blocking(probe).await.map_err(invalid)?
     }
 
     async fn admit(&self, store: &Store, candidate: &Candidate) -> Result<Admission, Refusal> {
