@@ -45,17 +45,20 @@ impl Task<'_> {
         while !snapshot_file::has_quorum(self.store).await {
             timer::sleep(limits::BACKUP_QUORUM_CHECK).await;
         }
-        let mut progress = self.begin(None);
+        let (mut progress, mut retry) = (self.begin(None), limits::BACKUP_FIRST_RETRY);
         loop {
             match self.step(&mut progress).await {
-                Ok(wait) => _ = timer::timeout(wait, self.requested(&progress)).await,
+                Ok(wait) => {
+                    retry = limits::BACKUP_FIRST_RETRY;
+                    timer::timeout(wait, self.requested(&progress)).await;
+                }
                 Err(error) => {
                     tracing::error!(%error, "backup to {} failed", self.backups.location);
                     metrics::of_server().backup_failures.add(1);
                     let blocks_archive = self.link.is_some_and(|link| !link.has_archive());
                     metrics::archive().failures.add(blocks_archive.into());
-                    let pause =
-                        if blocks_archive { limits::ARCHIVE_SEAL } else { limits::BACKUP_RETRY };
+                    let pause = if blocks_archive { limits::ARCHIVE_SEAL } else { retry };
+                    retry = (retry * 2).min(limits::BACKUP_RETRY);
                     timer::sleep(self.backups.interval.min(pause)).await;
                 }
             }

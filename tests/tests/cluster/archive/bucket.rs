@@ -9,6 +9,7 @@ use mainstay_tests::kubectl::Kubectl;
 use mainstay_tests::migration::{look_at, text};
 use mainstay_tests::process::mainstay_bench;
 use mainstay_tests::simulation::random::Random;
+use mainstay_tests::wait::Wait;
 
 use super::s3::{Mode, S3, SECRET};
 use super::{has_bytes, metric, wait_until_archived};
@@ -29,8 +30,12 @@ fn backups_and_their_archive_restore_whole_although_requests_fail() {
 
     s3.set_mode(Mode::Failing);
     let server = s3.store("data", &["--backup-dir=s3://backups/a b/", "--backup-archive"]);
-    wait_for("a part is sent", || s3.has_seen("partNumber=2"));
-    wait_for("a backup", || server.stderr().contains("backup of revision"));
+    // The first backup does not wait long for the archive, which then asks for a second.
+    Wait::SLOW.until("a backup leads into the archive", || s3.has_seen(".base"));
+    assert!(s3.has_seen("partNumber=2"));
+    let count =
+        s3.curl("", "backups?prefix=a%20b%2Fmainstay-").unwrap().matches(".db</Key>").count();
+    wait_for("it is complete", || server.stderr().matches("backup of revision").count() == count);
     wait_until_archived(&server.etcd, put(&server.etcd, "late", "in the archive"));
     let ctl =
         |arguments: &str| s3.run(&format!("mainstayctl {arguments} 's3://backups/a b'")).unwrap();
@@ -39,7 +44,7 @@ fn backups_and_their_archive_restore_whole_although_requests_fail() {
     assert!(s3.has_seen("continuation-token"));
     s3.set_mode(Mode::Working);
     assert_eq!(ctl("history late -o value 2>/dev/null --backup-dir"), "in the archive");
-    assert!(ctl("archive").contains("1 backup(s)"));
+    assert!(ctl("archive").contains(&format!("has {count} backup(s)")));
 }
 
 #[test]
@@ -195,7 +200,7 @@ fn a_cluster_that_loses_all_disks_comes_back_from_the_bucket_and_the_key() {
     (0..3).for_each(|member| cluster.kill(member));
     (0..3).for_each(|member| fs::remove_dir_all(cluster.data(member)).unwrap());
     // An upload that the proxy has received must not appear between two of the restores.
-    std::thread::sleep(Duration::from_secs(1));
+    wait_for("the last uploads have ended", || s3.is_idle());
 
     let (lost_at, script) = (
         Instant::now(),

@@ -256,3 +256,18 @@ fn every_member_archives_what_was_committed_and_nothing_else() {
     cluster.stop(leader);
     assert_eq!(restored(&site.backups, &while_stopped).revision, missed);
 }
+
+#[test]
+fn a_failed_backup_is_repeated_within_seconds() {
+    let site = Site::new();
+    let obstacle = site.backups.join("histories");
+    fs::create_dir(&site.backups).unwrap();
+    fs::write(&obstacle, "").unwrap();
+    let server = Mainstay::store(&site.data, &["--backup-dir", text(&site.backups)]);
+    wait_for("the third attempt succeeds", || {
+        if server.stderr().matches("backup to ").count() == 2 && obstacle.is_file() {
+            fs::remove_file(&obstacle).unwrap();
+        }
+        server.stderr().contains("backup of revision")
+    });
+}

@@ -1,5 +1,6 @@
 //! SeaweedFS or MinIO on loopback with the bucket `backups`, behind a proxy that can fail requests.
 
+use std::collections::HashMap;
 use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -21,7 +22,7 @@ pub(super) const SECRET: &str = "secret/of+the=test";
 pub(super) enum Mode {
     #[default]
     Working,
-    /// Every third request fails, in one of three ways.
+    /// Every third request fails, in one of three ways, but none more than twice in a row.
     Failing,
     /// Requests get no response.
     Hanging,
@@ -32,6 +33,10 @@ struct Proxy {
     mode: Mode,
     requests: Vec<String>,
     held: Vec<TcpStream>,
+    /// Consecutive failures by request. Concurrent clients could otherwise get one with every attempt.
+    failures: HashMap<String, usize>,
+    /// The connections that are being served.
+    open: usize,
 }
 
 pub(super) struct S3 {
@@ -106,7 +111,7 @@ impl S3 {
         let policy = page.split_once("```json").unwrap().1.split("```").next().unwrap();
         fs::write(s3.path("policy.json"), policy).unwrap();
         wait_for("a bucket", || {
-            s3.run(&format!("mc alias set own http://127.0.0.1:{port} root password; mc mb --with-lock own/backups"))
+            s3.run(&format!("mc alias set own http://127.0.0.1:{port} root password; mc mb --ignore-existing --with-lock own/backups"))
         });
         s3.run(&format!(
             "mc retention set --default governance 1d own/backups; mc admin user add own user '{SECRET}'
@@ -129,7 +134,11 @@ impl S3 {
         std::thread::spawn(move || {
             for client in listener.incoming().flatten() {
                 let proxy = proxy.clone();
-                std::thread::spawn(move || forward(client, port, &proxy));
+                proxy.lock().unwrap().open += 1;
+                std::thread::spawn(move || {
+                    let _client_has_left = forward(client, port, &proxy);
+                    proxy.lock().unwrap().open -= 1;
+                });
             }
         });
     }
@@ -192,6 +201,10 @@ impl S3 {
         self.proxy.lock().unwrap().requests.iter().any(|line| line.contains(part))
     }
 
+    pub(super) fn is_idle(&self) -> bool {
+        self.proxy.lock().unwrap().open == 0
+    }
+
     pub(super) fn holds_a_request(&self) -> bool {
         !self.proxy.lock().unwrap().held.is_empty()
     }
@@ -212,10 +225,17 @@ fn forward(mut client: TcpStream, port: u16, proxy: &Mutex<Proxy>) -> io::Result
     let mut request = format!("{}\r\nconnection: close\r\n\r\n", head.trim_end()).into_bytes();
     reader.take(length.unwrap_or(0)).read_to_end(&mut request)?;
     let mut state = proxy.lock().unwrap();
+    let line = head.lines().next().unwrap_or_default();
+    let unsigned = line.split(['?', '&']).filter(|part| !part.starts_with("X-Amz-")).collect();
     state.requests.push(head);
     let fault = match state.mode {
         Mode::Working => None,
-        Mode::Failing => Some(state.requests.len() % 9),
+        Mode::Failing => {
+            let fault = state.requests.len() % 9;
+            let failures = state.failures.entry(unsigned).or_default();
+            *failures = if fault.is_multiple_of(3) && *failures < 2 { *failures + 1 } else { 0 };
+            (*failures > 0).then_some(fault)
+        }
         Mode::Hanging => {
             state.held.push(client);
             return Ok(());
