@@ -124,7 +124,8 @@ fn a_restore_replaces_lost_claims_and_can_be_repeated() {
     };
     let digest = format!("sha256:{}", "a".repeat(64));
     let values = format!(
-        "members=5,stopped=true,backup.url=s3://a/b,backup.archive=true,serviceAccount.create=true,podLabels.a=b,image.digest={digest}"
+        "members=5,stopped=true,backup.url=s3://a/b,backup.archive=true,serviceAccount.create=true,podLabels.a=b,image.digest={digest},antiAffinity=required,\
+         topologySpreadConstraints[0].maxSkew=1,topologySpreadConstraints[0].topologyKey=zone,topologySpreadConstraints[0].whenUnsatisfiable=DoNotSchedule"
     );
     helm(path, "install", &values).unwrap();
     let mut previous = Value::Null;
@@ -141,6 +142,14 @@ fn a_restore_replaces_lost_claims_and_can_be_repeated() {
         let command = &jobs[0]["spec"]["template"]["spec"]["containers"][0]["command"];
         assert_eq!(command.as_array().unwrap().last().unwrap(), last_flag);
         assert!(command.to_string().matches("--to-").count() <= 1, "{command}");
+        for rule in [
+            "affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution",
+            "topologySpreadConstraints",
+        ] {
+            let selected =
+                jobs[0].pointer(&format!("/spec/template/spec/{rule}/0/labelSelector/matchLabels"));
+            assert_eq!(selected, Some(&json!({"mainstay/restore": "etcd"})));
+        }
         for owner in [&jobs[0], &list("apis/apps/v1", "statefulsets")[0]] {
             let pod = &owner["spec"]["template"];
             assert_eq!(
@@ -156,4 +165,12 @@ fn a_restore_replaces_lost_claims_and_can_be_repeated() {
     helm(path, "upgrade", &values).unwrap();
     let claims = list("api/v1", "persistentvolumeclaims");
     assert_eq!(claims.iter().filter(|it| it["metadata"]["deletionTimestamp"].is_null()).count(), 5);
+
+    let upgrade = |more: &str| {
+        helm(path, "upgrade", &format!("{values},restore.extraArgs={{--history=a}},{more}"))
+    };
+    upgrade("stopped=false").unwrap();
+    upgrade("stopped=true").unwrap();
+    assert!(upgrade("restore.enabled=true").unwrap_err().contains("left from an earlier restore"));
+    upgrade("restore.enabled=true,restore.extraArgs={--history=b}").unwrap();
 }

@@ -112,3 +112,27 @@ volumeMounts:
   - {{ toJson . }}
   {{- end }}
 {{- end }}
+
+{{/* Spreads pods. Takes the context and the labels that they share. */}}
+{{- define "mainstay.affinity" -}}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (last .)) -}}
+affinity:
+  podAntiAffinity:
+    {{- if eq (first .).Values.antiAffinity "required" }}
+    requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
+    {{- else }}
+    preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
+    {{- end }}
+{{- end }}
+
+{{/* The values that choose what to restore, if the members have run since they were set. */}}
+{{- define "mainstay.outdatedRestore" -}}
+{{- $flags := regexFindAll "--(history|to-time|to-revision)[= ][^ ]+" (.Values.restore.extraArgs | default list | join " ") -1 }}
+{{- $choices := append (without $flags "--to-revision=latest") (.Values.restore.from | default "") | compact }}
+{{- $noted := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "mainstay/outdated-restore" "[]" | fromJsonArray }}
+{{- $outdated := list }}
+{{- range $choices }}
+{{- if or (not $.Values.stopped) (has . $noted) }}{{ $outdated = append $outdated . }}{{ end }}
+{{- end }}
+{{- with $outdated }}{{ toJson . }}{{ end }}
+{{- end }}

@@ -18,6 +18,9 @@
 {{- if and .Values.restore.enabled (not .Values.stopped) }}
 {{- fail "restore.enabled needs stopped=true" }}
 {{- end }}
+{{- with and .Values.restore.enabled (include "mainstay.outdatedRestore" .) }}
+{{- fail (printf "%s is left from an earlier restore, and the members have run since. Clear it with --set restore.from= --set-json 'restore.extraArgs=[]'. To use it again, clear it in an upgrade of its own first" .) }}
+{{- end }}
 {{- range $name, $_ := .Values.podLabels }}
 {{- if hasKey (include "mainstay.labels" $ | fromYaml) $name }}
 {{- fail (printf "podLabels cannot set %s, which is the chart's own" $name) }}

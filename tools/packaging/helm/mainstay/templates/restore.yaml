@@ -45,6 +45,15 @@ spec:
         - name: identity
           secret: {secretName: {{ quote . }}, defaultMode: 288}
         {{- end }}
+      {{- /* A new volume is created where its Job runs, so the Jobs are spread like the members. */}}
+      {{- $peers := dict "mainstay/restore" $.Release.Name }}
+      {{- include "mainstay.affinity" (list $ $peers) | nindent 6 }}
+      {{- with $.Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{ set (omit . "matchLabelKeys") "labelSelector" (dict "matchLabels" $peers) | toJson }}
+        {{- end }}
+      {{- end }}
       containers:
         - name: restore
           {{- include "mainstay.container" $ | nindent 10 }}

@@ -5,6 +5,9 @@ kind: StatefulSet
   annotations:
     mainstay/members: {{ quote .Values.members }}
     mainstay/directory: {{ quote .Values.persistence.directory }}
+    {{- with include "mainstay.outdatedRestore" . }}
+    mainstay/outdated-restore: {{ quote . }}
+    {{- end }}
 spec:
   replicas: {{ if .Values.stopped }}0{{ else }}{{ .Values.members }}{{ end }}
   minReadySeconds: {{ int .Values.minReadySeconds }}
@@ -30,14 +33,7 @@ spec:
           secret: {secretName: {{ .Values.tls.serverSecret | default (print .Release.Name "-server") | quote }}, defaultMode: 288}
         - name: peer-tls
           secret: {secretName: {{ .Values.tls.peerSecret | default (print .Release.Name "-peer") | quote }}, defaultMode: 288}
-      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "mainstay.selector" . | fromYaml)) }}
-      affinity:
-        podAntiAffinity:
-          {{- if eq .Values.antiAffinity "required" }}
-          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
-          {{- end }}
+      {{- include "mainstay.affinity" (list . (include "mainstay.selector" . | fromYaml)) | nindent 6 }}
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints: {{ toJson . }}
       {{- end }}
