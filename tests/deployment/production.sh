@@ -117,6 +117,7 @@ for name in "${machines[@]}"; do
 done
 
 section "Three members and a worker"
+at one sh -c 'echo "service-account-max-token-expiration: 9000h" >>/etc/mainstay/mainstay.yaml'
 grow "Start the cluster"
 follow three "Start the cluster" 3
 balance
@@ -270,6 +271,7 @@ grow "Rebuild from a bucket"
 balance
 follow four "Rebuild from a bucket" 2
 admin get configmap last
+at six grep 9000h /etc/mainstay/mainstay.yaml
 grep -qx -- --cluster-cidr=10.244.0.0/16 six/var-lib/mainstay-node/kube-controller-manager.flags
 retry 240 are_ready
 has_new_endpoints() { [ "$(admin get endpointslice kubernetes -o 'jsonpath={.endpoints[*].addresses[0]}')" = "$(echo "$network".1{1,2,3})" ]; }

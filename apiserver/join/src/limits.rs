@@ -28,3 +28,6 @@ pub const NAME_ATTEMPTS: usize = 40;
 
 /// The peer URLs of one member that are tested. Each test may take seconds.
 pub const PROBED_URLS: usize = 4;
+
+/// How often a member looks for removed ones, whose recorded settings it then deletes.
+pub const MEMBERS_CHECK: Duration = Duration::from_secs(2);

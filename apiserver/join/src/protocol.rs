@@ -12,6 +12,8 @@ pub const DEFAULT_PORT: u16 = 2382;
 pub const AUTHORITY: &str = "/v1/ca";
 /// Returns the [`Settings`] that `mainstayctl join` copies.
 pub const DEFAULTS: &str = "/v1/defaults";
+/// Returns the [flags](crate::recorded::Flags) of authentication and authorization, which it copies too.
+pub const ACCESS: &str = "/v1/access";
 /// Checks a [`Candidate`], and changes nothing.
 pub const CHECK: &str = "/v1/check";
 /// Connects to a [`Candidate`]'s peer URLs, and returns those of each running voter, for the opposite test.

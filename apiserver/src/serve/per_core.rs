@@ -299,6 +299,10 @@ fn start_backups(core: &Core, config: &CoreConfig) -> Option<Archiver> {
     runtime::spawn_local(async move {
         if let Some(settings) = &settings {
             super::join::settings::record(&store, &settings.encode()).await;
+            runtime::spawn_local(super::join::settings::follow_members(
+                store.clone(),
+                settings.encode(),
+            ));
         }
         if let Some(backups) = backups {
             // Members that differ only in flags that are not restored share their backups.

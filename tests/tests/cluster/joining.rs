@@ -394,7 +394,7 @@ fn a_blocked_peer_port_of_another_member_is_named_unless_that_member_is_down() {
         text(&blocked.arg(binary()).args(four.server(&invitation).get_args()).output().unwrap());
     assert!(error.contains(&format!("open TCP port {}", three.peer)), "{error}");
     third.kill();
-    let _fourth = four.start(&invitation);
+    four.is_refused(&invitation, "start the members that are down");
 }
 
 #[test]
@@ -428,4 +428,25 @@ fn certificates_are_checked_when_the_clock_jumps() {
     let before = read();
     fs::write(one.directory.path().join("ahead"), "").unwrap();
     wait_for("both are renewed", || read().iter().all(|it| !before.contains(it)));
+}
+
+#[test]
+fn settings_of_access_are_compared_and_a_removed_members_are_forgotten() {
+    if !has_programs("joining with a token", PROGRAMS) {
+        return;
+    }
+    let [one, two] = Machine::all("serve", ["one", "two"]);
+    let limit = "--service-account-max-token-expiration";
+    let _first = one.start(&format!("--cluster-init {limit}=2h"));
+    two.is_refused(&one.invitation(), limit);
+    let _second = two.start(&format!("{} {limit}=2h", one.invitation()));
+    one.sees(2, 0);
+    let run = |line: &str| one.etcdctl().run_with(&Vec::from_iter(line.split(' ')), "");
+    let records =
+        || run("get --prefix --keys-only /mainstay/settings/").stdout.matches("settings").count();
+    wait_for("both are recorded", || records() == 2);
+    let listed = run("member list").stdout;
+    let id = listed.lines().find_map(|line| line.split_once(", started, two")).unwrap().0;
+    wait_for("it is removed", || run(&format!("member remove {id}")).success);
+    wait_for("its record is deleted", || records() == 1);
 }

@@ -160,6 +160,10 @@ impl Join {
                 cluster.call(protocol::DEFAULTS, &()).map_err(Failure::Other)?;
             machine
                 .adopt(settings.into_iter().map(|(name, value)| (name, vec![value])).collect())?;
+            match cluster.call(protocol::ACCESS, &()) {
+                Err(reason) if reason.ends_with(protocol::UNKNOWN_REQUEST) => {}
+                flags => _ = machine.adopt(flags.map_err(Failure::Other)?)?,
+            }
             machine.check(Some(&token))?;
             machine.set_token(Some(&token))?;
         }

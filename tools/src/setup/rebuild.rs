@@ -13,6 +13,7 @@ use super::machine::{CONFIG_FILE, Machine};
 use crate::failure::Failure;
 
 const FILE: &str = "restored-settings.json";
+const RECIPIENTS: &str = "backup-encrypt-to";
 
 /// The members' records in a backup, by key, the newest last.
 #[derive(Default)]
@@ -56,6 +57,17 @@ impl RecordedSettings {
                 "note: the cluster's backup-dir was {original:?}. This restore is from another place, so `mainstayctl init` will not set it"
             );
         }
+        // Nothing tells which of two values was meant to stay, so `init` asks.
+        let place = writer.map(|(_, place)| place);
+        settings.retain(|name, values| match name.as_str() {
+            RECIPIENTS => {
+                writers().all(|(flags, own)| Some(own) != place || flags.get(name) == Some(values))
+            }
+            _ => {
+                !recorded::decides_access(name)
+                    || records().all(|flags| flags.get(name) == Some(values))
+            }
+        });
         let all = self.0.iter().flat_map(|(_, record)| record.flags.keys().chain(&record.others));
         let others = all.filter(|name| !settings.contains_key(*name)).cloned().collect();
         let (path, record) = (data_dir.join(FILE), Record { flags: settings, others });
@@ -83,11 +95,13 @@ pub(super) fn adopt(machine: &mut Machine, is_member: bool) -> Result<(), Failur
     let given =
         flags.iter().filter(|(_, values)| !values.concat().is_empty()).map(|(name, _)| name);
     let lacking = given.chain(&others).map(String::as_str).filter(|name| !machine.config.has(name));
-    let (of_access, lacking): (Vec<_>, Vec<_>) =
-        lacking.partition(|name| recorded::decides_access(name));
+    let (of_access, lacking): (Vec<_>, Vec<_>) = lacking.partition(|name| {
+        recorded::decides_access(name)
+            || (*name == RECIPIENTS && machine.config.get("backup-dir").is_some())
+    });
     if !of_access.is_empty() {
         return Err(Failure::other(format!(
-            "only some members had these settings, which decide on access. Give each a value in {CONFIG_FILE}, or \"\" for none: {}",
+            "the members differed in these settings, which decide on access. Give each a value in {CONFIG_FILE}, or \"\" for none: {}",
             of_access.join(", ")
         )));
     }
@@ -138,4 +152,28 @@ fn check_without_record(machine: &Machine) -> Result<(), Failure> {
 /// Called once the settings are in the configuration, where the operator may change them from now on.
 pub(super) fn finish(machine: &Machine) {
     let _absent = fs::remove_file(machine.data_dir.join(FILE));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_that_differ_and_decide_on_access_are_left_to_the_operator() {
+        let (folder, mut settings) = (tempfile::tempdir().unwrap(), RecordedSettings::default());
+        let disputed = [RECIPIENTS, "oidc-required-claim"];
+        for member in ["a", "b"] {
+            let mut record = Record::default();
+            record.add("backup-dir", folder.path().to_str().unwrap());
+            record.add("oidc-client-id", "same");
+            disputed.iter().for_each(|name| record.add(name, member));
+            settings.observe(
+                format!("{}{member}", recorded::PREFIX).as_bytes(),
+                record.encode().as_bytes(),
+            );
+        }
+        settings.leave_for_init(folder.path(), &folder.path().into()).unwrap();
+        let left = Record::decode(&fs::read(folder.path().join(FILE)).unwrap()).unwrap();
+        assert_eq!(Vec::from_iter(left.others), disputed);
+    }
 }

@@ -149,7 +149,7 @@ pub(super) fn prepare(
         tracing::warn!(%error, "this member's name and address cannot be recorded");
     }
     issue_certificates(flags)?;
-    let port = JoinPort::new(flags, authority, candidate.settings, settings::defaults(kubernetes))?;
+    let port = JoinPort::new(flags, authority, candidate.settings, kubernetes)?;
     Ok((Some(initial), port))
 }
 

@@ -13,6 +13,7 @@ use mainstay_engine::runtime::{Core, run_blocking, timer};
 use mainstay_engine::{Store, StoreError};
 use mainstay_etcd::membership;
 use mainstay_join::protocol::{self, Admission, Candidate, Settings};
+use mainstay_join::recorded::Flags;
 use mainstay_join::token::Token;
 use mainstay_join::{admission, limits};
 use mainstay_machinery::release::Release;
@@ -25,7 +26,7 @@ use serde_json::{Value, json};
 use time::OffsetDateTime;
 
 use super::{check_reachable, names};
-use crate::cli::StoreConfig;
+use crate::cli::{ServeConfig, StoreConfig};
 use crate::serve::ServeError;
 use crate::serve::ports::Endpoint;
 
@@ -36,6 +37,7 @@ pub(in crate::serve) struct JoinPort {
     authority: MemberAuthority,
     compared: Settings,
     defaults: Settings,
+    access: Flags,
     peer_urls: Vec<String>,
 }
 
@@ -51,7 +53,7 @@ impl JoinPort {
         flags: &StoreConfig,
         authority: MemberAuthority,
         compared: Settings,
-        defaults: Settings,
+        kubernetes: Option<&ServeConfig>,
     ) -> Result<Option<JoinPort>, ServeError> {
         let Some(address) = address(flags) else { return Ok(None) };
         let directory = members::directory(&flags.data_dir);
@@ -69,7 +71,8 @@ impl JoinPort {
             tls,
             authority,
             compared,
-            defaults,
+            defaults: super::settings::defaults(kubernetes),
+            access: super::settings::of_access(kubernetes),
             peer_urls: flags.cluster.initial_advertise_peer_urls.clone(),
         }))
     }
@@ -142,6 +145,7 @@ impl JoinPort {
         let candidate = || serde_json::from_slice::<Candidate>(&body).map_err(invalid);
         match path {
             protocol::DEFAULTS => Ok(json!(self.defaults)),
+            protocol::ACCESS => Ok(json!(self.access)),
             protocol::CHECK => self.check(store, &candidate()?).await.map(|_| Value::Null),
             protocol::REACH => Ok(json!(self.reach(store, &candidate()?).await?)),
             protocol::MEMBERS => Ok(json!(self.admit(store, &candidate()?).await?)),

@@ -5,9 +5,9 @@ use clap::Args as _;
 use mainstay_engine::request::{DeleteRange, KeyRange, Operation, Put, RangeRequest, Transaction};
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
-use mainstay_join::limits::RETRY_INTERVAL;
+use mainstay_join::limits::{MEMBERS_CHECK, RETRY_INTERVAL};
 use mainstay_join::protocol::{Settings, digest};
-use mainstay_join::recorded::{self, BACKUP, FILES, Record, SETS, VALUES};
+use mainstay_join::recorded::{self, BACKUP, FILES, Flags, Record, SETS, VALUES};
 use mainstay_machinery::release::Release;
 
 use crate::cli::{ServeConfig, StoreConfig};
@@ -53,6 +53,19 @@ pub(super) fn compared(
         };
         settings.insert(format!("the SHA-256 of --{name}"), sum);
     }
+    let given = chosen(flags).flags;
+    let is_left =
+        |name: &&String| recorded::decides_access(name) && recorded::names().all(|it| it != *name);
+    for name in flags.values.keys().filter(is_left) {
+        let mut values = given.get(name).cloned().unwrap_or_default();
+        values.sort_unstable();
+        // A webhook's kubeconfig, for example, may have each machine's own certificate.
+        let is_file = recorded::names_files(name) && !values.is_empty();
+        settings.insert(
+            format!("--{name}"),
+            if is_file { "a file".to_owned() } else { values.join(",") },
+        );
+    }
     Ok(settings)
 }
 
@@ -69,6 +82,13 @@ pub(super) fn defaults(kubernetes: Option<&ServeConfig>) -> Settings {
     settings.retain(|name, _| is_in_bucket && BACKUP.contains(&name.as_str()));
     settings.extend(DEFAULTS.map(|name| (name.to_owned(), value(flags, name).to_owned())));
     settings
+}
+
+/// The flags of authentication and authorization that another machine can take as they are.
+pub(super) fn of_access(kubernetes: Option<&ServeConfig>) -> Flags {
+    let mut flags = kubernetes.map(chosen).unwrap_or_default().flags;
+    flags.retain(|name, _| recorded::decides_access(name) && !recorded::names_files(name));
+    flags
 }
 
 /// The recorded flags that do not have their default values.
@@ -93,7 +113,19 @@ pub(in crate::serve) async fn record(store: &Store, encoded: &str) {
         timer::sleep(RETRY_INTERVAL).await;
     }
     if let Err(error) = write_record(store, encoded).await {
-        tracing::warn!(%error, "backups lack changes to this member's settings until its next start");
+        tracing::warn!(%error, "backups lack changes to this member's settings for now");
+    }
+}
+
+/// Updates the records whenever the members change, so that no rebuild takes a removed one's. Never returns.
+pub(in crate::serve) async fn follow_members(store: Store, encoded: String) {
+    let mut recorded_for = None;
+    loop {
+        timer::sleep(MEMBERS_CHECK).await;
+        let members = store.members(false).await.ok();
+        if members != recorded_for && write_record(&store, &encoded).await.is_ok() {
+            recorded_for = members;
+        }
     }
 }
 
@@ -114,7 +146,9 @@ async fn write_record(store: &Store, encoded: &str) -> Result<(), StoreError> {
             })
         })
         .collect();
-    if !stored.iter().any(|it| it.key() == own && it.value() == encoded.as_bytes()) {
+    if members.iter().any(|member| member.id == store.member_id())
+        && !stored.iter().any(|it| it.key() == own && it.value() == encoded.as_bytes())
+    {
         success.push(Operation::Put(Put {
             key: own.into(),
             value: encoded.to_owned().into(),
