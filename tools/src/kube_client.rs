@@ -32,7 +32,10 @@ impl KubeClient {
         KubeClient::through(http_agent::proxy_for(&endpoint.url)?, endpoint)
     }
 
-    fn through(proxy: Option<ureq::Proxy>, endpoint: Endpoint) -> Result<KubeClient, String> {
+    pub(crate) fn through(
+        proxy: Option<ureq::Proxy>,
+        endpoint: Endpoint,
+    ) -> Result<KubeClient, String> {
         let identity =
             (!endpoint.key.is_empty()).then_some((&endpoint.certificate[..], &endpoint.key[..]));
         let agent = http_agent::new(proxy, endpoint.authorities.as_deref(), identity)?;

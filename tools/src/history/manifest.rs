@@ -132,6 +132,8 @@ pub(crate) fn make_applicable(object: &mut Object) {
     if Schema::builtin().resources().iter().any(|resource| resource.group == group) {
         object.remove("status");
     }
+    let generation = object::integer_at(object, &["metadata", "generation"]);
+    object.get_mut("status").into_iter().for_each(|status| renumber_observed(status, generation));
     remove(object, &["metadata"], &SERVER_METADATA);
     remove(object, &["metadata"], &["ownerReferences"]);
     let annotations = ["metadata", "annotations"];
@@ -181,6 +183,19 @@ pub(crate) fn make_applicable(object: &mut Object) {
         }
         _ => {}
     }
+}
+
+/// Makes each `observedGeneration` fit a new object: 1 if it was `current`, and otherwise 0. The parser
+/// has bounded the depth.
+fn renumber_observed(status: &mut Value, current: i64) {
+    if let Some(elements) = status.as_array_mut() {
+        return elements.iter_mut().for_each(|element| renumber_observed(element, current));
+    }
+    let Some(fields) = status.as_object_mut() else { return };
+    if let Some(observed) = fields.get("observedGeneration").and_then(Value::as_i64) {
+        fields.insert("observedGeneration", i64::from(observed == current).into());
+    }
+    fields.values_mut().for_each(|field| renumber_observed(field, current));
 }
 
 /// Removes the requirements that the server has added to selectors for `matchLabelKeys` and

@@ -6,7 +6,7 @@ use mainstay_json::{Value, json};
 use super::api::{Api, Error};
 use super::convert::served_form;
 use super::losses::losses;
-use super::plan::{Item, text};
+use super::plan::{Item, list, text};
 use crate::failure::Failure;
 use crate::history::manifest::remove;
 
@@ -75,6 +75,9 @@ impl Run<'_> {
                 losses.iter().for_each(|loss| eprintln!("warning: {item} {loss}"));
                 if self.is_dry {
                     served_form(self.api, item)?;
+                    for owner in item.owners().filter(|owner| self.planned(owner).is_none()) {
+                        self.find_owner(item, owner)?;
+                    }
                     println!("{item} would be created");
                     return Ok(None);
                 }
@@ -101,6 +104,19 @@ impl Run<'_> {
             let patch = json!({"metadata": {"uid": metadata["uid"]}, "status": source["status"]});
             self.api.send(Method::PATCH, &format!("{path}/status"), &patch)?;
         }
+        if item.held_template.is_some() {
+            // It was created with the template of this revision, so the controller writes the same.
+            let status = json!({"currentRevision": item.old["status"]["currentRevision"]});
+            self.api.send(
+                Method::PATCH,
+                &format!("{path}/status"),
+                &json!({"metadata": {"uid": metadata["uid"]}, "status": status}),
+            )?;
+            let mut new = item.new.clone();
+            new["metadata"]["uid"] = metadata["uid"].clone();
+            new["metadata"]["annotations"] = metadata["annotations"].clone();
+            self.api.send(Method::PUT, &path, &new)?;
+        }
         println!("{item} created");
         Ok(Some(metadata["uid"].clone()))
     }
@@ -110,23 +126,23 @@ impl Run<'_> {
         let (mut new, query) = served_form(self.api, item)?;
         let collection = self.api.path(item.kind(), self.namespace, "")? + query;
         new["metadata"]["annotations"][UNFINISHED] = item.uid().into();
-        match self.api.send(Method::POST, &collection, &new) {
-            Err(error @ Error::Refused(409, _)) => self.api.get(&self.path(item)?)?.ok_or(error),
-            Err(Error::Refused(422, reason))
-                if item.kind() == ("v1", "Service") && new["spec"]["clusterIP"] != "None" =>
-            {
-                let ports = new["spec"]["ports"].as_array_mut().into_iter().flatten();
-                ports
-                    .filter_map(Value::as_object_mut)
-                    .for_each(|port| remove(port, &[], &["nodePort"]));
-                new.as_object_mut().into_iter().for_each(|new| {
-                    remove(new, &["spec"], &["clusterIP", "clusterIPs", "healthCheckNodePort"])
-                });
-                let created = self.api.send(Method::POST, &collection, &new)?;
-                eprintln!("warning: {item} has new addresses and node ports, because {reason}");
-                Ok(created)
+        if let Some(template) = &item.held_template {
+            new["spec"]["template"] = template.clone();
+        }
+        // Each repetition has one field less.
+        loop {
+            match self.api.send(Method::POST, &collection, &new) {
+                Err(error @ Error::Refused(409, _)) => {
+                    return self.api.get(&self.path(item)?)?.ok_or(error);
+                }
+                Err(Error::Refused(422 | 500, reason))
+                    if item.kind() == ("v1", "Service")
+                        && give_up_allocation(&mut new, &reason) =>
+                {
+                    eprintln!("warning: {item} gets a new address or node port, because {reason}");
+                }
+                result => return result,
             }
-            result => result,
         }
     }
 
@@ -138,43 +154,91 @@ impl Run<'_> {
         self.link(item, uid)
     }
 
-    /// The uid in the patch keeps it from changing another object of that name.
-    fn link(&self, item: &Item, uid: Value) -> Result<(), Error> {
-        let mut owners = Vec::new();
-        for owner in item.owners() {
-            let (kind, name) =
-                ((text(&owner["apiVersion"]), text(&owner["kind"])), text(&owner["name"]));
-            let planned =
-                self.items.iter().find(|one| owner["uid"] == one.uid() && one.omission().is_none());
-            let found = match self.api.path(planned.map_or(kind, Item::kind), self.namespace, name)
-            {
-                Err(Error::NotServed(_)) => None,
-                path => self.api.get(&path?)?,
-            };
-            match (found, planned) {
-                (Some(found), _) => {
-                    let mut owner = owner.clone();
-                    owner["uid"] = found["metadata"]["uid"].clone();
-                    // The garbage collector cannot follow a version that is not served.
-                    owner["apiVersion"] = found["apiVersion"].clone();
-                    owners.push(owner);
-                }
-                (None, Some(planned)) => {
-                    return Err(Error::Other(format!("its owner {planned} is not back yet")));
-                }
-                (None, None) => eprintln!(
-                    "warning: {item} is no longer owned by the {:?} {name:?}, which is gone",
-                    kind.1
-                ),
+    /// The item that brings an owner back.
+    fn planned(&self, owner: &Value) -> Option<&Item> {
+        self.items.iter().find(|one| owner["uid"] == one.uid() && one.omission().is_none())
+    }
+
+    /// The object that now has an owner's name. One that is being deleted would take `item` with it.
+    fn find_owner(&self, item: &Item, owner: &Value) -> Result<Option<Value>, Error> {
+        let (kind, name) =
+            ((text(&owner["apiVersion"]), text(&owner["kind"])), text(&owner["name"]));
+        let planned = self.planned(owner);
+        let found = match self.api.path(planned.map_or(kind, Item::kind), self.namespace, name) {
+            Err(Error::NotServed(_)) => None,
+            path => self.api.get(&path?)?,
+        };
+        match (found.filter(|it| it["metadata"]["deletionTimestamp"].is_null()), planned) {
+            (None, Some(planned)) => {
+                Err(Error::Other(format!("its owner {planned} is not back yet")))
             }
+            (None, None) => {
+                eprintln!(
+                    "warning: {item} is no longer owned by the {:?} {name:?}, which is gone or being deleted",
+                    kind.1
+                );
+                Ok(None)
+            }
+            (found, _) => Ok(found),
         }
-        let mut patch = json!({"metadata": {"uid": uid, "annotations": {(UNFINISHED): null}}});
+    }
+
+    /// Gives an object its owners and its field managers. The uid in the patches keeps them from changing
+    /// another object of that name.
+    fn link(&self, item: &Item, uid: Value) -> Result<(), Error> {
+        let (mut owners, mut managers) =
+            (Vec::new(), Vec::from_iter(list(&item.old["metadata"]["managedFields"]).cloned()));
+        for owner in item.owners() {
+            let Some(found) = self.find_owner(item, owner)? else { continue };
+            let [old, new] =
+                [owner, &found["metadata"]].map(|it| format!(r#"k:{{"uid":{}}}"#, it["uid"]));
+            for manager in &mut managers {
+                let path = ["fieldsV1", "f:metadata", "f:ownerReferences"];
+                let keys = path
+                    .into_iter()
+                    .try_fold(manager, |value, name| value.as_object_mut()?.get_mut(name));
+                if let Some(keys) = keys.and_then(Value::as_object_mut)
+                    && let Some(fields) = keys.remove(&old)
+                {
+                    keys.insert(new.as_str(), fields);
+                }
+            }
+            let mut owner = owner.clone();
+            owner["uid"] = found["metadata"]["uid"].clone();
+            // The garbage collector cannot follow a version that is not served.
+            owner["apiVersion"] = found["apiVersion"].clone();
+            owners.push(owner);
+        }
+        let patch = |mut patch: Value| {
+            patch["metadata"]["uid"] = uid.clone();
+            self.api.send(Method::PATCH, &self.path(item)?, &patch).map(drop)
+        };
         if !owners.is_empty() {
-            patch["metadata"]["ownerReferences"] = json!(owners);
+            patch(json!({"metadata": {"ownerReferences": owners}}))?;
         }
         if item.is_finished_job() {
-            patch["spec"] = json!({"suspend": item.old["spec"]["suspend"]});
+            patch(json!({"spec": {"suspend": item.old["spec"]["suspend"]}}))?;
         }
-        self.api.send(Method::PATCH, &self.path(item)?, &patch).map(drop)
+        // The managers come last, since this command would own any field that the same patch sets.
+        patch(json!({"metadata": {"annotations": {(UNFINISHED): null}, "managedFields": managers}}))
     }
+}
+
+/// Removes the addresses or node ports of a Service that a refusal names. Returns whether there were any.
+fn give_up_allocation(service: &mut Value, refusal: &str) -> bool {
+    let (before, refusal) = (service.clone(), refusal.to_lowercase().replace(' ', ""));
+    let Some(spec) = service["spec"].as_object_mut() else { return false };
+    if refusal.contains("spec.clusterip") && before["spec"]["clusterIP"] != "None" {
+        remove(spec, &[], &["clusterIP", "clusterIPs"]);
+    }
+    if refusal.contains("healthchecknodeport") {
+        remove(spec, &[], &["healthCheckNodePort"]);
+    }
+    let ports = spec.get_mut("ports").and_then(Value::as_array_mut).into_iter().flatten();
+    for (number, port) in ports.filter_map(Value::as_object_mut).enumerate() {
+        if refusal.contains(&format!("spec.ports[{number}].nodeport")) {
+            remove(port, &[], &["nodePort"]);
+        }
+    }
+    *service != before
 }

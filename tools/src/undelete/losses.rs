@@ -1,5 +1,7 @@
 //! What cannot come back as it was, beyond the uid and the creation time of every object.
 
+use mainstay_json::Value;
+
 use super::api::{Api, Error};
 use super::plan::{Item, list, text};
 
@@ -37,6 +39,14 @@ pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
                 Ok(Some(_)) => format!("is bound again once you remove spec.claimRef.uid from the volume {name:?}"),
             });
         }
+        ("apps/v1", "DaemonSet")
+            if status["updatedNumberScheduled"].as_i64().unwrap_or(0)
+                < status["currentNumberScheduled"].as_i64().unwrap_or(0) =>
+        {
+            found.push(
+                "had pods of an earlier template, and gets the newest on every node".to_owned(),
+            );
+        }
         ("v1", "Pod") => {
             if spec["nodeName"] != item.new["spec"]["nodeName"] {
                 found.push(format!("was on the node {}, and is scheduled again", spec["nodeName"]));
@@ -66,6 +76,19 @@ pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
                     )),
                 }
             }
+            if node_ports(&item.old).next().is_some() {
+                match api.get("/api/v1/services").map(Option::unwrap_or_default) {
+                    Ok(all) => {
+                        let taken = Vec::from_iter(list(&all["items"]).flat_map(node_ports));
+                        let lost = node_ports(&item.old).filter(|port| taken.contains(port));
+                        found.extend(
+                            lost.map(|port| format!("loses its node port {port}, which is taken")),
+                        );
+                    }
+                    Err(error) => found
+                        .push(format!("may lose its node ports, which cannot be checked: {error}")),
+                }
+            }
             if list(&status["loadBalancer"]["ingress"]).next().is_some() {
                 found.push("gets a new load balancer, whose address may differ".to_owned());
             }
@@ -76,4 +99,9 @@ pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
         _ => {}
     }
     Ok(found)
+}
+
+fn node_ports(service: &Value) -> impl Iterator<Item = i64> {
+    let ports = list(&service["spec"]["ports"]).map(|port| &port["nodePort"]);
+    ports.chain([&service["spec"]["healthCheckNodePort"]]).filter_map(Value::as_i64)
 }

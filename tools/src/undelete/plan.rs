@@ -19,6 +19,10 @@ pub(super) struct Item {
     pub(super) old: Value,
     /// What is created.
     pub(super) new: Value,
+    /// Whether it is a pod of a StatefulSet whose pods have different versions, or an outdated one.
+    keeps_version: bool,
+    /// For such a StatefulSet, the template of its current revision.
+    pub(super) held_template: Option<Value>,
 }
 
 pub(super) fn text(value: &Value) -> &str {
@@ -39,7 +43,12 @@ impl Item {
     pub(super) fn of(old: Object) -> Item {
         let mut new = old.clone();
         make_applicable(&mut new);
-        let mut item = Item { old: Value::Object(old), new: Value::Null };
+        let mut item = Item {
+            old: Value::Object(old),
+            new: Value::Null,
+            keeps_version: false,
+            held_template: None,
+        };
         let names_node = |manager: &Value| !manager["fieldsV1"]["f:spec"]["f:nodeName"].is_null();
         if item.kind() == ("v1", "Pod")
             && !list(&item.old["metadata"]["managedFields"]).any(names_node)
@@ -91,6 +100,7 @@ impl Item {
             {
                 Some("it had finished")
             }
+            ("v1", "Pod") if self.keeps_version => None,
             ("v1", "Pod") if is_controlled || is_owned_by("Job") || is_owned_by("Node") => {
                 Some("its owner makes it")
             }
@@ -123,6 +133,7 @@ impl Item {
 pub(super) fn items(objects: Vec<Object>) -> Vec<Item> {
     let mut items: Vec<Item> =
         objects.into_iter().map(Item::of).filter(|item| item.kind() != ("v1", "Event")).collect();
+    hold_rollouts(&mut items);
     let owner_of =
         |item: &Item| Some((item.uid().to_owned(), text(&item.owners().next()?["uid"]).to_owned()));
     let owners: HashMap<String, String> = items.iter().filter_map(owner_of).collect();
@@ -133,4 +144,28 @@ pub(super) fn items(objects: Vec<Object>) -> Vec<Item> {
     };
     items.sort_by_cached_key(|item| (item.stage(), Reverse(depth(item)), item.to_string()));
     items
+}
+
+/// Keeps StatefulSets from finishing a rollout that a partition, `OnDelete` or a failing pod has held back.
+fn hold_rollouts(items: &mut [Item]) {
+    for number in 0..items.len() {
+        let (set, status) = (&items[number], &items[number].old["status"]);
+        if set.kind() != ("apps/v1", "StatefulSet")
+            || status["currentRevision"] == status["updateRevision"]
+        {
+            continue;
+        }
+        let current = items.iter().find(|it| {
+            it.kind() == ("apps/v1", "ControllerRevision") && status["currentRevision"] == it.name()
+        });
+        let mut template =
+            current.and_then(|it| it.old["data"]["spec"]["template"].as_object()).cloned();
+        template.iter_mut().for_each(|template| remove(template, &[], &["$patch"]));
+        let uid = set.uid().to_owned();
+        items[number].held_template = template.map(Value::Object);
+        for item in items.iter_mut() {
+            let is_owned = item.owners().any(|owner| owner["uid"] == uid.as_str());
+            item.keeps_version |= is_owned;
+        }
+    }
 }

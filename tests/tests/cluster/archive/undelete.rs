@@ -312,3 +312,94 @@ fn a_limited_role_gets_only_a_history_that_is_verified_or_named() {
         assert!(report.contains("service/web created"), "{report}");
     });
 }
+
+#[test]
+fn rollouts_managers_generations_and_free_ports_stay_and_a_dying_owner_does_not() {
+    if !kubectl::is_present() {
+        return kubectl::skipped("undelete");
+    }
+    let site = Site::new();
+    let (_server, kubectl) = (site.start_with(Mainstay::serve, &[]), Kubectl::new(&site.data));
+    create_shop(&kubectl);
+    let run = |line: &str| kubectl.ok(&Vec::from_iter(line.split(' ').chain(["-nshop"])));
+    let apply = |version: &str, kind: &str, mut object: Value| {
+        (object["apiVersion"], object["kind"]) = (version.into(), kind.into());
+        object["metadata"]["name"] = "a".into();
+        let uid = kubectl.ok_with(
+            &["apply", "--server-side", "-nshop", "-f-", "-ojsonpath={.metadata.uid}"],
+            &object.to_string(),
+        );
+        json!({"ownerReferences": [{"apiVersion": version, "kind": kind, "name": "a", "uid": uid, "controller": true}]})
+    };
+    let template = |image| json!({"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "a", "image": image}]}});
+    let of_set = apply(
+        "apps/v1",
+        "StatefulSet",
+        json!({"spec": {"selector": {"matchLabels": {"a": "b"}}, "template": template("new")}}),
+    );
+    apply(
+        "apps/v1",
+        "ControllerRevision",
+        json!({"metadata": of_set, "revision": 1, "data": {"spec": {"template": template("old")}}}),
+    );
+    apply("v1", "Pod", json!({"metadata": of_set, "spec": template("old")["spec"]}));
+    let of_role = apply(
+        "rbac.authorization.k8s.io/v1",
+        "ClusterRole",
+        json!({"metadata": {"finalizers": ["example.com/a"]}}),
+    );
+    apply("v1", "Secret", json!({"metadata": of_role}));
+    apply("v1", "ConfigMap", json!({"metadata": of_set, "data": {"a": "1", "b": "2"}}));
+    let ports = [30001, 30002]
+        .map(|port| json!({"name": format!("p{port}"), "port": port, "nodePort": port}));
+    apply("v1", "Service", json!({"spec": {"type": "NodePort", "ports": ports}}));
+    run(
+        r#"patch sts/a --subresource=status --type=merge -p {"status":{"currentRevision":"a","updateRevision":"b"}}"#,
+    );
+    run(r#"patch widget/one --type=merge -p {"spec":{"a":1}}"#);
+    run(
+        r#"patch widget/one --subresource=status --type=merge -p {"status":{"observedGeneration":2,"conditions":[{"observedGeneration":1}]}}"#,
+    );
+    let get = |name: &str, fields: &str| run(&format!("get {name} -ojsonpath={fields}"));
+    let kept = || get("svc/a", "{.spec.clusterIP},{.spec.ports[1].nodePort}");
+    let before = kept();
+    run("delete clusterrole/a --wait=false");
+    run("delete namespace/shop");
+    kubectl.ok(&["create", "service", "nodeport", "other", "--tcp=80", "--node-port=30001"]);
+
+    let planned = delete_and_undelete(&site, &ApiServer::new(&site.data));
+    assert!(
+        planned.contains("loses its node port 30001")
+            && planned.contains("secret/a is no longer owned"),
+        "{planned}"
+    );
+    assert_eq!(kept(), before);
+    assert_eq!(get("sts/a", "{.status.currentRevision},{..image}"), "a,new");
+    assert_eq!(get("pod/a", "{..image}"), "old");
+    assert_eq!(get("secret/a", "{.metadata.ownerReferences}"), "");
+    assert_eq!(get("widget/one", "{..observedGeneration}"), "1 0");
+    apply("v1", "ConfigMap", json!({"data": {"a": "3"}}));
+    assert_eq!(get("cm/a", "{.data}{.metadata.ownerReferences}"), r#"{"a":"3"}"#);
+
+    let (original, edited) =
+        (kubectl.json(&["config", "view", "--raw", "--flatten"]), site.data.join("edited"));
+    let closed = format!("http://127.0.0.1:{}", mainstay_tests::cluster::free_port());
+    for (parent, field, value, expected) in [
+        ("/users/0/user", "as", json!("nobody"), "`as` is not supported"),
+        ("/users/0", "user", json!({"exec": {}}), "`exec` is not supported"),
+        ("/clusters/0/cluster", "proxy-url", json!(closed), "refused"),
+    ] {
+        let mut config = original.clone();
+        config.pointer_mut(parent).unwrap()[field] = value;
+        std::fs::write(&edited, config.to_string()).unwrap();
+        let error = refused(&[
+            "undelete",
+            "shop",
+            "--backup-dir",
+            text(&site.backups),
+            "--kubeconfig",
+            text(&edited),
+        ]);
+        assert!(error.contains(expected), "{error}");
+    }
+}
