@@ -4,12 +4,12 @@ use std::io::{self, ErrorKind, Read as _};
 use std::process::{Command, Stdio};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use rusty_s3::Credentials;
 use serde_json::Value;
 use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
+use time::format_description::well_known::{Iso8601, Rfc3339};
 
 use super::settings::{Settings, read_text};
 use super::{Failed, element, reason_of};
@@ -46,18 +46,27 @@ impl Provider {
         let settings = Settings::read().map_err(denied)?;
         let source = settings.credentials().map_err(denied)?;
         let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, issued)) = cached.as_ref().filter(|(own, _)| *own == source)
-            && issued.expiry.is_none_or(|end| OffsetDateTime::now_utc() + CREDENTIALS_MARGIN < end)
-        {
-            return Ok(issued.credentials.clone());
+        let valid_for = |margin: Duration| {
+            let (_, issued) = cached.as_ref().filter(|(own, _)| *own == source)?;
+            issued
+                .expiry
+                .is_none_or(|end| OffsetDateTime::now_utc() + margin < end)
+                .then(|| issued.credentials.clone())
+        };
+        if let Some(credentials) = valid_for(CREDENTIALS_MARGIN) {
+            return Ok(credentials);
         }
         let issued = match &source {
             Source::Keys(keys) => return Ok(keys.clone()),
-            Source::WebIdentity { token_file, role } => assume_role(&settings, token_file, role)?,
-            Source::Process(line) => from_process(line)
-                .map_err(|reason| denied(format!("credential_process: {reason}")))?,
+            Source::WebIdentity { token_file, role } => assume_role(&settings, token_file, role),
+            Source::Process(line) => {
+                from_process(line).map_err(|reason| denied(format!("credential_process: {reason}")))
+            }
         };
-        Ok(cached.insert((source, issued)).1.credentials.clone())
+        match issued {
+            Ok(issued) => Ok(cached.insert((source, issued)).1.credentials.clone()),
+            Err(failed) => valid_for(Duration::ZERO).ok_or(failed),
+        }
     }
 
     /// Drops credentials that the bucket has refused. Returns whether others may be issued.
@@ -74,8 +83,9 @@ impl Issued {
         if id.is_empty() || secret.is_empty() {
             return Err("its result lacks AccessKeyId or SecretAccessKey".to_owned());
         }
-        let expiry = (!expiry.is_empty()).then(|| OffsetDateTime::parse(&expiry, &Rfc3339));
-        let expiry = expiry.transpose().map_err(|_| "its Expiration is not an RFC 3339 time")?;
+        let expiry = (!expiry.is_empty()).then(|| parse_time(&expiry));
+        let expiry =
+            expiry.transpose().map_err(|_| "its Expiration is not an ISO 8601 time with a zone")?;
         let credentials = match token.is_empty() {
             true => Credentials::new(id, secret),
             false => Credentials::new_with_token(id, secret, token),
@@ -84,10 +94,17 @@ impl Issued {
     }
 }
 
+/// Also takes an offset without a colon, as `date +%FT%T%z` prints it.
+fn parse_time(text: &str) -> Result<OffsetDateTime, time::error::Parse> {
+    let compact = || text.replacen('-', "", 2).replace(':', "");
+    OffsetDateTime::parse(text, &Rfc3339)
+        .or_else(|_| OffsetDateTime::parse(&compact(), &Iso8601::PARSING))
+}
+
 fn assume_role(settings: &Settings, token_file: &str, role: &str) -> Result<Issued, Failed> {
     let token = read_text(token_file.as_ref())
         .map_err(|error| denied(format!("the web identity token {token_file}: {error}")))?;
-    let server = settings.get(&["AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"], "endpoint_url");
+    let server = settings.endpoint("sts");
     let server = server.unwrap_or_else(|| settings.default_endpoint("sts"));
     let session = settings.get(&["AWS_ROLE_SESSION_NAME"], "role_session_name");
     let failed = |reason: String, may_pass| {

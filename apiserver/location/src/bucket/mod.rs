@@ -43,7 +43,7 @@ impl Bucket {
         }
         let settings = Settings::read()?;
         let region = settings.region();
-        let endpoint = settings.get(&["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"], "endpoint_url");
+        let endpoint = settings.endpoint("s3");
         let style = match settings.get(&[], "addressing_style").as_deref() {
             Some("virtual") => UrlStyle::VirtualHost,
             // A wildcard certificate covers no name with dots.

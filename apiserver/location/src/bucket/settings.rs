@@ -12,6 +12,8 @@ use crate::http_agent;
 pub(super) struct Settings {
     variable: fn(&str) -> Option<String>,
     profile: Vec<(String, String)>,
+    /// The section that the profile names with `services`.
+    services: Vec<(String, String)>,
 }
 
 /// A text file as any editor saves it.
@@ -28,12 +30,13 @@ pub(crate) fn read_text(path: &Path) -> io::Result<String> {
     Ok(text.replace("\r\n", "\n").replace('\r', "\n"))
 }
 
-/// The keys and values of the section `[NAME]` or `[profile NAME]`.
-fn section(text: &str, name: &str) -> Vec<(String, String)> {
-    let (mut is_inside, mut found) = (false, Vec::new());
+/// The keys and values of the section `[NAME]` or `[profile NAME]`, if there is one.
+fn section(text: &str, name: &str) -> Option<Vec<(String, String)>> {
+    let (mut exists, mut is_inside, mut found) = (false, false, Vec::new());
     for line in text.lines().map(str::trim) {
         if let Some((title, _)) = line.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             is_inside = title.trim().trim_start_matches("profile ").trim() == name;
+            exists |= is_inside;
         } else if let Some((key, value)) = line.split_once('=').filter(|_| is_inside) {
             let key = key.trim().to_lowercase();
             if key == "credential_process" {
@@ -47,7 +50,7 @@ fn section(text: &str, name: &str) -> Vec<(String, String)> {
             found.push((key, value.trim().trim_matches(['"', '\'']).to_owned()));
         }
     }
-    found
+    exists.then_some(found)
 }
 
 impl Settings {
@@ -58,8 +61,7 @@ impl Settings {
                 .map(|text| text.trim().to_owned())
                 .filter(|text| !text.is_empty())
         };
-        let (name, mut profile) =
-            (variable("AWS_PROFILE").unwrap_or("default".to_owned()), Vec::new());
+        let mut texts = Vec::new();
         for (named_by, default) in [
             ("AWS_SHARED_CREDENTIALS_FILE", ".aws/credentials"),
             ("AWS_CONFIG_FILE", ".aws/config"),
@@ -72,9 +74,48 @@ impl Settings {
                 None => variable("HOME")
                     .and_then(|home| read_text(&PathBuf::from(home).join(default)).ok()),
             };
-            profile.extend(section(&text.unwrap_or_default(), &name));
+            texts.push(text.unwrap_or_default());
         }
-        Ok(Settings { variable, profile })
+        Settings::of(variable, &texts[0], &texts[1])
+    }
+
+    fn of(
+        variable: fn(&str) -> Option<String>,
+        credentials: &str,
+        config: &str,
+    ) -> Result<Settings, String> {
+        let name = ["AWS_PROFILE", "AWS_DEFAULT_PROFILE"]
+            .into_iter()
+            .find_map(variable)
+            .unwrap_or("default".to_owned());
+        let sections = [credentials, config].map(|text| section(text, &name));
+        if name != "default" && sections == [None, None] {
+            return Err(format!(
+                "the AWS profile {name:?} is in neither the credentials file nor the config file"
+            ));
+        }
+        let [mut profile, mut configured] = sections.map(Option::unwrap_or_default);
+        // A process comes after the keys of the credentials file, and before those of the config file.
+        if profile.iter().chain(&configured).any(|(key, _)| key == "credential_process") {
+            configured.retain(|(key, _)| !key.starts_with("aws_"));
+        }
+        profile.extend(configured);
+        let mut settings = Settings { variable, profile, services: Vec::new() };
+        if let Some(title) = settings.get(&[], "services").map(|name| format!("services {name}")) {
+            settings.services = section(config, &title)
+                .ok_or_else(|| format!("the AWS config file has no [{title}]"))?;
+        }
+        Ok(settings)
+    }
+
+    /// The server that is configured for `service`, such as `s3`.
+    pub(super) fn endpoint(&self, service: &str) -> Option<String> {
+        let own = format!("AWS_ENDPOINT_URL_{}", service.to_uppercase());
+        let below = self.services.iter().skip_while(|(key, _)| key != service).skip(1);
+        let nested =
+            below.take_while(|(_, value)| !value.is_empty()).find(|(key, _)| key == "endpoint_url");
+        let given = [&*own, "AWS_ENDPOINT_URL"].into_iter().find_map(self.variable);
+        given.or_else(|| Some(nested?.1.clone())).or_else(|| self.get(&[], "endpoint_url"))
     }
 
     /// The first of `variables` that is set, or else the profile's `key`.
@@ -118,6 +159,9 @@ impl Settings {
         if let Some(keys) = from(&self.variable) {
             return Ok(Source::Keys(keys));
         }
+        if (self.variable)("AWS_ACCESS_KEY_ID").is_some() {
+            return Err("AWS_ACCESS_KEY_ID needs AWS_SECRET_ACCESS_KEY".to_owned());
+        }
         if let Some(token_file) =
             self.get(&["AWS_WEB_IDENTITY_TOKEN_FILE"], "web_identity_token_file")
         {
@@ -125,6 +169,14 @@ impl Settings {
             let role =
                 role.ok_or("a web identity token needs AWS_ROLE_ARN, or role_arn in the profile")?;
             return Ok(Source::WebIdentity { token_file, role });
+        }
+        // Keys beside these are another identity than the profile's.
+        if let Some(key) =
+            ["role_arn", "sso_role_name"].into_iter().find(|key| self.get(&[], key).is_some())
+        {
+            return Err(format!(
+                "the profile's {key} is not supported. Use another profile, with `credential_process = aws configure export-credentials --profile NAME`"
+            ));
         }
         let keys = from(&|name| self.get(&[], &name.to_lowercase())).map(Source::Keys);
         keys.or_else(|| self.get(&[], "credential_process").map(Source::Process)).ok_or_else(|| {
@@ -143,8 +195,14 @@ mod tests {
     fn variables_precede_the_profile_and_credentials_are_never_mixed() {
         let text = "[default]\nregion = wrong\n[ profile b ] # c\n# region = wrong\nRegion= \"r\" ; d\n\
                     aws_access_key_id=id\naws_secret_access_key = a/b+=\naws_session_token=t";
-        let of = |variable| Settings { variable, profile: section(text, "b") };
-        let files = of(|name| (name == "AWS_ACCESS_KEY_ID").then(|| "alone".to_owned()));
+        let of = |variable| Settings {
+            variable,
+            profile: section(text, "b").unwrap(),
+            services: Vec::new(),
+        };
+        let partial = of(|name| (name == "AWS_ACCESS_KEY_ID").then(|| "alone".to_owned()));
+        assert!(partial.credentials().unwrap_err().contains("needs AWS_SECRET_ACCESS_KEY"));
+        let files = of(|name| (name == "AWS_SECRET_ACCESS_KEY").then(|| "alone".to_owned()));
         assert_eq!(files.get(&["AWS_REGION"], "region").as_deref(), Some("r"));
         assert_eq!(
             files.credentials(),

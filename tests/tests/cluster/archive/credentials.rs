@@ -133,3 +133,29 @@ fn a_proxy_is_used_for_its_own_scheme_and_not_for_loopback() {
     }
     assert_eq!(other.requests.try_iter().count(), 0);
 }
+
+#[test]
+fn a_profile_gives_the_identity_and_the_server_of_the_aws_tools_or_is_refused() {
+    let (mock, other) = (Mock::start(), Mock::start());
+    let keys = format!(
+        "aws_access_key_id = base\naws_secret_access_key = s\nendpoint_url = {}",
+        other.url
+    );
+    mock.write(
+        "config",
+        &format!(
+            "[default]\n{keys}\nrole_arn = r\nsource_profile = default\n\
+         [profile b]\n{keys}\ncredential_process = /bin/sh once\nservices = own\n\
+         [services own]\nsts =\n  endpoint_url = {}\ns3 =\n  endpoint_url = {}\n",
+            other.url, mock.url
+        ),
+    );
+    mock.list(&[], "role_arn is not supported");
+    mock.list(&[("AWS_PROFILE", "typo")], "\"typo\" is in neither");
+    // These credentials are due for a renewal at once, which fails.
+    let soon = super::date("4 minutes", "+%FT%T%z");
+    mock.write("once", &format!(
+        r#"set -Ce; : >ran; echo '{{"Version": 1, "AccessKeyId": "printed", "SecretAccessKey": "s", "Expiration": "{soon}"}}'"#));
+    let requests = mock.list(&[("AWS_DEFAULT_PROFILE", "b"), ("AWS_ENDPOINT_URL", "")], EMPTY);
+    assert_eq!(requests.matches("Credential=printed").count(), 3);
+}
