@@ -11,9 +11,9 @@ use crate::failure::Failure;
 
 #[derive(Args)]
 pub(crate) struct Decryption {
-    /// File with the private age key of encrypted backups, as age-keygen writes it
+    /// File with the private age key of encrypted backups, as age-keygen writes it. May be repeated
     #[arg(long, value_name = "FILE")]
-    identity: Option<PathBuf>,
+    identity: Vec<PathBuf>,
 }
 
 impl Decryption {
@@ -21,7 +21,9 @@ impl Decryption {
         let read = |path: &PathBuf| {
             Codec::for_reading(path).map_err(Failure::file("--identity: reading", path))
         };
-        let codec = self.identity.as_ref().map(read).transpose()?.unwrap_or_default();
+        let codec = self.identity.iter().try_fold(Codec::default(), |codec, path| {
+            read(path).map(|keys| codec.with_keys_of(keys))
+        })?;
         Ok(Location::parse(text).map_err(Failure::Other)?.with_codec(codec))
     }
 }

@@ -150,7 +150,7 @@ impl Restore {
                 }
                 println!(
                     "{file} was taken at {}, in history {id:016x}",
-                    format_time(backup.time * 1000)
+                    format_time(backup.taken_at * 1000)
                 );
             }
             return Ok((Database::of_backup(&file, reading)?, history, history.and(beside)));
@@ -165,6 +165,9 @@ impl Restore {
         }
         let rebuilt = target.rebuild(&copies, reading)?;
         println!("{rebuilt}");
+        if target == Target::Latest {
+            catalog.warn_of_newer(&rebuilt);
+        }
         let scratch = &staging.scratch();
         crate::export::save(rebuilt.state, &rebuilt.keys, &scratch.into())?;
         // It has just been read back.

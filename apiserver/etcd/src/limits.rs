@@ -145,6 +145,9 @@ pub(super) const SNAPSHOT_QUORUM_WAIT: Duration = Duration::from_secs(2);
 /// How often a starting member checks for the quorum that its first scheduled backup needs.
 pub(super) const BACKUP_QUORUM_CHECK: Duration = Duration::from_millis(100);
 
+/// How far a backup's time may be ahead of another clock before it counts as wrong.
+pub(super) const BACKUP_SKEW_SECONDS: i64 = 60;
+
 /// The wait after a backup's first failure, which outlasts an election. It doubles with each further one.
 pub(super) const BACKUP_FIRST_RETRY: Duration = Duration::from_secs(4);
 

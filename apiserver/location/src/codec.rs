@@ -73,6 +73,12 @@ impl Codec {
         Ok(Codec { compresses, recipients, identities: Vec::new() })
     }
 
+    /// Adds the private keys of `other`.
+    pub fn with_keys_of(mut self, other: Codec) -> Codec {
+        self.identities.extend(other.identities);
+        self
+    }
+
     /// Reads a file of private keys, as `age-keygen` writes it.
     pub fn for_reading(identity_file: &Path) -> io::Result<Codec> {
         let text = crate::bucket::read_text(identity_file)?;

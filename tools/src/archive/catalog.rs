@@ -9,7 +9,7 @@ use mainstay_etcd::archive::Archive;
 use mainstay_etcd::backup::{Backup, Inventory};
 use mainstay_location::{Folder, Resolved};
 
-use super::{Copies, Target, format_time};
+use super::{Copies, Rebuilt, Target, format_time};
 use crate::failure::Failure;
 use crate::location::Decryption;
 
@@ -86,11 +86,20 @@ impl SourceFlags {
         if self.history_id.is_some() || ids.len() == 1 || target == Target::Latest {
             return self.choose(catalog);
         }
-        let opened = ids.into_iter().map(|id| Copies::open(catalog, id));
-        let mut found = opened.filter(|it| it.as_ref().map_or(true, |it| it.may_reach(target)));
-        match (found.next(), found.next()) {
-            (Some(only), None) => only,
-            (Some(_), Some(_)) => self.choose(catalog),
+        let Ok(opened) =
+            ids.into_iter().map(|id| Copies::open(catalog, id)).collect::<Result<Vec<_>, _>>()
+        else {
+            return self.choose(catalog);
+        };
+        let (mut found, others): (Vec<_>, Vec<_>) =
+            opened.into_iter().partition(|it| it.may_reach(target, false));
+        match (found.pop(), found.pop()) {
+            (Some(only), None)
+                if !others.iter().any(|other| catalog.also_had(other, &only, target)) =>
+            {
+                Ok(only)
+            }
+            (Some(_), _) => self.choose(catalog),
             (None, _) => Err(Failure::other(format!(
                 "{target} is not in the archive of any history. With --history, the command says what one has:{}",
                 catalog.describe()
@@ -107,6 +116,16 @@ impl SourceFlags {
             Vec::from_iter(BTreeSet::from_iter(catalog.archives.iter().map(|(id, _)| *id)));
         ids.sort_by_cached_key(|id| catalog.backups_of(*id).first().map_or(i64::MAX, |it| it.time));
         ids.into_iter().map(|id| Copies::open(catalog, id)).collect()
+    }
+
+    /// Like `each`, and refuses histories that have run at the same time, since each has its own values.
+    pub(crate) fn successive(&self, catalog: &Catalog) -> Result<Vec<Copies>, Failure> {
+        let all = self.each(catalog)?;
+        let overlaps = |own: &Copies| {
+            let start = own.bases.first().map(|(_, base)| Target::Time(base.time_ms));
+            start.is_some_and(|start| all.iter().any(|other| catalog.also_had(other, own, start)))
+        };
+        if all.iter().any(overlaps) { Ok(vec![self.choose(catalog)?]) } else { Ok(all) }
     }
 
     /// Whether `--history` is absent, or matches this ID.
@@ -163,6 +182,42 @@ impl Catalog {
             .collect()
     }
 
+    fn descends(&self, child: u64, ancestor: u64) -> bool {
+        let line =
+            std::iter::successors(Some(child), |id| self.inventory.history(*id)?.lineage.parent);
+        line.skip(1).take(self.histories().len()).any(|id| id == ancestor)
+    }
+
+    /// Whether `other` has a target of `own` too, or may have had it in backups that have expired.
+    fn also_had(&self, other: &Copies, own: &Copies, target: Target) -> bool {
+        let has_expired =
+            || self.backups_of(other.history).first().is_some_and(Backup::has_predecessors);
+        let began_earlier = || {
+            self.descends(own.history, other.history)
+                || (has_expired() && !self.descends(other.history, own.history))
+        };
+        other.history != own.history && other.may_reach(target, began_earlier())
+    }
+
+    /// Warns of what may be newer than the latest state of one history.
+    pub(crate) fn warn_of_newer(&self, latest: &Rebuilt) {
+        for id in self.histories().into_iter().filter(|id| self.descends(*id, latest.history)) {
+            eprintln!(
+                "warning: history {id:016x} came out of this one, and its changes are not restored"
+            );
+        }
+        let newer = self
+            .inventory
+            .other_files
+            .iter()
+            .filter(|(name, time)| *time >= latest.time_ms / 1000 && !name.starts_with('.'));
+        if let Some((name, _)) = newer.max_by_key(|(_, time)| time) {
+            eprintln!(
+                "warning: {name:?} is newer, and is not a scheduled backup. To restore it, give that file"
+            );
+        }
+    }
+
     /// Oldest first.
     pub(super) fn backups_of(&self, history: u64) -> Vec<Backup> {
         self.inventory
@@ -197,7 +252,8 @@ impl Catalog {
             let content = backups.first().zip(backups.last()).map_or(
                 "no backup".to_owned(),
                 |(first, newest)| {
-                    let [from, to] = [first, newest].map(|backup| format_time(backup.time * 1000));
+                    let [from, to] =
+                        [first, newest].map(|backup| format_time(backup.taken_at * 1000));
                     format!(
                         "{} backup(s) from {from} to {to}, the newest with {} bytes",
                         backups.len(),

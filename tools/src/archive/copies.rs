@@ -75,8 +75,9 @@ impl Copies {
         !self.spans.is_empty()
     }
 
-    /// Whether `target` lies between its first backup and its end. An unreadable end may be anywhere.
-    pub(super) fn may_reach(&self, target: Target) -> bool {
+    /// Whether `target` lies between its first backup and its end. An unreadable end may be anywhere,
+    /// and so may the beginning if it `began_earlier`.
+    pub(super) fn may_reach(&self, target: Target, began_earlier: bool) -> bool {
         let compare = |revision: Revision, time_ms: i64| match target {
             Target::Time(wanted) => time_ms.cmp(&wanted),
             Target::Revision(wanted) => revision.cmp(&wanted),
@@ -87,7 +88,8 @@ impl Copies {
             span.end_error.is_some()
                 || span.end.is_some_and(|end| compare(end.revision, end.complete_ms).is_ge())
         };
-        (bases().any(Ordering::is_le)
+        (began_earlier
+            || bases().any(Ordering::is_le)
             || self.spans.iter().any(|it| !it.unreadable_bases.is_empty()))
             && (bases().any(Ordering::is_ge) || self.spans.iter().any(ends_later))
     }
@@ -122,6 +124,29 @@ impl Copies {
     /// The last readable point of any archive.
     pub(crate) fn end(&self) -> Option<Point> {
         self.spans.iter().filter_map(|span| span.end).min_by_key(|end| Reverse(end.index))
+    }
+
+    /// Fails if nothing shows how far the log went after the newest backup, because no archive has a
+    /// readable last segment. Warns if all end before that backup, which may be a moment ahead of them.
+    pub(super) fn check_end(&self) -> Result<(), String> {
+        let Some((file, base)) = self.bases.last() else { return Ok(()) };
+        let is_lost = |span: &Span| {
+            span.last_index <= base.start_index
+                && span.end.is_none_or(|end| {
+                    span.end_error.is_some() && span.listing.starts().last() >= Some(end.index)
+                })
+        };
+        if self.spans.iter().all(is_lost) {
+            return Err(format!(
+                "the archive has a gap: the segments after {file} are missing or damaged"
+            ));
+        }
+        if self.spans.iter().all(|span| span.last_index < base.start_index) {
+            eprintln!(
+                "warning: the archive ends before {file}. If the server ran on, later changes are missing"
+            );
+        }
+        Ok(())
     }
 
     /// The highest revision that a backup is known to have or have had.
@@ -188,12 +213,12 @@ impl fmt::Display for Copies {
                 let [from, to] = [first.time_ms, time_ms].map(format_time);
                 write!(formatter, " and revisions {} to {revision}, {from} to {to}", first.revision)
             }
-            (None, Some(Backup { record: Some(record), time, .. })) => {
+            (None, Some(Backup { record: Some(record), taken_at, .. })) => {
                 write!(
                     formatter,
                     ", the newest of revision {} and {}",
                     record.revision,
-                    format_time(time * 1000)
+                    format_time(taken_at * 1000)
                 )
             }
             _ => Ok(()),

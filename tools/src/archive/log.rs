@@ -155,7 +155,14 @@ pub(crate) fn scan(
             let until = if block.is_none() && to.is_none() { Revision::MAX } else { resumed };
             problems.push(Problem::new(until, describe_gap(after, Some(resumed), &errors)));
         }
-        let Some(block) = block else { return problems };
+        let Some(block) = block else {
+            if to.is_none()
+                && let Err(reason) = copies.check_end()
+            {
+                problems.push(Problem::new(Revision::MAX, reason));
+            }
+            return problems;
+        };
         reached = Some(block.end.revision);
         visit(block);
     }

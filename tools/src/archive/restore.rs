@@ -68,11 +68,11 @@ impl TargetFlags {
 pub(crate) struct Rebuilt {
     pub(crate) state: State,
     pub(crate) keys: Keys,
-    history: u64,
+    pub(super) history: u64,
     backup: Object,
     uses_archive: bool,
     /// When the state was current, by some member's clock.
-    time_ms: i64,
+    pub(super) time_ms: i64,
 }
 
 impl fmt::Display for Rebuilt {
@@ -155,6 +155,9 @@ impl Search<'_> {
             return Err(failure);
         }
         let best = best.ok_or_else(|| stopped.take().unwrap_or_else(|| self.no_backup()))?;
+        if copies.standalone.iter().all(|backup| backup.name != best.backup.name()) {
+            copies.check_end().map_err(|reason| self.stopped(&best, reason))?;
+        }
         if let Some(child) = copies.continued_in {
             let reason = format!(
                 "later changes may be in an archive that went on through --force-new-cluster. For those, \
@@ -214,7 +217,12 @@ impl Search<'_> {
 
     fn load_standalone(&mut self, backup: &Backup) -> Option<Rebuilt> {
         let revision = backup.record.map_or(Revision::MAX, |record| record.revision);
-        self.load(&self.copies.location.object(&backup.name), None, revision, backup.time * 1000)
+        self.load(
+            &self.copies.location.object(&backup.name),
+            None,
+            revision,
+            backup.taken_at * 1000,
+        )
     }
 
     fn load(

@@ -85,7 +85,13 @@ impl History {
         let mut versions = Versions::new(&subject, prints_one.then_some(self.revision));
         let searched = match (&self.backup_dir, &self.endpoints) {
             (Some(directory), _) => {
-                for copies in self.source.each(&self.source.catalog(directory)?)? {
+                let catalog = self.source.catalog(directory)?;
+                let histories = if prints_one {
+                    self.source.successive(&catalog)
+                } else {
+                    self.source.each(&catalog)
+                };
+                for copies in histories? {
                     versions.add_archives(&copies)?;
                     eprintln!("{copies}");
                 }

@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::time::UNIX_EPOCH;
 
 use mainstay_engine::Revision;
 use mainstay_location::{Folder, Object, without_suffix};
@@ -15,6 +16,7 @@ use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
 
 use super::History;
+use super::retention::Retention;
 use crate::archive::Archive;
 use crate::limits;
 
@@ -27,8 +29,10 @@ const TIME: &[BorrowedFormatItem<'_>] =
 pub struct Backup {
     pub name: String,
     pub cluster_id: u64,
-    /// The Unix time in its name.
+    /// The Unix time in its name. It orders a history's backups, and so never goes back.
     pub time: i64,
+    /// That time, or the file's if the name is far ahead of it because some clock once was.
+    pub taken_at: i64,
     pub bytes: u64,
     /// By its name, or else by its record.
     pub history: Option<u64>,
@@ -37,6 +41,11 @@ pub struct Backup {
 }
 
 impl Backup {
+    /// Whether its history had rounds before this backup's.
+    pub fn has_predecessors(&self) -> bool {
+        self.record.is_some_and(|record| record.round > 1)
+    }
+
     /// Whether its name is one that releases before layout 3 recognize.
     pub(crate) fn has_earlier_layout(&self) -> bool {
         matches!(parse_file_name(&self.name), Some((_, _, None)))
@@ -91,6 +100,9 @@ pub struct Inventory {
     pub backups: Vec<Backup>,
     /// By cluster, member and number.
     pub archives: Vec<Archive>,
+    /// The names and Unix times of other files, such as manual backups.
+    pub other_files: Vec<(String, i64)>,
+    pub(super) retentions: Vec<Retention>,
     folders: Vec<String>,
     /// By the name of their backup, which may be missing.
     records: BTreeMap<String, BTreeSet<Record>>,
@@ -120,14 +132,13 @@ fn parse_file_name(name: &str) -> Option<(u64, i64, Option<u64>)> {
 impl Inventory {
     pub fn read(location: &Folder) -> io::Result<Inventory> {
         let (files, mut records) = (location.list()?, BTreeMap::<_, BTreeSet<Record>>::new());
+        let mut retentions = Vec::new();
         if files.iter().any(|entry| entry.is_folder && entry.name == HISTORIES) {
-            for (backup, record) in location
-                .folder(HISTORIES)
-                .list()?
-                .iter()
-                .filter_map(|entry| Record::parse(&entry.name))
-            {
-                records.entry(backup).or_default().insert(record);
+            for entry in location.folder(HISTORIES).list()? {
+                retentions.extend(Retention::parse(&entry.name));
+                if let Some((backup, record)) = Record::parse(&entry.name) {
+                    records.entry(backup).or_default().insert(record);
+                }
             }
         }
         let folders =
@@ -135,9 +146,15 @@ impl Inventory {
         let mut archives: Vec<_> =
             folders.iter().filter_map(|name| Archive::at(&location.folder(name))).collect();
         archives.sort_by_key(|archive| (archive.cluster_id, archive.member_id, archive.number));
-        let mut backups = Vec::new();
+        let (mut backups, mut other_files) = (Vec::new(), Vec::new());
         for file in files.into_iter().filter(|entry| !entry.is_folder) {
-            let Some((cluster_id, time, named)) = parse_file_name(&file.name) else { continue };
+            let modified = file.modified.and_then(|time| {
+                i64::try_from(time.duration_since(UNIX_EPOCH).ok()?.as_secs()).ok()
+            });
+            let Some((cluster_id, time, named)) = parse_file_name(&file.name) else {
+                other_files.extend(modified.map(|time| (file.name, time)));
+                continue;
+            };
             // A file that two histories claim belongs to neither.
             let ends = records.get(&file.name).and_then(|all| all.first().zip(all.last()));
             let record =
@@ -147,13 +164,24 @@ impl Inventory {
                 name: file.name,
                 cluster_id,
                 time,
+                taken_at: modified
+                    .filter(|it| *it < time - limits::BACKUP_SKEW_SECONDS)
+                    .unwrap_or(time),
                 bytes: file.bytes,
                 history,
                 record,
             });
         }
         backups.sort_by_key(|backup| backup.time);
-        Ok(Inventory { location: location.clone(), backups, archives, folders, records })
+        Ok(Inventory {
+            location: location.clone(),
+            backups,
+            archives,
+            other_files,
+            retentions,
+            folders,
+            records,
+        })
     }
 
     pub(crate) fn has_folder(&self, name: &str) -> bool {
@@ -208,6 +236,22 @@ impl Inventory {
 
     pub fn history(&self, id: u64) -> Option<History> {
         History::decode(&self.description(id).read(limits::DESCRIPTION_BYTES).ok()?)
+    }
+
+    /// Replaces what a member has announced before, unless that is `own`.
+    pub(super) fn announce(&self, own: Retention) -> io::Result<()> {
+        let folder = self.location.folder(HISTORIES).plain();
+        if !self.retentions.contains(&own) {
+            folder.create()?;
+            folder.object(&own.file_name()).write(&(own.file_name() + ".part"), b"\n")?;
+        }
+        let is_replaced = |it: &&Retention| {
+            (it.history, it.member_id) == (own.history, own.member_id) && **it != own
+        };
+        self.retentions
+            .iter()
+            .filter(is_replaced)
+            .try_for_each(|it| folder.object(&it.file_name()).remove())
     }
 
     /// Records a backup of `history` before and after `upload` writes and verifies it.

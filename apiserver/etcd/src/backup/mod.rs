@@ -1,12 +1,13 @@
 //! Scheduled backups: files like those of `mainstayctl backup`, written by the server itself.
 //!
 //! `history` says whose backups they are, `inventory` names, lists and deletes them, `rounds` decides
-//! when one is due, and `task` takes it. The location is used
+//! when one is due, `retention` how many stay, and `task` takes it. The location is used
 //! only from a thread of its own, so a slow one delays nothing else.
 
 mod compat;
 mod history;
 mod inventory;
+mod retention;
 mod rounds;
 mod task;
 

@@ -39,19 +39,18 @@ impl Rounds {
     }
 
     /// `verified` has the times in the names of the history's backups, oldest first. `is_requested` says
-    /// that an archive needs a backup. `unix_time` only continues the schedule after a restart.
+    /// that an archive needs a backup. `age_of` turns such a time into seconds, if it can, and only
+    /// continues the schedule after a restart.
     pub(super) fn next(
         &mut self,
         verified: &[(i64, Record)],
         is_requested: bool,
         now: Duration,
-        unix_time: i64,
+        age_of: impl Fn(i64) -> Option<u64>,
     ) -> Step {
         let round = verified.iter().map(|(_, record)| record.round).max().unwrap_or(0);
         let backups: Vec<_> = verified.iter().filter(|(_, record)| record.round == round).collect();
-        let (1.., Some((began, _)), Some((time, newest))) =
-            (round, backups.first(), backups.last())
-        else {
+        let (1.., Some((time, newest))) = (round, backups.last()) else {
             return Step::Take { round: 1 };
         };
         let has_flags = match self.current {
@@ -66,7 +65,9 @@ impl Rounds {
                 now.saturating_add(self.interval)
             }
             None => {
-                let age = Duration::from_secs((unix_time - began).try_into().unwrap_or(0));
+                let age = Duration::from_secs(
+                    backups.iter().find_map(|(time, _)| age_of(*time)).unwrap_or(0),
+                );
                 now.saturating_add(self.interval.saturating_sub(age))
             }
         };
@@ -105,8 +106,8 @@ mod tests {
             let now = Duration::from_secs(time as u64);
             for (number, member) in members.iter_mut().enumerate().skip((time > 43_200).into()) {
                 let number = number as i64;
-                if let Step::Take { round } =
-                    member.next(&verified, false, now, time - 9_000 * number)
+                if let Step::Take { round } = member
+                    .next(&verified, false, now, |at| (time - 9_000 * number - at).try_into().ok())
                 {
                     let record = Record {
                         history: 1,

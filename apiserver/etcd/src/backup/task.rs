@@ -14,6 +14,7 @@ use mainstay_engine::runtime::{blocking, memory, run_blocking, timer};
 use mainstay_location::Upload;
 use time::OffsetDateTime;
 
+use super::retention::Retention;
 use super::rounds::{Rounds, Step};
 use super::{Backup, Backups, History, Inventory, Record, history, inventory};
 use crate::archive::{self, BackupLink};
@@ -119,13 +120,7 @@ impl Task<'_> {
         progress.has_failed = history.is_none();
         let id = history.map(|history| history.id);
         if let Some(id) = id {
-            let (inventory, ids) =
-                (inventory.clone(), (self.store.cluster_id(), self.store.member_id()));
-            if let Err(error) =
-                run_blocking(move || archive::update_marker(&inventory, ids, id)).await?
-            {
-                tracing::warn!(%error, "the marker for earlier releases of mainstayctl cannot be updated");
-            }
+            self.announce(inventory.clone(), id).await?;
         }
         if progress.history != id {
             *progress = self.begin(id);
@@ -139,12 +134,20 @@ impl Task<'_> {
             .filter(|(_, record)| record.is_verified)
             .map(|(one, record)| (one.time, record))
             .collect();
-        let (seen, is_requested) =
+        let (seen, mut is_requested) =
             (progress.rounds.current(), progress.is_request_open || self.is_requested(progress));
+        let age_of = |time| {
+            let age = now() - inventory.of(id?).find(|(one, _)| one.time == time)?.0.taken_at;
+            (age >= -limits::BACKUP_SKEW_SECONDS).then_some(age.max(0).unsigned_abs())
+        };
         if let (None, Some((time, _))) = (seen, verified.last()) {
-            record_success(now().min(*time));
+            match age_of(*time) {
+                Some(age) => record_success(now().saturating_sub_unsigned(age)),
+                // A backup that is dated in the future may have any age.
+                None => is_requested = true,
+            }
         }
-        match progress.rounds.next(&verified, is_requested, monotonic(), now()) {
+        match progress.rounds.next(&verified, is_requested, monotonic(), age_of) {
             Step::Take { round } => {
                 progress.is_request_open = is_requested;
                 let recorded = self.take(inventory, id, round).await?;
@@ -176,6 +179,35 @@ impl Task<'_> {
                 Ok(wait)
             }
         }
+    }
+
+    fn retention(&self, history: u64) -> Retention {
+        let (interval_seconds, count) =
+            (self.backups.interval.as_secs(), self.backups.retention as u64);
+        Retention { history, member_id: self.store.member_id(), interval_seconds, count }
+    }
+
+    /// Updates the files that inform other members and earlier releases. A failure prevents no backup.
+    async fn announce(&self, inventory: Inventory, history: u64) -> io::Result<()> {
+        let (retention, ids) =
+            (self.retention(history), (self.store.cluster_id(), self.store.member_id()));
+        run_blocking(move || {
+            if let Err(error) = inventory.announce(retention) {
+                tracing::warn!(%error, "this member's retention cannot be recorded beside the backups");
+            }
+            if let Err(error) = archive::update_marker(&inventory, ids, history) {
+                tracing::warn!(%error, "the marker for earlier releases of mainstayctl cannot be updated");
+            }
+        }).await
+    }
+
+    async fn other_members(&self) -> io::Result<Vec<u64>> {
+        let members = self.store.members(false).await.map_err(io::Error::other)?;
+        Ok(members
+            .iter()
+            .map(|member| member.id)
+            .filter(|id| *id != self.store.member_id())
+            .collect())
     }
 
     /// Lets the archive start in `history`, and waits for that, so that the next backup leads into it.
@@ -265,9 +297,9 @@ impl Task<'_> {
         let contents = snapshot_file::File::with_quorum(store, self.options, &keys).await;
         let contents = contents.map_err(|status| io::Error::other(status.message))?;
         let (revision, retention, shutdown) =
-            (contents.revision, self.backups.retention, self.shutdown.clone());
+            (contents.revision, self.retention(id.unwrap_or(0)), self.shutdown.clone());
         let base = self.link.zip(start).map(|(link, start)| link.after_backup(start, revision));
-        let prune = self.pruning().await?;
+        let (prune, others) = (self.pruning().await?, self.other_members().await?);
         run_blocking(move || {
             let file = inventory.location.object(&name);
             let upload = || write(contents, file.create(&draft)?, &shutdown);
@@ -285,7 +317,9 @@ impl Task<'_> {
                 && let Some(history) = history
             {
                 let found = Inventory::read(&inventory.location);
-                if let Err(error) = found.and_then(|found| found.retain(history.id, retention)) {
+                if let Err(error) = found.and_then(|found| {
+                    found.retain(history.id, retention.rounds(&found.retentions, &others))
+                }) {
                     tracing::error!(%error, "the retention of backups failed");
                     metrics::of_server().backup_failures.add(1);
                 }
@@ -301,8 +335,7 @@ impl Task<'_> {
     /// Returns a blocking function that deletes the expired parts of a history's archives.
     async fn pruning(&self) -> io::Result<impl FnOnce(u64) + Send + use<>> {
         let (location, own) = (self.backups.location.clone(), self.store.member_id());
-        let members = self.store.members(false).await.map_err(io::Error::other)?;
-        let others = members.iter().map(|member| member.id).filter(|id| *id != own);
+        let others = self.other_members().await?.into_iter();
         let writers: Vec<u64> = others.chain(self.link.map(|_| own)).collect();
         Ok(move |history| {
             if let Err(error) = archive::prune(&location, history, own, &writers) {

@@ -11,7 +11,7 @@ use super::{
     Site, assert_refused, attempt, date, printed, restored, to_revision, wait_until_archived,
 };
 use crate::runbook::run;
-use crate::support::{copy_directory, has_programs, put, shifted_clock};
+use crate::support::{copy_directory, has_programs, put, shifted_clock, wait_for};
 
 /// Writes a value and stops the server. Returns its revision, and a `--to-time` that gives it.
 fn write_and_stop(server: Mainstay, value: &str) -> (i64, String) {
@@ -128,4 +128,38 @@ fn a_bump_needs_the_listing_of_every_archive() {
         rmdir backups/archive-1-2-3-1"#;
     let report = run(script, &variables).unwrap();
     assert!(report.contains("listing ") && report.contains("refused"), "{report}");
+}
+
+#[test]
+fn a_drill_does_not_stand_in_for_the_expired_backups_of_its_original() {
+    let site = Site::new();
+    let (backups, drill) = (text(&site.backups), site.directory.path().join("drill"));
+    write_and_stop(site.start(), "first");
+    let first = site.files("db").remove(0);
+    tool(&["restore", backups, "--to-revision=latest", "--data-dir", text(&drill)]);
+    let server = Mainstay::store(&drill, &["--backup-archive", "--backup-dir", backups]);
+    server.wait_for_log("backup of revision");
+    put(&server.etcd, "drill", "only");
+    let (_, time) = write_and_stop(server, "drill");
+    let server =
+        site.start_with(Mainstay::store, &["--backup-interval=1s", "--backup-retention=1"]);
+    wait_for("it expires", || !first.exists());
+    write_and_stop(server, "original");
+    assert_refused(&site.backups, &[&time], &["Choose one with --history"]);
+    assert!(
+        attempt(&["history", "drill", "-ovalue", "--backup-dir", backups])
+            .unwrap_err()
+            .contains("--history")
+    );
+}
+
+#[test]
+fn a_backup_is_not_the_latest_of_an_archive_that_has_lost_its_segments() {
+    let site = Site::new();
+    write_and_stop(site.start(), "first");
+    for lose in [|path| fs::write(path, ""), fs::remove_file] {
+        site.files("wal").into_iter().try_for_each(lose).unwrap();
+        assert_refused(&site.backups, &["--to-revision=latest"], &["gap"]);
+        assert!(attempt(&["archive", text(&site.backups)]).unwrap_err().contains("gap"));
+    }
 }

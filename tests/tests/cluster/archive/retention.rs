@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::process::Command;
 
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::migration::{look_at, text, tool};
-use mainstay_tests::process::Mainstay;
+use mainstay_tests::process::{Mainstay, binary};
 
 use super::{Site, contents, history_of, restored, wait_until_archived};
 use crate::runbook::run;
-use crate::support::{copy_directory, has_programs, put, wait_for};
+use crate::support::{copy_directory, has_programs, put, shifted_clock, wait_for};
 
 #[test]
 fn three_members_keep_as_many_intervals_as_one() {
@@ -58,6 +59,7 @@ fn the_newest_key_alone_restores_the_latest_revision() {
         ));
         assert!(report.contains(&format!("give revision {revision},")), "{report}");
     }
+    shell("mainstayctl archive backups --identity=a --identity=b");
 }
 
 #[test]
@@ -124,4 +126,48 @@ fn a_backup_that_is_never_deleted_does_not_keep_the_archive() {
         site.start_with(Mainstay::store, &["--backup-interval=1s", "--backup-retention=1"]);
     wait_for("the segment expires", || put(&server.etcd, "key", "1") > 0 && !segment.exists());
     assert!(backup.exists());
+}
+
+#[test]
+fn the_longest_retention_of_any_member_applies() {
+    let (site, mut cluster) = (Site::new(), Cluster::start(Options::three(Kind::Mainstay)));
+    let mut back_up = |member, flags: &str, count| {
+        cluster.stop(member);
+        let before = cluster.log(member).matches("backup of revision").count();
+        let flags = Vec::from_iter(flags.split(' ').chain(["--backup-dir", text(&site.backups)]));
+        cluster.start_member_with(member, &flags);
+        wait_for("backups", || {
+            cluster.log(member).matches("backup of revision").count() >= before + count
+        });
+        site.files("db").remove(0)
+    };
+    let short = "--backup-interval=1s --backup-retention=1";
+    let first = back_up(0, "--backup-retention=1", 1);
+    assert_eq!(back_up(1, short, 2), first);
+    back_up(0, short, 0);
+    wait_for("it expires", || !first.exists());
+}
+
+#[test]
+fn a_clock_that_was_ahead_neither_delays_nor_misdates_later_backups() {
+    if !has_programs("a wrong clock", &["cc"]) {
+        return;
+    }
+    let (site, mut ahead) = (Site::new(), Command::new(binary()));
+    let flags = ["--backup-dir", text(&site.backups)];
+    ahead
+        .args(["store", "--listen-client-urls=http://127.0.0.1:0", "--data-dir", text(&site.data)])
+        .args(flags);
+    ahead.env("LD_PRELOAD", shifted_clock(site.directory.path(), "100000000"));
+    Mainstay::spawn(ahead).wait_for_log("backup of revision");
+    run(r#"touch -d '3 years' "$AT"/*.db"#, &[("AT", flags[1])]).unwrap();
+    Mainstay::store(&site.data, &flags).wait_for_log("backup of revision");
+    let day = run(r#"date -ur "$FILE" +%F"#, &[("FILE", text(&site.files("db")[1]))]).unwrap();
+    fs::write(site.backups.join("manual.db"), "").unwrap();
+    let report =
+        tool(&["restore", flags[1], "--data-dir", text(&site.directory.path().join("new"))]);
+    assert!(
+        report.contains(&format!("as of {}", day.trim())) && report.contains("manual.db"),
+        "{report}"
+    );
 }
