@@ -129,11 +129,13 @@ impl Search<'_> {
             Ok(rebuilt) => (rebuilt, None),
             Err(failure) => (None, Some(failure)),
         };
-        // A backup alone must not stand in for an archive that went further.
-        let is_damaged = copies.spans.iter().any(|span| span.end_error.is_some());
+        // A backup alone must not stand in for an archive that went further. Behind damage, that may be
+        // any revision.
+        let end = copies.end().unwrap_or_default();
         let needed = match &best {
             Some(rebuilt) => rebuilt.state.reached.revision + 1,
-            None => copies.end().map_or(0, |end| end.revision + Revision::from(is_damaged)),
+            None if copies.spans.iter().any(|span| span.last_index > end.index) => Revision::MAX,
+            None => end.revision,
         };
         let mut later: Vec<_> = copies
             .standalone

@@ -224,14 +224,21 @@ impl BlockHeader {
     }
 }
 
-/// An index that a damaged segment had reached, by its last intact block header.
-pub(super) fn last_index_in(segment: &[u8]) -> Option<u64> {
+/// An index that a damaged segment had reached, by its last intact block header and the entries behind
+/// the next one. The segment begins after `start`.
+pub(super) fn last_index_in(segment: &[u8], start: u64) -> u64 {
     let mut headers = segment.windows(BLOCK_HEADER_BYTES).enumerate().rev();
-    let (offset, header) =
-        headers.find_map(|(offset, bytes)| Some((offset, BlockHeader::decode(bytes).ok()?.0)))?;
-    let end = offset + BLOCK_HEADER_BYTES + header.payload_length as usize;
-    let has_more_entries = segment.len() > end + BLOCK_HEADER_BYTES;
-    Some(header.end.index.saturating_add(has_more_entries.into()))
+    let intact = headers.find_map(|(offset, bytes)| {
+        let (header, _) = BlockHeader::decode(bytes).ok()?;
+        Some((header.end.index, offset + BLOCK_HEADER_BYTES + header.payload_length as usize))
+    });
+    let (index, end) = intact.unwrap_or((start, SEGMENT_HEADER_BYTES));
+    let mut rest = segment.get(end + BLOCK_HEADER_BYTES..).unwrap_or_default();
+    let (has_more, mut entries) = (intact.is_none() || !rest.is_empty(), 0_u64);
+    while let (Ok(1..), Ok(length)) = (rest.try_get_i64_le(), rest.try_get_u32_le()) {
+        (rest, entries) = (rest.get(length as usize..).unwrap_or_default(), entries + 1);
+    }
+    index.saturating_add(entries.max(has_more.into()))
 }
 
 /// Appends a block of `entries`, which end at `end`. Returns the checksum of its header.

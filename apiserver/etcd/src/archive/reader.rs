@@ -120,7 +120,7 @@ impl Reader {
     pub fn index_beyond_damage(listing: &Listing) -> Option<u64> {
         let last = listing.segments.last()?;
         let bytes = last.path.read(2 * limits::ARCHIVE_SEGMENT_BYTES).ok()?;
-        Some(last_index_in(&bytes).unwrap_or(last.after_index.saturating_add(1)))
+        Some(last_index_in(&bytes, last.after_index))
     }
 
     /// Where the newest readable segment ends, and the error that ends it, if any.

@@ -244,3 +244,13 @@ fn retention_keeps_what_the_remaining_backups_need() {
         old.archive.path.list().is_err() && others.iter().all(|it| it.archive.path.list().is_ok())
     );
 }
+
+#[test]
+fn the_entries_behind_a_damaged_last_header_are_counted() {
+    let mut segment =
+        vec![0xff; super::format::SEGMENT_HEADER_BYTES + super::format::BLOCK_HEADER_BYTES];
+    for revision in 1..=3_i64 {
+        segment.extend([&revision.to_le_bytes()[..], &2_u32.to_le_bytes(), b"ab"].concat());
+    }
+    assert_eq!(super::format::last_index_in(&segment, 7), 10);
+}

@@ -163,3 +163,16 @@ fn a_backup_is_not_the_latest_of_an_archive_that_has_lost_its_segments() {
         assert!(attempt(&["archive", text(&site.backups)]).unwrap_err().contains("gap"));
     }
 }
+
+#[test]
+fn a_backup_without_its_base_file_is_not_the_latest_of_a_damaged_archive() {
+    let site = Site::new();
+    write_and_stop(site.start(), "first");
+    fs::remove_file(&site.files("base")[0]).unwrap();
+    for segment in site.files("wal") {
+        let mut bytes = fs::read(&segment).unwrap();
+        bytes[20] ^= 1;
+        fs::write(segment, bytes).unwrap();
+    }
+    assert_refused(&site.backups, &["--to-revision=latest"], &["damaged"]);
+}

@@ -6,19 +6,24 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use mainstay_tests::api::ApiServer;
+use mainstay_engine::runtime::disk::offline::IdleDirectory;
+use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::history::seed;
-use mainstay_tests::migration::{look_at, text, tool};
+use mainstay_tests::migration::{text, tool};
 use mainstay_tests::process::{Directory, Mainstay, wrapped_server};
 use mainstay_tests::simulation::random::Random;
+use mainstay_tests::wait::Wait;
 use serde_json::{Value, json};
 
-use super::{Site, attempt, date, history_of, to_revision, wait_until_archived};
+use super::{Site, attempt, date, history_of, metric, to_revision};
 use crate::runbook::run;
 use crate::support::{copy_directory, files, has_programs, put, shifted_clock, wait_for};
 
 const SHOP: &str = "/api/v1/namespaces/shop";
+
+/// Leaves out the background work that the model does not need.
+const LEAN: &str = "--cores=1 --authorization-mode=AlwaysAllow --enable-priority-and-fairness=false --controllers=namespace";
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Step {
@@ -66,6 +71,17 @@ fn pick<T>(random: &mut Random, mut items: impl ExactSizeIterator<Item = T>) -> 
     items.nth(number).unwrap()
 }
 
+/// Polls seldom, since the member renders all its metrics each time.
+fn wait_until_archived(address: &str, revision: i64) {
+    wait_for("the revision is archived", || {
+        let is_archived = metric(address, "revision") >= revision;
+        if !is_archived {
+            std::thread::sleep(std::time::Duration::from_millis(500));
+        }
+        is_archived
+    });
+}
+
 struct Model {
     cluster: Cluster,
     other: Mainstay,
@@ -88,7 +104,7 @@ impl Model {
             text(&library)
         );
         let flags = format!(
-            "--cores=1 --backup-archive --backup-include-keys --backup-interval=10s --backup-retention=1000 --backup-compress={} --backup-dir={}",
+            "{LEAN} --backup-archive --backup-include-keys --backup-interval=10s --backup-retention=1000 --backup-compress={} --backup-dir={}",
             random.below(3) == 0,
             text(&site.backups)
         );
@@ -109,8 +125,14 @@ impl Model {
     }
 
     fn add_history(&mut self, inherited: BTreeMap<String, String>) {
-        let id = wait_for("each member has a backup", || {
-            let id = history_of(self.cluster.client(0));
+        let id = Wait::SLOW.until("each member has a backup", || {
+            let log = self.cluster.log(0);
+            let id = log
+                .rsplit_once("Z-")?
+                .1
+                .get(..16)
+                .filter(|id| !self.histories.contains_key(*id))?
+                .to_owned();
             (0..3)
                 .all(|member| self.cluster.log(member).contains(&format!("Z-{id}.db")))
                 .then_some(id)
@@ -143,7 +165,7 @@ impl Model {
     }
 
     /// Writes keys around a noted time, and deletes the namespace with a new value in it.
-    fn work(&mut self, address: &str, api: &ApiServer, archivers: &[String]) {
+    fn work(&mut self, address: &str, api: &mut Connection, archivers: &[String]) {
         let history = self.histories.get_mut(&history_of(address)).unwrap();
         for round in 0..self.random.between(4, 9) {
             let (key, value) = (
@@ -160,13 +182,13 @@ impl Model {
         let (value, maps) = (self.random.below(1 << 30).to_string(), format!("{SHOP}/configmaps"));
         wait_for("the value is stored", || {
             api.post("/api/v1/namespaces", &json!({"metadata": {"name": "shop"}}));
-            api.delete(&format!("{maps}/a"));
+            api.ask("DELETE", &format!("{maps}/a"), "", None);
             api.post(&maps, &json!({"metadata": {"name": "a"}, "data": {"a": value}})).status == 201
         });
-        let marked = api.delete(SHOP).json();
+        let marked = api.ask("DELETE", SHOP, "", None).json();
         history.deletion =
             (marked["metadata"]["resourceVersion"].as_str().unwrap().parse().unwrap(), value);
-        wait_for("the namespace is gone", || api.get(SHOP).status == 404);
+        Wait::SLOW.until("the namespace is gone", || api.get(SHOP).status == 404);
     }
 
     fn take(&mut self, step: Step) {
@@ -187,15 +209,13 @@ impl Model {
             assert!(backup(&self.site.backups).unwrap_err().contains("name a file"));
             backup(&self.site.backups.join(format!("manual-{}.db", self.snapshots.len()))).unwrap();
         }
-        let api = ApiServer::new(&data);
-        wait_for("the API is ready", || {
-            api.try_connect().is_ok() && api.get("/readyz").status == 200
-        });
+        let mut api = wait_for("the API listens", || ApiServer::new(&data).try_connect());
+        wait_for("the API is ready", || api.get("/readyz").status == 200);
         let archivers = match step {
             Step::OtherCluster => vec![address.clone()],
             _ => running.iter().map(|member| self.cluster.client(*member).to_owned()).collect(),
         };
-        self.work(&address, &api, &archivers);
+        self.work(&address, &mut api, &archivers);
 
         let (id, kubeconfig) = (history_of(&address), data.join("admin.kubeconfig"));
         let report = tool(&[
@@ -319,16 +339,18 @@ fn check(
         else {
             continue;
         };
-        let found = look_at(&Mainstay::store(data.path(), &["--cores=1"]).etcd);
+        // This is the recovery of a starting server. `Step::Restore` starts real ones.
+        let mut stored = IdleDirectory::open(data.path()).unwrap().state().unwrap();
+        let (found, (records, _)) = (stored.applied, stored.take_contents());
         assert!(revisions.contains(&found.revision), "{target} is not in {revisions:?}: {report}");
         assert!(
             report.contains(&format!("revision {}, as of", found.revision))
                 && report.contains(&format!("in history {id}")),
             "{report}"
         );
-        let own = found.keys.iter().filter(|kv| kv.key.starts_with(b"/model/"));
-        let own =
-            own.map(|kv| (kv.key.escape_ascii().to_string(), kv.value.escape_ascii().to_string()));
+        let own = records.iter().filter(|kv| kv.key().starts_with(b"/model/"));
+        let own = own
+            .map(|kv| (kv.key().escape_ascii().to_string(), kv.value().escape_ascii().to_string()));
         assert_eq!(BTreeMap::from_iter(own), history.at(found.revision), "{target}");
     }
     // The archives begin at different entries, so the earliest ones have only one copy.
@@ -381,6 +403,11 @@ fn check(
     refusals
 }
 
+fn number_in(variable: &str, default: usize) -> usize {
+    std::env::var(variable).map_or(default, |it| it.parse().unwrap())
+}
+
+/// `MAINSTAY_TEST_BACKUP_STEPS` ends a run early, for many short ones.
 /// `MAINSTAY_TEST_BACKUP_LOSSES` sets the number of copies that lose files after each step.
 #[test]
 fn every_command_gives_what_the_model_says_or_refuses_with_the_cause() {
@@ -392,7 +419,7 @@ fn every_command_gives_what_the_model_says_or_refuses_with_the_cause() {
     let mut model = Model::begin(Random::new(seed));
     let mut steps = vec![Step::MemberDown, Step::OtherCluster, Step::Restore, Step::Restore];
     model.take(Step::ManualBackup);
-    while !steps.is_empty() {
+    for _ in 1..number_in("MAINSTAY_TEST_BACKUP_STEPS", 5).min(5) {
         let step = steps.swap_remove(model.random.below(steps.len()));
         model.take(step);
     }
@@ -401,7 +428,7 @@ fn every_command_gives_what_the_model_says_or_refuses_with_the_cause() {
 
     let [data, damaged] = ["unrelated", "damaged"].map(|name| site.directory.path().join(name));
     let (_server, kubeconfig) =
-        (Mainstay::serve(&data, &["--cores=1"]), data.join("admin.kubeconfig"));
+        (Mainstay::serve(&data, &Vec::from_iter(LEAN.split(' '))), data.join("admin.kubeconfig"));
     for arguments in [
         &["restore", "--to-revision=latest", "--data-dir", text(&damaged)][..],
         &["history", "/model/", "--prefix", "-ovalue", "--backup-dir"],
@@ -410,7 +437,7 @@ fn every_command_gives_what_the_model_says_or_refuses_with_the_cause() {
         let error = attempt(&[arguments, &[text(&site.backups)]].concat()).unwrap_err();
         assert!(error.contains("--history"), "{error}");
     }
-    let losses = std::env::var("MAINSTAY_TEST_BACKUP_LOSSES").map_or(2, |it| it.parse().unwrap());
+    let losses = number_in("MAINSTAY_TEST_BACKUP_LOSSES", 2);
     for (location, histories) in &snapshots {
         for (id, history) in histories {
             check(location, (id, history), Loss::Nothing, &kubeconfig, &mut random);
