@@ -300,7 +300,10 @@ fn check(
             ];
             // The entries after the model's last one may have reached only the damaged archive.
             let lost_after = |(words, offset): (&str, i64)| {
-                Some(error.split_once(words)?.1.split(' ').next()?.parse::<i64>().ok()? - offset)
+                Some(
+                    error.split_once(words)?.1.split([' ', ',']).next()?.parse::<i64>().ok()?
+                        - offset,
+                )
             };
             // Likewise a backup may be ahead of all archives, and then a later deletion is possible.
             let is_behind = arguments[0] == "undelete"
