@@ -227,10 +227,13 @@ fn a_cluster_that_loses_all_disks_comes_back_from_the_bucket_and_the_key() {
         lost_at.elapsed()
     );
     assert!(lost_ms <= 10_000);
+    // On a busy machine, a new server's first OpenAPI document can take longer than kubectl waits.
     let review = serde_json::json!({"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview", "spec": {"token": token.trim()}});
     assert_eq!(
-        kubectl
-            .ok_with(&["create", "-f-", "-ojsonpath={.status.authenticated}"], &review.to_string()),
+        kubectl.ok_with(
+            &["create", "--validate=false", "-f-", "-ojsonpath={.status.authenticated}"],
+            &review.to_string()
+        ),
         "true"
     );
     cluster.assert_replicas_equal(put(cluster.client(2), "after", ""));
