@@ -322,6 +322,9 @@ pub(crate) const CACHED_MESSAGE_BYTES: usize = 48 * 1024 * 1024;
 pub(crate) const BUDGET_PER_CACHED_MESSAGE_BYTE: u64 = 128;
 pub(crate) const CACHED_MESSAGE_BYTES_MAX: usize = 4 * CACHED_MESSAGE_BYTES;
 
+/// The OpenAPI documents of aggregated servers may take the budget divided by this, as the schemas of CRDs may.
+pub(crate) const AGGREGATED_OPENAPI_SHARE: u64 = 8;
+
 /// The memory of the objects that admission reads on every write (namespaces, service accounts,
 /// quotas, classes), cached in decoded form per core: a few thousand objects.
 pub(crate) const CACHED_OBJECT_BYTES: usize = 16 * 1024 * 1024;

@@ -8,6 +8,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use futures_util::future::select;
+use mainstay_engine::runtime::memory::budget_bytes;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -33,8 +34,9 @@ pub async fn run(kube: &Rc<Kube>) {
         return kube.options.aggregated.publish(Vec::new());
     }
     let files = TlsFiles::new(kube.options.aggregation.tls.clone());
+    let mut memory = describe::DocumentMemory::new(budget_bytes());
     while !kube.shutdown.is_requested() {
-        if let Err(error) = list_and_watch(kube, &files).await {
+        if let Err(error) = list_and_watch(kube, &files, &mut memory).await {
             tracing::warn!(%error, "APIService watch failed, relisting");
         }
         if timer::timeout(RETRY_AFTER, kube.shutdown.requested()).await.is_some() {
@@ -43,7 +45,11 @@ pub async fn run(kube: &Rc<Kube>) {
     }
 }
 
-async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiError> {
+async fn list_and_watch(
+    kube: &Rc<Kube>,
+    files: &TlsFiles,
+    memory: &mut describe::DocumentMemory,
+) -> Result<(), ApiError> {
     let client = kube.client();
     let directory = objects::entry(client, GROUP, PLURAL)?.directory("");
     let mut informer = client.lister().informer(&directory);
@@ -51,6 +57,7 @@ async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiErro
     let (mut described_at_ms, mut is_retry) = (0, false);
     while !kube.shutdown.is_requested() {
         let mut remotes = read(kube, files).await?;
+        memory.retain(&remotes);
         // Publish the routes first, because fetching discovery may take a while.
         kube.options.aggregated.publish(remotes.iter().cloned().map(Arc::new).collect());
         let now_ms = timer::monotonic_ms();
@@ -60,7 +67,7 @@ async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiErro
         }
         for remote in &mut remotes {
             if remote.is_available && (is_time || remote.described.is_none()) {
-                match describe::fetch_description(kube, remote).await {
+                match describe::fetch_description(kube, remote, memory).await {
                     Ok(described) => remote.described = Some(Arc::new(described)),
                     Err(_) if is_retry && !is_time => {}
                     Err(error) => tracing::warn!(

@@ -73,7 +73,10 @@ fn aggregated_api_server_is_proxied() {
     let explained = kubectl.until(&["explain", "thing.askedBy"], |output| output.success).stdout;
     assert!(explained.contains("Who asked for it."), "{explained}");
 
+    let (scrape, owned) = (["get", "--raw", "/metrics"], "{owner=\"aggregated_openapi\"} ");
+    assert!(!kubectl.ok(&scrape).split_once(owned).unwrap().1.starts_with('0'));
     kubectl.ok(&["delete", "apiservice", &name]);
+    kubectl.until(&scrape, |output| output.stdout.contains(&format!("{owned}0")));
     kubectl.until(&list, |output| output.success && !output.stdout.contains("things.test"));
     let table = kubectl.ok(&["get", "apiservices", "--no-headers"]);
     let apps = table.lines().find(|line| line.starts_with("v1.apps ")).expect("it is there");
