@@ -20,6 +20,14 @@ impl Server {
         Server::start_in(Directory::new(), flags)
     }
 
+    /// An API server on the store at an address.
+    pub(crate) fn on_external(address: &str) -> Server {
+        let directory = Directory::new();
+        let process =
+            Mainstay::apiserver(directory.path(), &format!("http://{address}"), &["--cores=2"]);
+        Server { api: ApiServer::of(&process, directory.path()), process, directory }
+    }
+
     pub(crate) fn start_in(directory: Directory, flags: &[&str]) -> Server {
         let process = Mainstay::serve(directory.path(), flags);
         Server { api: ApiServer::of(&process, directory.path()), process, directory }

@@ -53,11 +53,14 @@ impl GenericRegistry {
         commit: Commit<'_>,
         mut new: Option<&mut Object>,
     ) -> Result<Committed, ApiError> {
+        let before = Section::current();
         let mut outcome = self.commit_as_it_is(attempts, &commit, new.as_deref_mut()).await;
         if outcome.as_ref().is_err_and(size::is_too_large)
             && let Some(new) = new.filter(|_| !commit.keeps_managers)
             && mainstay_machinery::object::metadata_mut(new).remove("managedFields").is_some()
         {
+            // Nothing was stored, so the request can still be stopped.
+            before.replace_current();
             outcome = Box::pin(self.commit_as_it_is(attempts, &commit, Some(new))).await;
         }
         if let Ok(Committed::Done(stored)) = &outcome

@@ -1,6 +1,8 @@
 //! Deleting all objects that match selectors.
 
-use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use std::cell::Cell;
+
+use futures_util::{StreamExt as _, stream};
 use http::StatusCode;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::Object;
@@ -103,7 +105,16 @@ impl GenericRegistry {
             }
         };
         let in_flight = deletions_in_flight(chunk);
-        stream::iter(chunk).map(delete).buffer_unordered(in_flight).try_collect().await
+        // After an error no deletion begins, but those in flight end, since some make two writes.
+        let has_failed = Cell::new(false);
+        let begun = chunk.iter().take_while(|_| !has_failed.get());
+        let (mut deletions, mut result) =
+            (stream::iter(begun).map(delete).buffer_unordered(in_flight), Ok(()));
+        while let Some(deleted) = deletions.next().await {
+            result = result.and(deleted);
+            has_failed.set(result.is_err());
+        }
+        result
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
+use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::json;
@@ -59,4 +60,34 @@ fn a_write_that_waits_for_a_webhook_ends_with_its_request() {
             assert_eq!(client.get(&format!("{MAPS}/c")).status, 404);
         }
     }
+}
+
+/// On an external etcd, a pod is marked and removed in two writes.
+#[test]
+fn a_collection_that_times_out_has_no_half_deleted_object() {
+    const PODS: &str = "/api/v1/namespaces/default/pods";
+    let directory = Directory::new();
+    let store = Mainstay::store(directory.path(), &[]);
+    let server = Server::on_external(&store.etcd);
+    let mut client = server.api.connect().patiently();
+    client
+        .create("/api/v1/namespaces/default/serviceaccounts", &json!({"metadata": {"name": "a"}}));
+    let spec = json!({"serviceAccountName": "a", "containers": [{"name": "a", "image": "a"}]});
+    for number in 0..400 {
+        client.create(PODS, &json!({"metadata": {"name": format!("a{number}")}, "spec": spec}));
+    }
+    let timeouts_ms = (0..16).map(|power| 1 << power);
+    let mut statuses = timeouts_ms.map(|ms| {
+        let status = server
+            .api
+            .connect()
+            .patiently()
+            .ask("DELETE", &format!("{PODS}?timeout={ms}ms"), "", None)
+            .status;
+        wait_for("no pod is terminating", || {
+            !client.get(PODS).text().contains("deletionTimestamp")
+        });
+        status
+    });
+    assert!(statuses.any(|status| status == 200));
 }

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use mainstay_tests::api::{ApiServer, Connection};
+use mainstay_tests::api::Connection;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, Mainstay};
@@ -13,14 +13,6 @@ use serde_json::{Value, json};
 use crate::support::{Server, read_events};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
-
-/// An API server on the store at an address.
-fn on_external(address: &str) -> Server {
-    let directory = Directory::new();
-    let process =
-        Mainstay::apiserver(directory.path(), &format!("http://{address}"), &["--cores=2"]);
-    Server { api: ApiServer::of(&process, directory.path()), process, directory }
-}
 
 /// Writes through the etcd API, and returns the revision.
 fn put(address: &str, key: &str, value: &str) -> Value {
@@ -46,11 +38,11 @@ fn consistent_lists_of_an_external_etcd_fetch_no_objects_and_have_their_cost() {
     const BYTES: usize = 10_000;
     let directory = Directory::new();
     let store = Mainstay::store(directory.path(), &[]);
-    let writer = on_external(&store.etcd);
+    let writer = Server::on_external(&store.etcd);
     let mut other = writer.api.connect();
     let map = |name: &str| json!({"metadata": {"name": name, "labels": {"is": name}}, "data": {"a": "x".repeat(BYTES)}});
     (0..OBJECTS).for_each(|number| drop(other.create(MAPS, &map(&format!("m{number}")))));
-    let server = on_external(&store.etcd);
+    let server = Server::on_external(&store.etcd);
     let mut client = server.api.connect();
     let sent = || {
         metric(
@@ -106,7 +98,7 @@ fn consistent_lists_of_an_external_etcd_fetch_no_objects_and_have_their_cost() {
 #[test]
 fn a_get_notices_a_restored_etcd_that_has_passed_its_former_revision() {
     let mut cluster = Cluster::start(Options { members: 1, ..Options::three(Kind::Mainstay) });
-    let server = on_external(cluster.client(0));
+    let server = Server::on_external(cluster.client(0));
     let (mut client, path) = (server.api.connect(), format!("{MAPS}/a"));
     let map = |state: &str| json!({"metadata": {"name": "a"}, "data": {"state": state}});
     client.create(MAPS, &map("restored"));
@@ -134,7 +126,7 @@ fn a_get_notices_a_restored_etcd_that_has_passed_its_former_revision() {
 #[test]
 fn the_cache_is_dropped_when_an_external_etcd_is_restored() {
     let mut cluster = Cluster::start(Options { members: 1, ..Options::three(Kind::Mainstay) });
-    let server = on_external(cluster.client(0));
+    let server = Server::on_external(cluster.client(0));
     let mut client = server.api.connect();
     let create = |client: &mut Connection, name: &str| {
         let map = json!({"metadata": {"name": name, "labels": {"a": "b"}}});
@@ -214,7 +206,7 @@ fn foreign_values_of_the_embedded_store_get_defaults_or_fail_readiness() {
 fn foreign_values_of_an_external_etcd_get_defaults_or_fail_readiness() {
     let directory = Directory::new();
     let store = Mainstay::store(directory.path(), &[]);
-    assert_foreign_values_are_served_as_own_ones(&on_external(&store.etcd), &store.etcd);
+    assert_foreign_values_are_served_as_own_ones(&Server::on_external(&store.etcd), &store.etcd);
 }
 
 #[test]
