@@ -31,12 +31,14 @@ impl Kube {
     /// Lets large work leave this core.
     pub(crate) fn allow_background(self: &Rc<Self>) {
         mainstay_net::request::keep_thread_responsive();
-        let (kube, started) = (Rc::downgrade(self), RefCell::new(Vec::new()));
+        let (kube, started) = (Rc::downgrade(self), RefCell::new([Vec::new(), Vec::new()]));
         let _first = self.reader.role.set(Role::Core(Box::new(move || {
             let Some(kube) = kube.upgrade() else { return Executor::new().0 };
-            let (user, started) = (Requester::current().user_id(), &mut started.borrow_mut());
+            // The server and the priority users share no executor with the others.
+            let user = Requester::current();
+            let started = &mut started.borrow_mut()[usize::from(user.is_privileged())];
             mainstay_request::without_request(|| {
-                Background::of(user, started, &kube).synced_with(&kube)
+                Background::of(user.user_id(), started, &kube).synced_with(&kube)
             })
         })));
     }

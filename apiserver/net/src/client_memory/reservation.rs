@@ -53,7 +53,8 @@ impl Requester {
     }
 
     /// Whether this is the server, or an authenticated user who may use the reserve.
-    pub(crate) fn is_privileged(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_privileged(&self) -> bool {
         self.user.as_ref().is_none_or(|user| self.has_reserve && user.is_authenticated())
     }
 
