@@ -37,6 +37,8 @@ pub(super) const FORWARDED_RESPONSE_COPIES: usize = 3;
 pub(super) const GATEWAY_RESPONSE_COPIES: usize = 4;
 /// A write may always return this many single keys. kube-apiserver's return one.
 pub(super) const UNCHECKED_RESPONSE_KEYS: usize = 4;
+/// A write reserves no room for its response if so many would fit that each return the whole store.
+pub(super) const UNRESERVED_RESPONSES: usize = 32;
 
 /// The maximum nesting of a response converted to JSON: prost's limit for requests.
 pub(super) const GATEWAY_DEPTH: usize = 100;

@@ -1,26 +1,71 @@
 //! Refuses a write whose response would not fit the memory budget. That has to happen first: a client
 //! would repeat a write that was refused after its commit, and deleted values would be lost.
 
-use mainstay_engine::Record;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+
+use bytes::Bytes;
 use mainstay_engine::limits::RESPONSE_RECORD_BYTES;
 use mainstay_engine::request::{DeleteRange, KeyRange, Operation, RangeRequest, Transaction};
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::yield_now;
+use mainstay_engine::{Record, StoreError};
 use mainstay_net::client_memory;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::limits::PENDING_BYTES;
+use mainstay_net::request::{RequestScope, with_current};
 
 use crate::Authorized;
 use crate::errors::from_store;
 use crate::limits::{
     FORWARDED_RESPONSE_COPIES, GATEWAY_RESPONSE_COPIES, INLINE_ITEMS, UNCHECKED_RESPONSE_KEYS,
+    UNRESERVED_RESPONSES,
 };
 use crate::placement::by_size;
 
-/// Checks both branches. It reads their keys only if copies of the whole store would not fit.
+static RESERVED_BYTES: ServerLocal<AtomicUsize> = ServerLocal::new(AtomicUsize::default);
+
+/// The room that a request keeps for its response, until it ends.
+struct Room {
+    is_checked: AtomicBool,
+    bytes: AtomicUsize,
+    of_server: Arc<AtomicUsize>,
+}
+
+impl Default for Room {
+    fn default() -> Room {
+        Room { is_checked: false.into(), bytes: 0.into(), of_server: RESERVED_BYTES.get() }
+    }
+}
+
+impl Room {
+    /// Sets this request's part, and returns the sum of all parts.
+    fn reserve(&self, bytes: usize) -> usize {
+        let more = bytes.wrapping_sub(self.bytes.swap(bytes, Relaxed));
+        self.of_server.fetch_add(more, Relaxed).wrapping_add(more)
+    }
+}
+
+impl Drop for Room {
+    fn drop(&mut self) {
+        self.reserve(0);
+    }
+}
+
+/// Whether the gateway's current request is a write, whose response has room and must not be refused.
+pub(super) fn is_checked() -> bool {
+    with_current(|request| request.journal::<Room>().is_checked.load(Relaxed)) == Some(true)
+}
+
+/// Checks both branches. It reads their keys unless many copies of the whole store would fit.
 pub(super) async fn check_room(
     server: &Authorized,
     transaction: &Transaction,
 ) -> Result<(), Status> {
+    if server.at_gateway {
+        with_current(|request| request.journal::<Room>().is_checked.store(true, Relaxed));
+    }
     let (mut keys, mut intervals) = (0, 0);
     visit_returned(transaction, &mut |read| match read.range {
         KeyRange::Single(_) => keys += 1,
@@ -50,6 +95,18 @@ fn visit_returned(transaction: &Transaction, visit: &mut dyn FnMut(&RangeRequest
     }
 }
 
+/// Adds the key and the size of each record that the transaction may put, and so may read.
+fn collect_puts(transaction: &Transaction, puts: &mut Vec<(Bytes, usize)>) {
+    for operation in transaction.success.iter().chain(&transaction.failure) {
+        match operation {
+            Operation::Put(put) => puts
+                .push((put.key.clone(), RESPONSE_RECORD_BYTES + put.key.len() + put.value.len())),
+            Operation::Transaction(nested) => collect_puts(nested, puts),
+            _ => {}
+        }
+    }
+}
+
 async fn check_reads(
     server: &Authorized,
     transaction: &Transaction,
@@ -59,29 +116,50 @@ async fn check_reads(
     let store = &server.store;
     let copies = if store.is_leader() { 1 } else { FORWARDED_RESPONSE_COPIES }
         + if server.at_gateway { GATEWAY_RESPONSE_COPIES } else { 0 };
-    let fits = |bytes: usize| bytes < PENDING_BYTES || client_memory::fits(copies * bytes);
+    let (mut reads, mut puts) = (Vec::new(), Vec::new());
+    visit_returned(transaction, &mut |read| {
+        reads.push(RangeRequest { serializable: true, ..read.clone() })
+    });
+    collect_puts(transaction, &mut puts);
     let status = store.status();
-    let store_bytes = status.live_bytes as usize + status.keys as usize * RESPONSE_RECORD_BYTES;
-    if fits(intervals * store_bytes + keys * store_bytes.min(server.options.request_bytes)) {
+    let store_bytes = status.live_bytes as usize
+        + status.keys as usize * RESPONSE_RECORD_BYTES
+        + puts.iter().map(|(_, bytes)| bytes).sum::<usize>();
+    let most_bytes = intervals * store_bytes + keys * store_bytes.min(server.options.request_bytes);
+    if reads.iter().all(|read| read.revision <= 0)
+        && (most_bytes < PENDING_BYTES
+            || client_memory::fits(UNRESERVED_RESPONSES * copies * most_bytes))
+    {
         return Ok(());
     }
-    let (mut reads, mut bytes) = (Vec::new(), 0);
-    // An older revision may be unreadable in a branch that is not taken, so the newest stands for it.
-    visit_returned(transaction, &mut |read| {
-        reads.push(RangeRequest { serializable: true, revision: 0, ..read.clone() })
-    });
+    puts.sort_unstable();
+    let (request, mut bytes) = (RequestScope::current(), 0);
     for read in reads {
         let keys_only = read.keys_only;
-        let records = store.range(read).await.map_err(from_store)?.records;
+        let later = &puts[puts.partition_point(|(key, _)| key < read.range.start())..];
+        bytes += later
+            .iter()
+            .map_while(|(key, bytes)| read.range.contains(key).then_some(bytes))
+            .sum::<usize>();
+        let found = match store.range(read.clone()).await {
+            // Its branch may not be taken, or this member may be behind.
+            Err(StoreError::Compacted { .. } | StoreError::FutureRevision { .. }) => {
+                store.range(RangeRequest { revision: 0, ..read }).await
+            }
+            found => found,
+        };
+        let records = found.map_err(from_store)?.records;
         let size = move |one: Record| {
             RESPONSE_RECORD_BYTES + one.key().len() + if keys_only { 0 } else { one.value().len() }
         };
         let is_large = records.len() > INLINE_ITEMS;
         bytes += by_size(is_large, move || records.into_iter().map(size).sum::<usize>()).await?;
-        if !fits(bytes) {
+        if bytes >= PENDING_BYTES
+            && !client_memory::fits(request.journal::<Room>().reserve(copies * bytes))
+        {
             let text = format!(
                 "nothing was deleted or written: a response of {bytes} bytes does not fit into the server's \
-                 memory budget (--max-memory-bytes); use smaller ranges, or no prev_kv"
+                 memory budget (--max-memory-bytes); use smaller ranges, fewer at a time, or no prev_kv"
             );
             return Err(Status::new(Code::ResourceExhausted, text));
         }

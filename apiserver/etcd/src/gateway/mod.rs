@@ -23,6 +23,7 @@ use bytes::Bytes;
 use futures_util::stream;
 use http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
+use mainstay_engine::runtime::thread;
 use mainstay_json::json;
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::grpc::{Code, Replies, Status};
@@ -154,11 +155,15 @@ fn first_value(text: &[u8], shape: &Shape) -> Result<Bytes, Status> {
 async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     match replies.next().await {
         Ok(Some(message)) => {
-            let encoding = by_cost(move || {
+            let encode = move || {
                 let mut text = String::new();
                 encode::message(&message, route.response, &mut text).map(|()| text)
-            });
-            match encoding.await {
+            };
+            let encoded = match crate::response_room::is_checked() {
+                true => Ok(thread::compute(encode).await),
+                false => by_cost(encode).await,
+            };
+            match encoded {
                 Ok(Ok(text)) => respond(StatusCode::OK, BoxedBody::full(text)),
                 Ok(Err(error)) => refuse(&Status::new(Code::Internal, error.to_string())),
                 Err(status) if route.method == crate::Method::Range => refuse(&status),

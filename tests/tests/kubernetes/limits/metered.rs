@@ -73,6 +73,20 @@ fn endless_work_delays_no_other_user_and_ends_with_its_request() {
     let created =
         connect("tenant").post(&format!("{MAPS}?timeout=20s"), &config_map("own", 900_000));
     assert_eq!(created.status, 201);
+    // Users who take all threads leave those of the priority users alone.
+    let binding = json!({"metadata": {"name": "all"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}, "subjects": [{"kind": "Group", "name": "all"}]});
+    let mut admin = server.api.connect().patiently();
+    admin.create(&format!("{}/clusterrolebindings", super::RBAC), &binding);
+    let readers = Vec::from_iter((0..9).map(|user| {
+        let mut reader = server.api.connect_as(&format!("u{user}"), &["all"]);
+        reader.begin("GET", THINGS, TABLE, 0).unwrap();
+        reader
+    }));
+    assert_eq!(
+        admin.post(&format!("{MAPS}?timeout=30s"), &config_map("admin", 200_000)).status,
+        201
+    );
+    drop(readers);
     assert_eq!(
         connect("tenant").ask("GET", &format!("{THINGS}?timeout=1s"), TABLE, None).status,
         504
@@ -113,9 +127,51 @@ fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
     let large = json!({"key": base64("large"), "value": base64(&"x".repeat(1_200_000))});
     assert_eq!(transact(vec![json!({"request_put": large})]).status, 200);
     let reads = vec![json!({"request_range": {"key": base64("large")}}); 120];
-    assert_refused([reads, vec![put("written".to_owned())]].concat());
+    assert_refused([reads.clone(), vec![put("written".to_owned())]].concat());
+    // The store need not have them at present.
+    let deleted = transact(vec![json!({"request_delete_range": {"key": base64("large")}})]).body;
+    let revision: i64 = serde_json::from_str::<Value>(&deleted).unwrap()["header"]["revision"]
+        .as_str()
+        .unwrap()
+        .parse()
+        .unwrap();
+    let old_reads =
+        vec![json!({"request_range": {"key": base64("large"), "revision": revision - 1}}); 120];
+    assert_refused([old_reads, vec![put("written".to_owned())]].concat());
+    assert_refused(
+        [vec![json!({"request_put": large}), put("written".to_owned())], reads].concat(),
+    );
     let read = transact(vec![json!({"request_range": {"key": base64("written")}})]);
     assert!(read.status == 200 && !read.body.contains("kvs"), "{}", read.body);
+    assert!(peak_bytes(&server) < BUDGET_BYTES);
+}
+
+#[test]
+fn concurrent_deletions_return_their_values_or_change_nothing() {
+    let server = start_with_tenants();
+    let (address, value) = (&server.process.etcd, base64(&"x".repeat(1_000_000)));
+    let call =
+        |method, body: Value| http::post(address, &format!("/v3/kv/{method}"), &body.to_string());
+    for number in 0..160 {
+        let body = format!(
+            r#"{{"key": "{}", "value": "{value}"}}"#,
+            base64(&format!("{}-{number}", number % 4))
+        );
+        assert_eq!(http::post(address, "/v3/kv/put", &body).status, 200);
+    }
+    let delete = |prefix| {
+        let (key, end) = (base64(&format!("{prefix}-")), base64(&format!("{prefix}.")));
+        let deleted = call("deleterange", json!({"key": key, "range_end": end, "prev_kv": true}));
+        let left = call("range", json!({"key": key, "range_end": end, "count_only": true})).body;
+        assert!(
+            (deleted.body.len() > 40 * value.len()) != left.contains(r#""count":"40""#),
+            "{:.300} {left}",
+            deleted.body
+        );
+    };
+    std::thread::scope(|threads| {
+        (0..4).for_each(|prefix| _ = threads.spawn(move || delete(prefix)))
+    });
     assert!(peak_bytes(&server) < BUDGET_BYTES);
 }
 
