@@ -24,7 +24,8 @@ use crate::limits::{
 #[derive(Debug)]
 pub(crate) struct Bucket {
     signer: rusty_s3::Bucket,
-    agent: ureq::Agent,
+    /// An unusable proxy fails the requests, and not the start of a server.
+    agent: Result<ureq::Agent, String>,
     credentials: credentials::Provider,
 }
 
@@ -42,6 +43,9 @@ impl Bucket {
             return Err("s3:// must be followed by the name of a bucket. Its server goes into AWS_ENDPOINT_URL".to_owned());
         }
         let settings = Settings::read()?;
+        if let Some(reason) = settings.ignored() {
+            eprintln!("warning: the static AWS keys are used, although {reason}");
+        }
         let region = settings.region();
         let endpoint = settings.endpoint("s3");
         let style = match settings.get(&[], "addressing_style").as_deref() {
@@ -58,7 +62,10 @@ impl Bucket {
         });
         let signer =
             signer.ok_or("AWS_ENDPOINT_URL must be a URL such as https://s3.example.com")?;
-        let agent = settings.agent(signer.base_url().as_str())?;
+        let agent = match crate::http_agent::proxy_for(signer.base_url().as_str()) {
+            Ok(_) => Ok(settings.agent(signer.base_url().as_str())?),
+            Err(reason) => Err(reason),
+        };
         Ok(Bucket { signer, agent, credentials: Default::default() })
     }
 
@@ -103,10 +110,13 @@ impl Bucket {
         let broken = |error| {
             (io::Error::new(ErrorKind::ConnectionAborted, format!("{server}: {error}")), true)
         };
+        let agent = self.agent.as_ref().map_err(|reason| {
+            (io::Error::new(ErrorKind::PermissionDenied, reason.clone()), false)
+        })?;
         let is_post = request.method() == Method::POST;
         let response = match is_post || request.method() == Method::PUT {
-            true => self.agent.run(request),
-            false => self.agent.run(request.map(drop)),
+            true => agent.run(request),
+            false => agent.run(request.map(drop)),
         };
         let (head, mut body) = response.map_err(broken)?.into_parts();
         let body = body.with_config().limit(PART_BYTES as u64 + 1).read_to_vec().map_err(broken)?;

@@ -14,6 +14,8 @@ pub(super) struct Settings {
     profile: Vec<(String, String)>,
     /// The section that the profile names with `services`.
     services: Vec<(String, String)>,
+    /// Says which section is named and does not exist.
+    missing: Option<String>,
 }
 
 /// A text file as any editor saves it.
@@ -53,6 +55,15 @@ fn section(text: &str, name: &str) -> Option<Vec<(String, String)>> {
     exists.then_some(found)
 }
 
+/// Keys whose parts all come from one place.
+fn keys(read: impl Fn(&str) -> Option<String>) -> Option<Source> {
+    let (id, secret) = (read("AWS_ACCESS_KEY_ID")?, read("AWS_SECRET_ACCESS_KEY")?);
+    Some(Source::Keys(match read("AWS_SESSION_TOKEN") {
+        Some(token) => Credentials::new_with_token(id, secret, token),
+        None => Credentials::new(id, secret),
+    }))
+}
+
 impl Settings {
     pub(super) fn read() -> Result<Settings, String> {
         let variable = |name: &str| {
@@ -76,36 +87,34 @@ impl Settings {
             };
             texts.push(text.unwrap_or_default());
         }
-        Settings::of(variable, &texts[0], &texts[1])
+        Ok(Settings::of(variable, &texts[0], &texts[1]))
     }
 
-    fn of(
-        variable: fn(&str) -> Option<String>,
-        credentials: &str,
-        config: &str,
-    ) -> Result<Settings, String> {
+    fn of(variable: fn(&str) -> Option<String>, credentials: &str, config: &str) -> Settings {
         let name = ["AWS_PROFILE", "AWS_DEFAULT_PROFILE"]
             .into_iter()
             .find_map(variable)
             .unwrap_or("default".to_owned());
         let sections = [credentials, config].map(|text| section(text, &name));
-        if name != "default" && sections == [None, None] {
-            return Err(format!(
+        let missing = (name != "default" && sections == [None, None]).then(|| {
+            format!(
                 "the AWS profile {name:?} is in neither the credentials file nor the config file"
-            ));
-        }
+            )
+        });
         let [mut profile, mut configured] = sections.map(Option::unwrap_or_default);
         // A process comes after the keys of the credentials file, and before those of the config file.
         if profile.iter().chain(&configured).any(|(key, _)| key == "credential_process") {
             configured.retain(|(key, _)| !key.starts_with("aws_"));
         }
         profile.extend(configured);
-        let mut settings = Settings { variable, profile, services: Vec::new() };
+        let mut settings = Settings { variable, profile, services: Vec::new(), missing };
         if let Some(title) = settings.get(&[], "services").map(|name| format!("services {name}")) {
-            settings.services = section(config, &title)
-                .ok_or_else(|| format!("the AWS config file has no [{title}]"))?;
+            match section(config, &title) {
+                Some(services) => settings.services = services,
+                None => settings.missing = Some(format!("the AWS config file has no [{title}]")),
+            }
         }
-        Ok(settings)
+        settings
     }
 
     /// The server that is configured for `service`, such as `s3`.
@@ -147,17 +156,28 @@ impl Settings {
         http_agent::new(http_agent::proxy_for(server)?, authorities.as_deref(), None)
     }
 
-    /// The first source that is set, in the order of the AWS command line. Keys are never mixed.
+    /// Where the AWS command line would fail or take another identity, static keys still apply, as in
+    /// earlier releases: an upgrade must not stop backups.
     pub(super) fn credentials(&self) -> Result<Source, String> {
-        let from = |read: &dyn Fn(&str) -> Option<String>| {
-            let (id, secret) = (read("AWS_ACCESS_KEY_ID")?, read("AWS_SECRET_ACCESS_KEY")?);
-            Some(match read("AWS_SESSION_TOKEN") {
-                Some(token) => Credentials::new_with_token(id, secret, token),
-                None => Credentials::new(id, secret),
-            })
-        };
-        if let Some(keys) = from(&self.variable) {
-            return Ok(Source::Keys(keys));
+        self.source().or_else(|reason| self.static_keys().ok_or(reason))
+    }
+
+    /// What `credentials` ignores in favour of static keys.
+    pub(super) fn ignored(&self) -> Option<String> {
+        self.static_keys().and(self.source().err())
+    }
+
+    fn static_keys(&self) -> Option<Source> {
+        keys(self.variable).or_else(|| keys(|name| self.get(&[], &name.to_lowercase())))
+    }
+
+    /// The first source that is set, in the order of the AWS command line.
+    fn source(&self) -> Result<Source, String> {
+        if let Some(reason) = &self.missing {
+            return Err(reason.clone());
+        }
+        if let Some(keys) = keys(self.variable) {
+            return Ok(keys);
         }
         if (self.variable)("AWS_ACCESS_KEY_ID").is_some() {
             return Err("AWS_ACCESS_KEY_ID needs AWS_SECRET_ACCESS_KEY".to_owned());
@@ -178,8 +198,7 @@ impl Settings {
                 "the profile's {key} is not supported. Use another profile, with `credential_process = aws configure export-credentials --profile NAME`"
             ));
         }
-        let keys = from(&|name| self.get(&[], &name.to_lowercase())).map(Source::Keys);
-        keys.or_else(|| self.get(&[], "credential_process").map(Source::Process)).ok_or_else(|| {
+        self.static_keys().or_else(|| self.get(&[], "credential_process").map(Source::Process)).ok_or_else(|| {
             "there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
              AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN, or put keys or a credential_process into \
              the profile (AWS_PROFILE) of ~/.aws/credentials (AWS_SHARED_CREDENTIALS_FILE)".to_owned()
@@ -199,9 +218,10 @@ mod tests {
             variable,
             profile: section(text, "b").unwrap(),
             services: Vec::new(),
+            missing: None,
         };
         let partial = of(|name| (name == "AWS_ACCESS_KEY_ID").then(|| "alone".to_owned()));
-        assert!(partial.credentials().unwrap_err().contains("needs AWS_SECRET_ACCESS_KEY"));
+        assert!(partial.ignored().unwrap().contains("needs AWS_SECRET_ACCESS_KEY"));
         let files = of(|name| (name == "AWS_SECRET_ACCESS_KEY").then(|| "alone".to_owned()));
         assert_eq!(files.get(&["AWS_REGION"], "region").as_deref(), Some("r"));
         assert_eq!(

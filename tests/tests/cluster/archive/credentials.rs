@@ -6,7 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::process::Command;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
-use mainstay_tests::process::{Directory, mainstayctl};
+use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
 
 use super::s3::read_head;
 
@@ -158,4 +158,37 @@ fn a_profile_gives_the_identity_and_the_server_of_the_aws_tools_or_is_refused() 
         r#"set -Ce; : >ran; echo '{{"Version": 1, "AccessKeyId": "printed", "SecretAccessKey": "s", "Expiration": "{soon}"}}'"#));
     let requests = mock.list(&[("AWS_DEFAULT_PROFILE", "b"), ("AWS_ENDPOINT_URL", "")], EMPTY);
     assert_eq!(requests.matches("Credential=printed").count(), 3);
+}
+
+#[test]
+fn static_keys_apply_with_a_warning_beside_settings_that_cannot_be_followed() {
+    let mock = Mock::start();
+    let variables = [
+        ("AWS_ACCESS_KEY_ID", "static"),
+        ("AWS_SECRET_ACCESS_KEY", "s"),
+        ("AWS_PROFILE", "absent"),
+    ];
+    let keys = "aws_access_key_id = static\naws_secret_access_key = s";
+    for (count, line) in [(3, ""), (1, ""), (0, "role_arn = r"), (0, "services = absent")] {
+        mock.write("config", &format!("[default]\n{keys}\n{line}"));
+        let requests = mock.list(&variables[..count], "warning: the static AWS keys are used");
+        assert!(requests.contains("Credential=static"), "{requests}");
+    }
+    mock.write("config", "[default]\nrole_arn = r");
+    assert_eq!(mock.list(&[], "role_arn is not supported"), "");
+}
+
+#[test]
+fn a_missing_profile_fails_the_backups_and_not_the_start() {
+    let (mock, mut command) = (Mock::start(), Command::new(binary()));
+    command.env_clear().envs([("AWS_ENDPOINT_URL", &*mock.url), ("AWS_PROFILE", "absent")]);
+    command.args([
+        "store",
+        "--listen-client-urls=http://127.0.0.1:0",
+        "--backup-dir=s3://backups/a",
+    ]);
+    command.arg("--data-dir").arg(mock.home.path());
+    let server = Mainstay::spawn(command);
+    server.wait_for_log("is in neither");
+    crate::support::put(&server.etcd, "key", "value");
 }
