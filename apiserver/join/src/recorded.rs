@@ -80,13 +80,15 @@ const OF_MACHINE: [&str; 8] = [
     "name",
 ];
 
-/// The flags whose values are recorded, besides those that [decide on access](decides_access).
+/// The flags whose values are recorded, besides those of authenticators and authorizers.
 pub fn names() -> impl Iterator<Item = &'static str> {
     VALUES.into_iter().chain(SETS).chain(FILES).chain(BACKUP).chain(OTHERS)
 }
 
-pub fn decides_access(name: &str) -> bool {
+/// Whether a new member takes this flag from the cluster, and a rebuild only if all members had one value.
+pub fn must_agree(name: &str) -> bool {
     ACCESS.iter().any(|prefix| name.starts_with(prefix))
+        || VALUES.into_iter().chain(SETS).chain(FILES).any(|known| known == name)
 }
 
 /// Whether the values of a recorded flag are paths of files.
@@ -113,7 +115,7 @@ struct Stored {
 
 impl Record {
     pub fn add(&mut self, name: &str, value: &str) {
-        if decides_access(name) || names().any(|known| known == name) {
+        if must_agree(name) || names().any(|known| known == name) {
             self.flags.entry(name.to_owned()).or_default().push(value.to_owned());
         } else if !OF_MACHINE.contains(&name) {
             self.others.insert(name.to_owned());

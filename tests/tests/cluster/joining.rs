@@ -439,7 +439,7 @@ fn settings_of_access_are_compared_and_a_removed_members_are_forgotten() {
     let limit = "--service-account-max-token-expiration";
     let _first = one.start(&format!("--cluster-init {limit}=2h"));
     two.is_refused(&one.invitation(), limit);
-    let _second = two.start(&format!("{} {limit}=2h", one.invitation()));
+    let _second = two.start(&format!("{} {limit}=120m", one.invitation()));
     one.sees(2, 0);
     let run = |line: &str| one.etcdctl().run_with(&Vec::from_iter(line.split(' ')), "");
     let records =
@@ -449,4 +449,16 @@ fn settings_of_access_are_compared_and_a_removed_members_are_forgotten() {
     let id = listed.lines().find_map(|line| line.split_once(", started, two")).unwrap().0;
     wait_for("it is removed", || run(&format!("member remove {id}")).success);
     wait_for("its record is deleted", || records() == 1);
+}
+
+#[test]
+fn settings_that_must_agree_are_handed_to_a_new_member() {
+    if !has_programs("joining with a token", PROGRAMS) {
+        return;
+    }
+    let [one] = Machine::all("serve", ["one"]);
+    let _first = one.start("--cluster-init --anonymous-auth=false --api-audiences=a");
+    let mut curl = one.command("curl", &format!("-ksS https://127.0.0.1:{}/v1/access", one.join));
+    let output = curl.args(["--oauth2-bearer", &one.ctl("member-token")]).output().unwrap();
+    assert_eq!(text(&output), r#"{"anonymous-auth":["false"],"api-audiences":["a"]}"#);
 }

@@ -28,6 +28,10 @@ impl RecordedSettings {
         }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Writes the newest record, with the names of all. It has `backup-dir` only if that
     /// names `source`: whoever restores from a copy of the backups must not write to the original.
     pub(crate) fn leave_for_init(&self, data_dir: &Path, source: &Folder) -> Result<(), Failure> {
@@ -64,7 +68,7 @@ impl RecordedSettings {
                 writers().all(|(flags, own)| Some(own) != place || flags.get(name) == Some(values))
             }
             _ => {
-                !recorded::decides_access(name)
+                !recorded::must_agree(name)
                     || records().all(|flags| flags.get(name) == Some(values))
             }
         });
@@ -95,14 +99,14 @@ pub(super) fn adopt(machine: &mut Machine, is_member: bool) -> Result<(), Failur
     let given =
         flags.iter().filter(|(_, values)| !values.concat().is_empty()).map(|(name, _)| name);
     let lacking = given.chain(&others).map(String::as_str).filter(|name| !machine.config.has(name));
-    let (of_access, lacking): (Vec<_>, Vec<_>) = lacking.partition(|name| {
-        recorded::decides_access(name)
+    let (disputed, lacking): (Vec<_>, Vec<_>) = lacking.partition(|name| {
+        recorded::must_agree(name)
             || (*name == RECIPIENTS && machine.config.get("backup-dir").is_some())
     });
-    if !of_access.is_empty() {
+    if !disputed.is_empty() {
         return Err(Failure::other(format!(
-            "the members differed in these settings, which decide on access. Give each a value in {CONFIG_FILE}, or \"\" for none: {}",
-            of_access.join(", ")
+            "the members differed in these settings, which must agree. Give each a value in {CONFIG_FILE}, or \"\" for none: {}",
+            disputed.join(", ")
         )));
     }
     if !lacking.is_empty() {

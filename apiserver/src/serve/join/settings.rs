@@ -55,9 +55,16 @@ pub(super) fn compared(
     }
     let given = chosen(flags).flags;
     let is_left =
-        |name: &&String| recorded::decides_access(name) && recorded::names().all(|it| it != *name);
+        |name: &&String| recorded::must_agree(name) && recorded::names().all(|it| it != *name);
     for name in flags.values.keys().filter(is_left) {
         let mut values = given.get(name).cloned().unwrap_or_default();
+        if (name.ends_with("-ttl") || name.ends_with("-expiration"))
+            && let Ok(duration) = mainstay_duration::parse(value(flags, name))
+        {
+            values = vec![format!("{duration:?}")];
+        } else if ["oidc-signing-algs", "requestheader-allowed-names"].contains(&name.as_str()) {
+            values = values.iter().flat_map(|list| list.split(',')).map(str::to_owned).collect();
+        }
         values.sort_unstable();
         // A webhook's kubeconfig, for example, may have each machine's own certificate.
         let is_file = recorded::names_files(name) && !values.is_empty();
@@ -84,10 +91,10 @@ pub(super) fn defaults(kubernetes: Option<&ServeConfig>) -> Settings {
     settings
 }
 
-/// The flags of authentication and authorization that another machine can take as they are.
+/// The flags that must agree, and that another machine can take as they are.
 pub(super) fn of_access(kubernetes: Option<&ServeConfig>) -> Flags {
     let mut flags = kubernetes.map(chosen).unwrap_or_default().flags;
-    flags.retain(|name, _| recorded::decides_access(name) && !recorded::names_files(name));
+    flags.retain(|name, _| recorded::must_agree(name) && !recorded::names_files(name));
     flags
 }
 

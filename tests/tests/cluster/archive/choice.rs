@@ -6,6 +6,7 @@ use std::process::Command;
 
 use mainstay_tests::migration::{text, tool};
 use mainstay_tests::process::{Mainstay, binary};
+use serde_json::{Value, json};
 
 use super::{
     Site, assert_refused, attempt, date, printed, restored, to_revision, wait_until_archived,
@@ -175,4 +176,20 @@ fn a_backup_without_its_base_file_is_not_the_latest_of_a_damaged_archive() {
         fs::write(segment, bytes).unwrap();
     }
     assert_refused(&site.backups, &["--to-revision=latest"], &["damaged"]);
+}
+
+#[test]
+fn no_members_value_is_chosen_for_a_setting_that_must_agree() {
+    let site = Site::new();
+    let (server, data) = (site.start(), site.directory.path().join("restored"));
+    let names = ["anonymous-auth", "enable-admission-plugins", "token-auth-file"];
+    for member in ["1", "2"] {
+        let flags = Value::from_iter(names.map(|name| (name, vec![member])));
+        let record = json!({"format": 1, "flags": flags, "others": []});
+        put(&server.etcd, &format!("/mainstay/settings/{member}"), &record.to_string());
+    }
+    write_and_stop(server, "last");
+    tool(&["restore", text(&site.backups), "--to-revision=latest", "--data-dir", text(&data)]);
+    let left = fs::read(data.join("restored-settings.json")).unwrap();
+    assert_eq!(serde_json::from_slice::<Value>(&left).unwrap()["others"], json!(names));
 }
