@@ -92,6 +92,12 @@ impl Restore {
         let options =
             LoadOptions { without_auth: false, bump_revision: self.bump_revision, seen_revision };
         let loaded = import::load(&database, &staging, options)?;
+        let newest = catalog.as_ref().zip(parent).and_then(|(all, id)| all.backups_of(id).pop());
+        if !loaded.settings.is_empty() && newest.is_some_and(|it| it.has_earlier_layout()) {
+            eprintln!(
+                "warning: the newest backup is of an earlier release, which does not record changes to settings. Check those that `mainstayctl init` prints"
+            );
+        }
         let source = self.source.decryption.location(&self.file)?.parent();
         let source = catalog.map_or(source, |catalog| catalog.inventory.location);
         loaded.settings.leave_for_init(&staging.data(), &source)?;

@@ -219,7 +219,7 @@ impl Catalog {
     }
 
     /// Oldest first.
-    pub(super) fn backups_of(&self, history: u64) -> Vec<Backup> {
+    pub(crate) fn backups_of(&self, history: u64) -> Vec<Backup> {
         self.inventory
             .backups
             .iter()

@@ -20,6 +20,8 @@ pub(crate) struct Copies {
     pub(crate) bases: Vec<(Object, Base)>,
     /// The other backups, oldest first.
     pub(super) standalone: Vec<Backup>,
+    /// All its backups, oldest first. Empty if the user has named one archive.
+    listed: Vec<Backup>,
     /// The names and revisions of backups that were written and are gone.
     pub(super) missing: Vec<(String, Revision)>,
     /// The one that reaches furthest is first.
@@ -52,10 +54,9 @@ impl Copies {
             }
         }
         bases.sort_by_key(|(_, base)| (base.start_index, base.revision));
-        let mut standalone = catalog.backups_of(history);
-        standalone.retain(|backup| {
-            !catalog.is_one_archive && bases.iter().all(|(file, _)| file.name() != backup.name)
-        });
+        let listed = if catalog.is_one_archive { Vec::new() } else { catalog.backups_of(history) };
+        let mut standalone = listed.clone();
+        standalone.retain(|backup| bases.iter().all(|(file, _)| file.name() != backup.name));
         let missing = inventory
             .missing()
             .filter(|(_, record)| record.history == history && !catalog.is_one_archive);
@@ -65,6 +66,7 @@ impl Copies {
             location: inventory.location.clone(),
             bases,
             standalone,
+            listed,
             missing,
             spans,
             continued_in: catalog.continued_in.get(&history).copied(),
@@ -149,6 +151,25 @@ impl Copies {
         Ok(())
     }
 
+    /// Fails if an earlier release, which does not see the backup `name`, has since saved an older
+    /// revision. A name of the present layout has a later time than all before it, whatever the clocks say.
+    pub(super) fn check_not_abandoned(&self, name: &str) -> Result<(), Failure> {
+        let used = self.listed.iter().find(|it| it.name == name && !it.has_earlier_layout());
+        let Some(Backup { time, record: Some(record), .. }) = used else { return Ok(()) };
+        let went_back = |other: &&Backup| {
+            other.has_earlier_layout()
+                && other.time > *time
+                && other.record.is_some_and(|it| it.revision < record.revision)
+        };
+        self.listed.iter().rfind(went_back).map_or(Ok(()), |other| {
+            Err(Failure::other(format!(
+                "{} is newer than {name} and has a lower revision, as after a rollback to an older copy of the data. \
+                 Give one backup file or one archive instead of the backup directory",
+                other.name
+            )))
+        })
+    }
+
     /// The highest revision that a backup is known to have or have had.
     pub(crate) fn backed_up_revision(&self) -> Revision {
         let recorded = self.standalone.iter().filter_map(|backup| Some(backup.record?.revision));
@@ -186,7 +207,12 @@ fn check_one_log(spans: &[&Span]) -> Result<(), Failure> {
                     .zip(span.listing.starts().next())
                     .is_some_and(|(end, start)| start < end.index)
         };
-        if let Some(earlier) = spans[..number].iter().copied().find(is_repeated) {
+        // A server that writes the present layout sees all archives, and begins a new history instead.
+        let differs = |earlier: &Span| {
+            earlier.listing.archive.history.and(span.listing.archive.history).is_none()
+                && earlier.contradicts(span)
+        };
+        if let Some(earlier) = spans[..number].iter().find(|it| is_repeated(it) || differs(it)) {
             return refuse(earlier, span);
         }
         for end in span.listing.named_ends().chain(span.end) {

@@ -157,6 +157,7 @@ impl Search<'_> {
             return Err(failure);
         }
         let best = best.ok_or_else(|| stopped.take().unwrap_or_else(|| self.no_backup()))?;
+        copies.check_not_abandoned(best.backup.name())?;
         if copies.standalone.iter().all(|backup| backup.name != best.backup.name()) {
             copies.check_end().map_err(|reason| self.stopped(&best, reason))?;
         }

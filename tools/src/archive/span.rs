@@ -2,12 +2,17 @@
 
 use std::fmt;
 
+use mainstay_engine::effect::Batch;
 use mainstay_etcd::archive::{Archive, ArchiveError, Base, Listing, Point, Reader};
 use mainstay_etcd::backup::Inventory;
 use mainstay_location::Object;
 
 use super::format_time;
 use crate::failure::Failure;
+
+/// How many entries of two archives are compared. One is too few, since every start and stop writes
+/// the same, and each may take a request to a bucket.
+const COMPARED_ENTRIES: u64 = 64;
 
 /// An archive with its end and its member's backups. What lies before the end has not been read.
 pub(super) struct Span {
@@ -45,6 +50,28 @@ impl Span {
     /// Whether the entry after `index` lies between its ends.
     pub(super) fn continues(&self, index: u64) -> bool {
         self.listing.starts().next().is_some_and(|start| (start..self.last_index).contains(&index))
+    }
+
+    /// Whether the two differ in the last entries that both have, as far as those are readable.
+    pub(super) fn contradicts(&self, other: &Span) -> bool {
+        let [own, theirs] = [self, other].map(|span| span.listing.starts().next().zip(span.end));
+        let Some((own, theirs)) = own.zip(theirs) else { return false };
+        let last = own.1.index.min(theirs.1.index);
+        let after = own.0.max(theirs.0).max(last.saturating_sub(COMPARED_ENTRIES));
+        after < last
+            && self.entries(after, last).zip(other.entries(after, last)).any(|(left, right)| {
+                // An archive has terms only for whole blocks.
+                left.index == right.index && Batch { term: right.term, ..left } != right
+            })
+    }
+
+    /// The entries up to `last`, or up to the first error.
+    fn entries(&self, after: u64, last: u64) -> impl Iterator<Item = Batch> {
+        let mut reader = Reader::between(&self.listing, after, last);
+        std::iter::from_fn(move || reader.next_block().ok()?)
+            .flat_map(|block| block.batches)
+            .skip_while(move |batch| batch.index <= after)
+            .take_while(move |batch| batch.index <= last)
     }
 }
 

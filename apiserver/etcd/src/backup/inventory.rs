@@ -47,7 +47,8 @@ impl Backup {
     }
 
     /// Whether its name is one that releases before layout 3 recognize.
-    pub(crate) fn has_earlier_layout(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_earlier_layout(&self) -> bool {
         matches!(parse_file_name(&self.name), Some((_, _, None)))
     }
 }
