@@ -1,10 +1,12 @@
 //! Creates the objects that are missing, and then links them to their owners.
 
+use std::time::Duration;
+
 use http::Method;
 use mainstay_json::{Value, json};
 
 use super::api::{Api, Error};
-use super::convert::served_form;
+use super::convert::{check_fields, served_form};
 use super::losses::losses;
 use super::plan::{Item, list, text};
 use crate::failure::Failure;
@@ -13,6 +15,11 @@ use crate::history::manifest::remove;
 /// Marks an object that this command has created and not yet completed, so that it can be run again after
 /// an interruption. Its value is the old uid.
 const UNFINISHED: &str = "mainstay/undeleting";
+
+/// A controller that has not yet seen a patch of the status overwrites it, normally within this time.
+const STATUS_PAUSE: Duration = Duration::from_millis(500);
+/// More would not help against a controller that has finished the rollout.
+const STATUS_ATTEMPTS: usize = 4;
 
 struct Run<'a> {
     api: &'a Api,
@@ -50,7 +57,12 @@ pub(super) fn run(api: &Api, namespace: Item, items: &[Item], is_dry: bool) -> R
         }
     }
     for (item, uid) in created.into_iter().chain(own.map(|uid| (&namespace, uid))) {
-        report(item, run.link(item, uid))?;
+        match run.link(item, uid.clone()) {
+            Err(_) if run.is_replaced(item, &uid) => {
+                println!("{item} has since been removed or replaced")
+            }
+            result => report(item, result)?,
+        }
     }
     match failures {
         0 => Ok(()),
@@ -70,11 +82,15 @@ impl Run<'_> {
     fn create(&self, item: &Item) -> Result<Option<Value>, Error> {
         let path = self.path(item)?;
         let current = match self.api.get(&path)? {
+            None if self.has_live_workload(item)? => {
+                println!("{item} left out: its owner exists, and decides which version runs");
+                return Ok(None);
+            }
             None => {
                 let losses = losses(self.api, item)?;
                 losses.iter().for_each(|loss| eprintln!("warning: {item} {loss}"));
+                check_fields(self.api, item, self.namespace)?;
                 if self.is_dry {
-                    served_form(self.api, item)?;
                     for owner in item.owners().filter(|owner| self.planned(owner).is_none()) {
                         self.find_owner(item, owner)?;
                     }
@@ -104,21 +120,49 @@ impl Run<'_> {
             let patch = json!({"metadata": {"uid": metadata["uid"]}, "status": source["status"]});
             self.api.send(Method::PATCH, &format!("{path}/status"), &patch)?;
         }
-        if item.held_template.is_some() {
-            // It was created with the template of this revision, so the controller writes the same.
-            let status = json!({"currentRevision": item.old["status"]["currentRevision"]});
-            self.api.send(
-                Method::PATCH,
-                &format!("{path}/status"),
-                &json!({"metadata": {"uid": metadata["uid"]}, "status": status}),
-            )?;
-            let mut new = item.new.clone();
-            new["metadata"]["uid"] = metadata["uid"].clone();
-            new["metadata"]["annotations"] = metadata["annotations"].clone();
-            self.api.send(Method::PUT, &path, &new)?;
+        if item.is_rolling_out() {
+            self.set_current_revision(item, &metadata["uid"])?;
         }
         println!("{item} created");
         Ok(Some(metadata["uid"].clone()))
+    }
+
+    /// Whether the controller of a Pod or ReplicaSet exists, and is not this command's.
+    fn has_live_workload(&self, item: &Item) -> Result<bool, Error> {
+        let Some(owner) = item.workload().and_then(|owner| self.planned(owner)) else {
+            return Ok(false);
+        };
+        let found = match self.path(owner) {
+            Err(Error::NotServed(_)) => None,
+            path => self.api.get(&path?)?,
+        };
+        Ok(found.is_some_and(|it| it["metadata"]["annotations"][UNFINISHED] != owner.uid()))
+    }
+
+    /// Whether a Pod or ReplicaSet is gone again, as when its controller goes on with a rollout.
+    fn is_replaced(&self, item: &Item, uid: &Value) -> bool {
+        item.workload().is_some()
+            && self
+                .path(item)
+                .and_then(|path| self.api.get(&path))
+                .is_ok_and(|found| found.is_none_or(|it| it["metadata"]["uid"] != *uid))
+    }
+
+    /// Gives a StatefulSet the revision from which it replaces pods below its partition.
+    fn set_current_revision(&self, item: &Item, uid: &Value) -> Result<(), Error> {
+        let (path, revision) = (self.path(item)?, &item.old["status"]["currentRevision"]);
+        let patch = json!({"metadata": {"uid": uid}, "status": {"currentRevision": revision}});
+        for _ in 0..STATUS_ATTEMPTS {
+            self.api.send(Method::PATCH, &format!("{path}/status"), &patch)?;
+            std::thread::sleep(STATUS_PAUSE);
+            if self.api.get(&path)?.is_some_and(|it| it["status"]["currentRevision"] == *revision) {
+                return Ok(());
+            }
+        }
+        eprintln!(
+            "warning: {item} does not keep its current revision {revision}, so new pods get the newest template"
+        );
+        Ok(())
     }
 
     /// Returns the new object, or the one that a controller has made meanwhile.
@@ -126,9 +170,6 @@ impl Run<'_> {
         let (mut new, query) = served_form(self.api, item)?;
         let collection = self.api.path(item.kind(), self.namespace, "")? + query;
         new["metadata"]["annotations"][UNFINISHED] = item.uid().into();
-        if let Some(template) = &item.held_template {
-            new["spec"]["template"] = template.clone();
-        }
         // Each repetition has one field less.
         loop {
             match self.api.send(Method::POST, &collection, &new) {

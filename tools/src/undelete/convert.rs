@@ -10,6 +10,8 @@ use super::api::{Api, Error};
 use super::plan::{Item, list, text};
 use crate::kube_client::KubeClient;
 
+const STRICT: &str = "?fieldValidation=Strict";
+
 /// Returns the object to create, and the query of that request.
 pub(super) fn served_form(api: &Api, item: &Item) -> Result<(Value, &'static str), Error> {
     let ((served, row), stored, mut new) =
@@ -30,8 +32,34 @@ pub(super) fn served_form(api: &Api, item: &Item) -> Result<(Value, &'static str
         return Ok((converted, ""));
     }
     new["apiVersion"] = served.as_str().into();
-    // The versions of a built-in kind may have different fields, and none must be dropped unnoticed.
-    Ok((new, if definition.is_some() { "" } else { "?fieldValidation=Strict" }))
+    // The versions may have different fields, and none must be dropped unnoticed.
+    Ok((new, STRICT))
+}
+
+/// Asks the server which fields it would drop, which it tells even without the namespace. That is an
+/// error if a conversion is missing. Otherwise it is a warning, since a read would have dropped them too.
+pub(super) fn check_fields(api: &Api, item: &Item, namespace: &str) -> Result<(), Error> {
+    let ((new, query), stored) = (served_form(api, item)?, item.kind().0);
+    // Every custom group has a dot.
+    if query != STRICT && !stored.contains('.') {
+        return Ok(());
+    }
+    let path = format!("{}{STRICT}&dryRun=All", api.path(item.kind(), namespace, "")?);
+    match api.send(Method::POST, &path, &new) {
+        Err(Error::Refused(400, reason)) if reason.contains("unknown field") => {
+            if query == STRICT {
+                return Err(Error::Other(format!(
+                    "it was stored as {stored}, and would lose fields: {reason}. Serve {stored} with its conversion again, \
+                     or edit and apply what `mainstayctl history -o yaml` prints"
+                )));
+            }
+            eprintln!("warning: {item} loses fields that its schema no longer has: {reason}");
+        }
+        Err(error @ Error::Unreachable(_)) => return Err(error),
+        // Admission may depend on objects that are not back yet.
+        _ => {}
+    }
+    Ok(())
 }
 
 fn call_webhook(api: &Api, webhook: &Value, item: &Item, served: &str) -> Result<Value, String> {

@@ -47,6 +47,9 @@ pub(super) fn losses(api: &Api, item: &Item) -> Result<Vec<String>, Error> {
                 "had pods of an earlier template, and gets the newest on every node".to_owned(),
             );
         }
+        _ if item.is_rolling_out() => {
+            found.push("was in a rollout. A pod that does not come back may get the newest template, also below a partition".to_owned());
+        }
         ("v1", "Pod") => {
             if spec["nodeName"] != item.new["spec"]["nodeName"] {
                 found.push(format!("was on the node {}, and is scheduled again", spec["nodeName"]));

@@ -21,8 +21,6 @@ pub(super) struct Item {
     pub(super) new: Value,
     /// Whether it is a pod of a StatefulSet whose pods have different versions, or an outdated one.
     keeps_version: bool,
-    /// For such a StatefulSet, the template of its current revision.
-    pub(super) held_template: Option<Value>,
 }
 
 pub(super) fn text(value: &Value) -> &str {
@@ -43,12 +41,7 @@ impl Item {
     pub(super) fn of(old: Object) -> Item {
         let mut new = old.clone();
         make_applicable(&mut new);
-        let mut item = Item {
-            old: Value::Object(old),
-            new: Value::Null,
-            keeps_version: false,
-            held_template: None,
-        };
+        let mut item = Item { old: Value::Object(old), new: Value::Null, keeps_version: false };
         let names_node = |manager: &Value| !manager["fieldsV1"]["f:spec"]["f:nodeName"].is_null();
         if item.kind() == ("v1", "Pod")
             && !list(&item.old["metadata"]["managedFields"]).any(names_node)
@@ -85,6 +78,19 @@ impl Item {
             one["status"] == "True" && matches!(text(&one["type"]), "Complete" | "Failed")
         };
         self.kind() == ("batch/v1", "Job") && list(&self.old["status"]["conditions"]).any(is_final)
+    }
+
+    /// Whether it is a StatefulSet in the middle of a rollout.
+    pub(super) fn is_rolling_out(&self) -> bool {
+        let status = &self.old["status"];
+        self.kind() == ("apps/v1", "StatefulSet")
+            && status["currentRevision"] != status["updateRevision"]
+    }
+
+    /// The reference to its controller, if it runs one version of that controller's template.
+    pub(super) fn workload(&self) -> Option<&Value> {
+        let is_version = matches!(self.kind(), ("v1", "Pod") | ("apps/v1", "ReplicaSet"));
+        self.owners().find(|owner| is_version && owner["controller"] == true)
     }
 
     /// Why it does not come back.
@@ -149,20 +155,10 @@ pub(super) fn items(objects: Vec<Object>) -> Vec<Item> {
 /// Keeps StatefulSets from finishing a rollout that a partition, `OnDelete` or a failing pod has held back.
 fn hold_rollouts(items: &mut [Item]) {
     for number in 0..items.len() {
-        let (set, status) = (&items[number], &items[number].old["status"]);
-        if set.kind() != ("apps/v1", "StatefulSet")
-            || status["currentRevision"] == status["updateRevision"]
-        {
+        if !items[number].is_rolling_out() {
             continue;
         }
-        let current = items.iter().find(|it| {
-            it.kind() == ("apps/v1", "ControllerRevision") && status["currentRevision"] == it.name()
-        });
-        let mut template =
-            current.and_then(|it| it.old["data"]["spec"]["template"].as_object()).cloned();
-        template.iter_mut().for_each(|template| remove(template, &[], &["$patch"]));
-        let uid = set.uid().to_owned();
-        items[number].held_template = template.map(Value::Object);
+        let uid = items[number].uid().to_owned();
         for item in items.iter_mut() {
             let is_owned = item.owners().any(|owner| owner["uid"] == uid.as_str());
             item.keeps_version |= is_owned;

@@ -9,7 +9,7 @@ use mainstay_tests::process::{Mainstay, binary, mainstayctl};
 use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
 
-use super::{Site, date, history_of, printed, wait_until_archived};
+use super::{Site, attempt, date, history_of, printed, wait_until_archived};
 use crate::support::{copy_directory, has_programs, wait_for};
 
 fn create_shop(kubectl: &Kubectl) {
@@ -375,6 +375,7 @@ fn rollouts_managers_generations_and_free_ports_stay_and_a_dying_owner_does_not(
     );
     assert_eq!(kept(), before);
     assert_eq!(get("sts/a", "{.status.currentRevision},{..image}"), "a,new");
+    assert_eq!(get("sts/a", "{.metadata.generation}"), "1", "it has had another spec");
     assert_eq!(get("pod/a", "{..image}"), "old");
     assert_eq!(get("secret/a", "{.metadata.ownerReferences}"), "");
     assert_eq!(get("widget/one", "{..observedGeneration}"), "1 0");
@@ -401,5 +402,80 @@ fn rollouts_managers_generations_and_free_ports_stay_and_a_dying_owner_does_not(
             text(&edited),
         ]);
         assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn an_owner_that_exists_gets_no_old_pods_or_replica_sets() {
+    let site = Site::new();
+    let (_server, api) = start_shop(&site);
+    let apps = "/apis/apps/v1/namespaces/shop";
+    let pod = json!({"containers": [{"name": "a", "image": "a"}]});
+    let spec = json!({"selector": {"matchLabels": {"a": "b"}}, "template": {"metadata": {"labels": {"a": "b"}}, "spec": pod}});
+    let paths = [("statefulsets", format!("{SHOP}/pods"), &pod), ("deployments", format!("{apps}/replicasets"), &spec)].map(|(owners, path, own)| {
+        let owner = api.connect().create(&format!("{apps}/{owners}"), &json!({"metadata": {"name": "a"}, "spec": spec}));
+        let owner = json!({"apiVersion": "apps/v1", "kind": owner["kind"], "name": "a", "uid": owner["metadata"]["uid"], "controller": true});
+        api.connect().create(&path, &json!({"metadata": {"name": "a", "ownerReferences": [owner]}, "spec": own}));
+        path + "/a"
+    });
+    api.merge(
+        &format!("{apps}/statefulsets/a/status"),
+        &json!({"status": {"currentRevision": "a", "updateRevision": "b"}}),
+    );
+    delete_and_undelete(&site, &api);
+    assert_eq!(paths.each_ref().map(|path| api.delete(path).status), [200, 200]);
+    let kubeconfig = site.data.join("admin.kubeconfig");
+    tool(&[
+        "undelete",
+        "shop",
+        "--backup-dir",
+        text(&site.backups),
+        "--kubeconfig",
+        text(&kubeconfig),
+    ]);
+    assert_eq!(paths.map(|path| api.get(&path).status), [404, 404]);
+}
+
+#[test]
+fn fields_that_a_schema_has_lost_are_named_and_need_a_conversion_between_versions() {
+    let site = Site::new();
+    let (_server, api) = start_shop(&site);
+    let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    let things = |version: &str| format!("/apis/example.com/{version}/namespaces/shop/things");
+    let versions = |current: &str, field: &str| {
+        let part = json!({"type": "object", "properties": {field: {"type": "integer"}}});
+        let schema = json!({"openAPIV3Schema": {"type": "object", "properties": {"spec": part, "status": part}}});
+        ["v1", "v2"].map(|name| json!({"name": name, "served": name == current, "storage": name == current, "schema": schema, "subresources": {"status": {}}}))
+    };
+    api.connect().create(definitions, &json!({"metadata": {"name": "things.example.com"}, "spec": {
+        "group": "example.com", "scope": "Namespaced", "names": {"plural": "things", "kind": "Thing"},
+        "versions": versions("v1", "size"),
+    }}));
+    let thing = json!({"apiVersion": "example.com/v1", "kind": "Thing", "metadata": {"name": "a"}, "spec": {"size": 3}});
+    wait_for("it is created", || api.post(&things("v1"), &thing).status == 201);
+    api.merge(&(things("v1") + "/a/status"), &json!({"status": {"size": 2}}));
+    api.delete(SHOP);
+    wait_for("the namespace is gone", || api.get(SHOP).status == 404);
+    let kubeconfig = site.data.join("admin.kubeconfig");
+    let dry = [
+        "undelete",
+        "shop",
+        "--backup-dir",
+        text(&site.backups),
+        "--kubeconfig",
+        text(&kubeconfig),
+        "--dry-run",
+    ];
+    for (version, status) in [("v2", 404), ("v1", 200)] {
+        api.merge(
+            &format!("{definitions}/things.example.com"),
+            &json!({"spec": {"versions": versions(version, "replicas")}}),
+        );
+        wait_for("it is served", || api.get(&things(version)).status == 200);
+        for line in [&dry[..], &dry[..6]] {
+            let report = if status == 200 { tool(line) } else { attempt(line).unwrap_err() };
+            assert!(report.contains("spec.size") && report.contains("status.size"), "{report}");
+        }
+        assert_eq!(api.get(&(things(version) + "/a")).status, status);
     }
 }
