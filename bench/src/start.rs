@@ -5,14 +5,18 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressIterator};
+use serde_json::json;
 
 use crate::cli::{self, kube::KubeArgs, start::StartArgs};
+use crate::compare::command::api_server_info;
+use crate::compare::machine::MachineInfo;
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
 use crate::kube::api_server::ApiServer;
 use crate::kube::objects;
 use crate::load::run::{self, Observer};
 use crate::proc;
+use crate::report::output;
 
 /// The pause before memory is sampled: controllers start once the server is ready.
 const SETTLING: Duration = Duration::from_secs(1);
@@ -25,15 +29,27 @@ pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
     let (name, path) = ("mainstay".to_owned(), options.mainstay_bin.clone());
     let peer = Peer { name, kind: PeerKind::Mainstay, path, arguments: Vec::new(), store: None }
         .locate()?;
+    output::check_writable([&options.json])?;
+    let (facts, info) = (MachineInfo::collect(&options.directory), api_server_info(&peer));
+    println!("{}", info.version);
+    let mut document =
+        json!({"facts": facts, "peer": info, "leases": options.leases, "starts": []});
+    let mut measure = |kind: &str, server: &ApiServer| -> Result<Start, String> {
+        let start = Start::of(server)?;
+        let mut entry = json!(start);
+        (entry["kind"], entry["logs"]) = (json!(kind), json!(server.logs()));
+        document["starts"].as_array_mut().expect("it is a list").push(entry);
+        output::checkpoint(&options.json, &document).map(|()| start)
+    };
     let fresh = || ApiServer::start(&peer, &options.directory, "start");
     println!(
         "until /readyz says ok, and resident a second later: median (range) of {} starts",
         options.rounds
     );
-    let starts = (0..options.rounds).progress().map(|_| Start::of(&fresh()?));
+    let starts = (0..options.rounds).progress().map(|_| measure("empty", &fresh()?));
     report("an empty directory", &starts.collect::<Result<Vec<_>, _>>()?);
     if options.leases == 0 {
-        return Ok(ExitCode::SUCCESS);
+        return output::write_json(&options.json, &document).map(|()| ExitCode::SUCCESS);
     }
     let mut api_server = fresh()?;
     fill(&api_server, options.leases)?;
@@ -41,18 +57,19 @@ pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
     // The two kinds take turns, so that drift of the machine affects them equally.
     let mut kinds = [(libc::SIGKILL, "kill", Vec::new()), (libc::SIGTERM, "stop", Vec::new())];
     for _ in (0..options.rounds).progress() {
-        for (signal, _, starts) in &mut kinds {
+        for (signal, how, starts) in &mut kinds {
             api_server = api_server.restart(&peer, *signal)?;
             api_server.check(&format!("{leases}/{}", objects::node_name(options.leases - 1)))?;
-            starts.push(Start::of(&api_server)?);
+            starts.push(measure(how, &api_server)?);
         }
     }
     for (_, how, starts) in &kinds {
         report(&format!("{} Leases, after a {how}", options.leases), starts);
     }
-    Ok(ExitCode::SUCCESS)
+    output::write_json(&options.json, &document).map(|()| ExitCode::SUCCESS)
 }
 
+#[derive(serde::Serialize)]
 struct Start {
     ready_ms: f64,
     resident_mb: f64,

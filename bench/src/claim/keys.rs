@@ -6,7 +6,7 @@ use super::{Area, Scope};
 use crate::limits;
 use crate::load::etcd_client::{EtcdClient, Pages, TXN, if_unchanged};
 use crate::load::grpc::{CallError, Endpoint};
-use crate::load::runtime::concurrently;
+use crate::load::runtime::{block_on, concurrently};
 use crate::load::template::KeyShape;
 use crate::load::wire::{self, put_bytes};
 use std::collections::BTreeSet;
@@ -41,6 +41,30 @@ impl fmt::Display for KeyScope {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(out, "the prefix {} at {}", self.prefix, Endpoint::urls(&self.endpoints))
     }
+}
+
+/// No scope can limit a compaction, so the run must own all keys, or have the user's consent.
+pub(crate) fn claim_history(
+    endpoints: &[Endpoint],
+    own_prefix: Option<&str>,
+    has_consent: bool,
+) -> Result<(), String> {
+    if !has_consent {
+        let client = EtcdClient::new(endpoints, limits::SETUP_REQUEST_TIMEOUT);
+        block_on(async {
+            let obstacle = match client.key_outside(own_prefix).await {
+                Ok(None) => return Ok(()),
+                Ok(Some(key)) => format!("{:?} is not the run's", String::from_utf8_lossy(&key)),
+                Err(error) => format!("they cannot be listed ({error})"),
+            };
+            Err(format!(
+                "--compact-every discards the history of all keys, and {obstacle}; \
+                 --compact-all allows that"
+            ))
+        })?;
+    }
+    super::announce("the history of ALL keys of that server, which --compact-every discards");
+    Ok(())
 }
 
 /// Whether an area has the key that follows the scope's prefix with `rest`.

@@ -104,10 +104,6 @@ impl Refusal {
     }
 }
 
-/// The target of a compaction, which no scope can limit.
-pub(crate) const ALL_HISTORY: &str =
-    "the history of ALL keys of that server, which --compact-every discards";
-
 /// Tells the user what a command is about to use.
 pub(crate) fn announce(target: impl Display) {
     eprintln!("target: {}", printable(&target.to_string()));

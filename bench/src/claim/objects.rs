@@ -2,7 +2,7 @@
 
 use super::record::{Record, Stored};
 use super::{Area, Scope};
-use crate::kube::cleanup::{OWNER_LABEL, SetupClient, is_ours, name_of};
+use crate::kube::cleanup::{NAMESPACES, OWNER_LABEL, SetupClient, name_of};
 use crate::kube::client::{ApiRequest, Client, JSON, tolerate};
 use crate::kube::config::Target;
 use crate::kube::objects::{leases_in, micro_time};
@@ -110,20 +110,8 @@ impl ObjectScope {
     /// Deletes a namespace that the benchmark made, unless someone else has put an object into it.
     /// Returns whether it did.
     async fn delete_namespace(&self, client: &SetupClient, name: &str) -> Result<bool, CallError> {
-        let Some(namespace) = client.own_namespace(name).await? else { return Ok(false) };
-        let is_foreign = |kind: &str, object: &Value| {
-            let is_automatic = matches!(
-                (kind, name_of(object)),
-                ("Event", _) | ("ServiceAccount", "default") | ("ConfigMap", "kube-root-ca.crt")
-            );
-            let is_dependent = object["metadata"]["ownerReferences"][0].is_object();
-            !(is_automatic || is_dependent || is_ours(object) || (self.names)(name_of(object)))
-        };
-        if let Some(path) = client.find_in_namespace(name, is_foreign).await? {
-            eprintln!("mainstay-bench: the namespace {name} stays, because it holds {path:?}");
-            return Ok(false);
-        }
-        Box::pin(client.delete_namespace(&namespace)).await.map(|()| true)
+        let is_own = |object: &Value| (self.names)(name_of(object));
+        client.remove(&format!("{NAMESPACES}/{name}"), is_own).await
     }
 }
 
@@ -226,7 +214,7 @@ impl Scope for ObjectScope {
             let name = self.namespace(number);
             let path = format!("/api/v1/namespaces/{name}");
             let read = client.client.fetch(ApiRequest::get(&path), self.timeout).await;
-            let has_our_name = |_: &str, object: &Value| (self.names)(name_of(object));
+            let has_our_name = |object: &Value| (self.names)(name_of(object));
             if !matches!(read, Err(CallError::Refused { status: 404, .. }))
                 && let Some(path) = client.find_in_namespace(&name, has_our_name).await?
             {

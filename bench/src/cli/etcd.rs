@@ -54,6 +54,9 @@ pub(crate) struct EtcdArgs {
     /// Compact at this interval during the load. This discards the history of ALL keys of the server.
     #[arg(long, value_parser = parse_duration)]
     compact_every: Option<Duration>,
+    /// Let --compact-every discard the history of keys that the run does not own.
+    #[arg(long, requires = "compact_every")]
+    compact_all: bool,
     /// Clients, each with one request in flight.
     #[arg(long, default_value_t = 64)]
     pub(crate) clients: usize,
@@ -188,7 +191,11 @@ impl EtcdArgs {
         // Every workload but put and watch prepares its keys, as a mix must.
         let workload = if mix.is_some() { WorkloadName::TxnPut } else { self.workload };
         let plan = Self { endpoints: Vec::new(), workload, ..self.clone() }.plan()?;
-        let mut job = Job { compact_every: self.compact_every, ..Job::of(&plan) };
+        let mut job = Job {
+            compact_every: self.compact_every,
+            compact_all: self.compact_all,
+            ..Job::of(&plan)
+        };
         if self.compact_every.is_some_and(|period| period < limits::INTERVAL_MIN) {
             return Err("--compact-every must be at least 100ms".to_owned());
         }

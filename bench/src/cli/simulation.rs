@@ -53,6 +53,9 @@ pub(crate) struct ClusterOptions {
     /// server does].
     #[arg(long, value_parser = parse_duration, value_name = "DURATION")]
     compact_every: Option<Duration>,
+    /// Let --compact-every discard the history of keys that the run does not own.
+    #[arg(long, requires = "compact_every", conflicts_with = "peer")]
+    pub(crate) compact_all: bool,
     /// How kubelets and controllers authenticate.
     #[arg(long, value_enum, default_value = "auto")]
     pub(crate) identity: Identity,

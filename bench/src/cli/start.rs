@@ -19,4 +19,7 @@ pub(crate) struct StartArgs {
     /// Starts of each kind.
     #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u8).range(1..))]
     pub(crate) rounds: u8,
+    /// Write all figures to this file as JSON.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) json: Option<PathBuf>,
 }

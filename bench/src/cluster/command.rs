@@ -148,6 +148,10 @@ fn on_running_server(
             (vec![target.at(&target.endpoint)], Some(target))
         }
     };
+    if options.compaction().is_some_and(|period| !period.is_zero()) {
+        let prefix = super::etcd::own_prefix(&running.prefix);
+        claim::keys::claim_history(&members, Some(&prefix), options.compact_all)?;
+    }
     let costs = cost_source(&running.server_pids, &running.metrics_urls, &members)?;
     let name = members.iter().map(|member| member.authority()).collect::<Vec<_>>().join(", ");
     let version = crate::load::scrape::version(&members).unwrap_or_default();
@@ -392,9 +396,6 @@ async fn claim_scope<B: Backend>(
     };
     let claim =
         Box::pin(Claim::acquire(&scope, &intent)).await.map_err(|refusal| refusal.of(&scope))?;
-    if options.compaction().is_some_and(|period| !period.is_zero()) {
-        claim::announce(claim::ALL_HISTORY);
-    }
     if !running.no_prepare {
         Box::pin(claim.clear()).await.map_err(failed)?;
     }

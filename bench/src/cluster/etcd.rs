@@ -62,6 +62,11 @@ pub(super) struct EtcdBackend {
     recorder: Rc<Recorder>,
 }
 
+/// What the keys of all shards begin with, under `--prefix`.
+pub(super) fn own_prefix(prefix: &str) -> String {
+    format!("{prefix}cluster/")
+}
+
 impl EtcdBackend {
     pub(super) fn new(
         endpoints: &[Endpoint],
@@ -75,7 +80,7 @@ impl EtcdBackend {
             clients: clients(),
             turns: Default::default(),
             readers: clients(),
-            prefix: format!("{prefix}cluster/"),
+            prefix: own_prefix(prefix),
             objects,
             revisions: RefCell::default(),
             event_lease: Cell::new(0),

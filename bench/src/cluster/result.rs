@@ -46,7 +46,7 @@ pub(crate) struct ServerResult {
     #[serde(flatten)]
     pub(crate) peer: PeerInfo,
     /// Set when the result is read from a file.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "Origin::is_unset")]
     pub(crate) origin: Origin,
     pub(crate) notes: Vec<String>,
     /// One per cluster size, in the order in which they ran.

@@ -29,7 +29,8 @@ use crate::{interrupt, limits};
 const OVERHEAD: Duration = Duration::from_secs(2);
 
 /// Load options that the caller sets itself, or that concern a running server.
-const RESERVED: [&str; 19] = [
+const RESERVED: [&str; 20] = [
+    "compact_all",
     "endpoints",
     "kubeconfig",
     "context",
@@ -106,9 +107,12 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
         let earlier = results.saved.len();
         if let Some(scenario) = &scenario {
             eprintln!("{position} {} on {}", job.name, peer.name);
-            for phase in scenario.measure(&testbed, peer, job)? {
+            let mut phases = Vec::new();
+            let outcome = scenario.measure(&testbed, peer, job, &mut phases);
+            for phase in phases {
                 results.add_phase(scheduled.peer, round, phase);
             }
+            outcome?;
         } else {
             let CompareArgs { idle, members, dir: ref parent, .. } = *options;
             let request = Request { peer, plan: job.plan.clone(), round, idle, members, parent };
@@ -131,6 +135,7 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
         results.checkpoint(options, &testbed.record())
     });
     if !results.saved.is_empty() {
+        results.checkpoint(options, &testbed.record())?;
         results.write(options, &testbed.record())?;
     }
     finished?;

@@ -12,7 +12,7 @@ use super::testbed::Testbed;
 
 use crate::load::grpc::Endpoint;
 use crate::load::job::Job;
-use crate::load::recorder::Metrics;
+use crate::load::recorder::{KEYS_MISSING, Metrics};
 use crate::load::run::{self, Kind, Observer, Plan};
 use crate::load::runtime::block_on;
 use crate::proc::{self, Sample};
@@ -73,7 +73,6 @@ pub(crate) fn measure_job(
     let (idle_cpu_percent, idle) = idle(&subject, request.idle).map_err(with_log)?;
     let term = subject.term();
     subject.aim(&mut job.plan)?;
-    let missing_keys = job.missing_keys();
 
     let mut sampler = Sampler::new(&subject);
     let finished = run::run_job(&job, &mut sampler).map_err(|error| with_log(error.to_string()))?;
@@ -92,7 +91,7 @@ pub(crate) fn measure_job(
     let server_cpu = end.cpu.saturating_sub(begin.cpu);
     let busiest_thread_share = busiest_thread.as_secs_f64() / server_cpu.as_secs_f64().max(1e-9);
     let mut result = collector.finish(&job, &finished, &peer.name);
-    result.details.warnings.extend(missing_keys.into_iter().chain(unsettled));
+    result.details.warnings.extend(unsettled);
     result.details.logs = logs;
     if had_election {
         let warning = "there was an election during the run, so latency is not split by role";
@@ -127,7 +126,9 @@ pub(crate) fn measure_job(
 
 /// Whether any request of a run had to be made durable.
 pub(crate) fn has_writes(figures: &Figures) -> bool {
-    let is_read = |name: &str| matches!(name, "range" | "get" | "list" | "page" | "keep-alive");
+    let is_read = |name: &str| {
+        matches!(name, "range" | "get" | "list" | "page" | "keep-alive" | KEYS_MISSING)
+    };
     match figures.parts.is_empty() {
         true => !is_read(figures.parameters().workload),
         false => !figures.parts.keys().all(|name| is_read(name)),

@@ -3,6 +3,7 @@
 pub(crate) mod cli;
 pub(crate) mod kube_objects;
 pub(crate) mod pages;
+pub(crate) mod results;
 
 pub(crate) mod catchup_measure {
     use crate::catchup::measure::{Outcome, measure_cluster};

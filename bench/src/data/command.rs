@@ -1,6 +1,7 @@
 //! The `mainstay-bench data` command.
 
 use crate::report::output;
+use serde_json::{Value, json};
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -31,11 +32,18 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
         filled: Vec::new(),
         rewritten: Vec::new(),
     };
+    let mut document = json!(report);
+    let mut save = |list: &str, mut entry: Value, log: String| {
+        entry["logs"] = json!({"m0": log});
+        document[list].as_array_mut().expect("the report has this list").push(entry);
+        output::checkpoint(&options.json, &document)
+    };
     for peer in &peers {
         eprintln!("{}: writing {} keys, restarting twice", peer.name, fill.key_space);
-        report.filled.push(measure::fill(peer, &fill, options.settle, &options.dir)?);
+        let (filled, log) = measure::fill_with_log(peer, &fill, options.settle, &options.dir)?;
         interrupt::check()?;
-        output::checkpoint(&options.json, &report)?;
+        save("filled", json!(filled), log)?;
+        report.filled.push(filled);
     }
     for peer in peers.iter().filter(|_| rewrite.is_some()) {
         let Some(plan) = &rewrite else { break };
@@ -45,13 +53,14 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
             plan.key_space,
             options.rewrite.as_secs()
         );
-        report.rewritten.push(measure::rewrite(peer, plan, &options.dir)?);
+        let (rewritten, log) = measure::rewrite_with_log(peer, plan, &options.dir)?;
         interrupt::check()?;
-        output::checkpoint(&options.json, &report)?;
+        save("rewritten", json!(rewritten), log)?;
+        report.rewritten.push(rewritten);
     }
     print!("{}", report::text(&report));
     output::write(&options.output, || report::page(&report))?;
-    output::write_json(&options.json, &report)?;
+    output::write_json(&options.json, &document)?;
     Ok(ExitCode::SUCCESS)
 }
 

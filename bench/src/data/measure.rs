@@ -85,6 +85,15 @@ pub struct Rewritten {
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
 pub fn fill(peer: &Peer, plan: &Plan, settle: Duration, parent: &Path) -> Result<Filled, String> {
+    Ok(fill_with_log(peer, plan, settle, parent)?.0)
+}
+
+pub(super) fn fill_with_log(
+    peer: &Peer,
+    plan: &Plan,
+    settle: Duration,
+    parent: &Path,
+) -> Result<(Filled, String), String> {
     let directory = ScratchDirectory::create(parent, "filled")?;
     let server = Server::start(peer, directory)?;
     let mut plan = plan.clone();
@@ -99,10 +108,11 @@ pub fn fill(peer: &Peer, plan: &Plan, settle: Duration, parent: &Path) -> Result
 
     let (server, after_stop) = restart(peer, server, libc::SIGTERM)?;
     let (server, after_kill) = restart(peer, server, libc::SIGKILL)?;
+    let log = server.log();
     server.stop();
     let keys = plan.key_space as f64;
     let key_bytes = crate::load::worker::key_shape(&plan).length();
-    Ok(Filled {
+    let filled = Filled {
         peer: peer.name.clone(),
         live_bytes: keys * (key_bytes + plan.value_size_bytes) as f64,
         fill_seconds,
@@ -112,7 +122,8 @@ pub fn fill(peer: &Peer, plan: &Plan, settle: Duration, parent: &Path) -> Result
         settled,
         after_stop,
         after_kill,
-    })
+    };
+    Ok((filled, log))
 }
 
 fn restart(peer: &Peer, server: Server, signal: i32) -> Result<(Server, Restart), String> {
@@ -133,6 +144,14 @@ fn restart(peer: &Peer, server: Server, signal: i32) -> Result<(Server, Restart)
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
 pub fn rewrite(peer: &Peer, plan: &Plan, parent: &Path) -> Result<Rewritten, String> {
+    Ok(rewrite_with_log(peer, plan, parent)?.0)
+}
+
+pub(super) fn rewrite_with_log(
+    peer: &Peer,
+    plan: &Plan,
+    parent: &Path,
+) -> Result<(Rewritten, String), String> {
     let directory = ScratchDirectory::create(parent, "rewritten")?;
     let server = Server::start(peer, directory)?;
     let mut plan = plan.clone();
@@ -140,13 +159,15 @@ pub fn rewrite(peer: &Peer, plan: &Plan, parent: &Path) -> Result<Rewritten, Str
     let mut memory = Memory { process: server.process(), operations: 0.0, points: Vec::new() };
     load(peer, &plan, &server, &mut memory)?;
     let disk_bytes = moment(&server)?.disk_bytes;
+    let log = server.log();
     server.stop();
-    Ok(Rewritten {
+    let rewritten = Rewritten {
         peer: peer.name.clone(),
         operations: memory.operations,
         disk_bytes,
         points: memory.points,
-    })
+    };
+    Ok((rewritten, log))
 }
 
 fn load(

@@ -17,6 +17,8 @@ pub(crate) const OWNER_LABEL: (&str, &str) = ("app.kubernetes.io/managed-by", "m
 /// The prefix of all object names in a load's namespace.
 pub(crate) const NAME_PREFIX: &str = "bench-";
 
+pub(crate) const NAMESPACES: &str = "/api/v1/namespaces";
+const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const METADATA_LIST: &str =
     "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
@@ -28,12 +30,16 @@ pub(crate) struct SetupClient {
 }
 
 /// Whether the benchmark created this object.
-pub(crate) fn is_ours(object: &Value) -> bool {
+fn is_ours(object: &Value) -> bool {
     object["metadata"]["labels"][OWNER_LABEL.0] == OWNER_LABEL.1
 }
 
 pub(crate) fn name_of(object: &Value) -> &str {
-    object["metadata"]["name"].as_str().unwrap_or_default()
+    text(&object["metadata"]["name"])
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
 }
 
 impl SetupClient {
@@ -148,16 +154,14 @@ impl SetupClient {
         Ok(None)
     }
 
-    /// Like [`SetupClient::find`], in all collections of a namespace that can be listed. `selected`
-    /// also gets the kind.
+    /// Like [`SetupClient::find`], in all collections of a namespace that can be listed.
     pub(crate) async fn find_in_namespace(
         &self,
         name: &str,
-        selected: impl Fn(&str, &Value) -> bool,
+        selected: impl Fn(&Value) -> bool,
     ) -> Result<Option<String>, CallError> {
         for resource in self.namespaced_resources().await?.0 {
-            let found =
-                self.find(&resource.collection(name), |item| selected(&resource.kind, item)).await;
+            let found = self.find(&resource.collection(name), &selected).await;
             if let Some(Some(path)) = tolerate(&[403, 404, 405, 503], found)? {
                 return Ok(Some(path));
             }
@@ -193,22 +197,88 @@ impl SetupClient {
             .unwrap_or_default())
     }
 
-    /// The namespace with this name, if the benchmark made it.
-    pub(crate) async fn own_namespace(&self, name: &str) -> Result<Option<Value>, CallError> {
-        Ok(self.get(&format!("/api/v1/namespaces/{name}")).await?.filter(is_ours))
+    /// Deletes an object that the benchmark made, unless that could delete an object of someone else.
+    /// `is_own` recognizes the run's objects that lack the label. Returns whether it deleted.
+    pub(crate) async fn remove(
+        &self,
+        path: &str,
+        is_own: impl Fn(&Value) -> bool,
+    ) -> Result<bool, CallError> {
+        let Some(object) = self.get(path).await?.filter(is_ours) else { return Ok(false) };
+        let collection = path.rsplit_once('/').unwrap_or_default().0;
+        let foreign = match collection {
+            NAMESPACES => Box::pin(self.foreign_content(name_of(&object), is_own)).await,
+            DEFINITIONS => Box::pin(self.instance(&object["spec"])).await,
+            _ => Ok(None),
+        };
+        let reason = match tolerate(&[403, 404, 405, 503], foreign)? {
+            Some(Some(foreign)) => format!("it holds {foreign:?}"),
+            None => "not all that it holds can be listed".to_owned(),
+            Some(None) if collection == NAMESPACES => {
+                return Box::pin(self.delete_namespace(&object)).await.map(|()| true);
+            }
+            Some(None) => {
+                let only = (path.to_owned(), object["metadata"]["uid"].clone());
+                return self.delete_with_uids([only].into_iter()).await.map(|()| true);
+            }
+        };
+        let kind = if collection == NAMESPACES { "namespace" } else { "definition" };
+        eprintln!("mainstay-bench: the {kind} {} stays, because {reason}", name_of(&object));
+        Ok(false)
     }
 
-    /// Removes a namespace with all that it holds, if the benchmark made it. Returns whether it did.
-    pub(crate) async fn remove_namespace(&self, name: &str) -> Result<bool, CallError> {
-        match self.own_namespace(name).await? {
-            Some(namespace) => self.delete_namespace(&namespace).await.map(|()| true),
-            None => Ok(false),
+    /// Any object of a CustomResourceDefinition. A run has deleted its own before.
+    async fn instance(&self, spec: &Value) -> Result<Option<String>, CallError> {
+        let mut versions = spec["versions"].as_array().into_iter().flatten();
+        let version = versions.find(|version| version["served"] == true).unwrap_or(&Value::Null);
+        let path = [&spec["group"], &version["name"], &spec["names"]["plural"]].map(text).join("/");
+        self.find(&format!("/apis/{path}"), |_| true).await
+    }
+
+    /// An object of a namespace that neither the run nor a controller on its behalf has made.
+    async fn foreign_content(
+        &self,
+        namespace: &str,
+        is_own: impl Fn(&Value) -> bool,
+    ) -> Result<Option<String>, CallError> {
+        let (resources, true) = self.namespaced_resources().await? else {
+            return Err(CallError::Refused { status: 503, message: "discovery failed".to_owned() });
+        };
+        let is_automatic = |kind: &str, name: &str| {
+            matches!(
+                (kind, name),
+                ("Event", _) | ("ServiceAccount", "default") | ("ConfigMap", "kube-root-ca.crt")
+            )
+        };
+        // An owner in the namespace is either gone, or is itself examined here.
+        let is_examined = |owner: &Value| {
+            let (kind, root) = (text(&owner["kind"]), discovery::root(text(&owner["apiVersion"])));
+            !is_automatic(kind, text(&owner["name"]))
+                && resources
+                    .iter()
+                    .any(|one| one.kind == kind && one.everywhere().starts_with(&root))
+        };
+        for resource in &resources {
+            let is_foreign = |object: &Value| {
+                let owners = object["metadata"]["ownerReferences"].as_array();
+                let is_dependent =
+                    owners.is_some_and(|all| !all.is_empty() && all.iter().all(is_examined));
+                !(is_automatic(&resource.kind, name_of(object))
+                    || is_dependent
+                    || is_ours(object)
+                    || is_own(object))
+            };
+            let found = self.find(&resource.collection(namespace), is_foreign).await;
+            if let Some(Some(path)) = tolerate(&[404], found)? {
+                return Ok(Some(path));
+            }
         }
+        Ok(None)
     }
 
     /// Deletes a namespace. It does the namespace controller's work, because a bare kube-apiserver
     /// has none and because the next run must not find the namespace terminating.
-    pub(crate) async fn delete_namespace(&self, ours: &Value) -> Result<(), CallError> {
+    async fn delete_namespace(&self, ours: &Value) -> Result<(), CallError> {
         let path = format!("/api/v1/namespaces/{}", name_of(ours));
         // Once it is gone, another run may create a namespace of the same name.
         let uid = &ours["metadata"]["uid"];

@@ -2,7 +2,7 @@
 //! bar, print the summary, write the output files, and remove what the load wrote.
 
 use super::grpc::Endpoint;
-use super::job::Job;
+use super::job::{Held, Job};
 use super::recorder::Metrics;
 use super::run::{self, End, Observer, Plan};
 use super::runtime::block_on;
@@ -39,10 +39,11 @@ pub(crate) fn run_jobs(
     for job in others {
         (job.driver, job.plan.prefix) = (first.driver.clone(), first.plan.prefix.clone());
     }
-    if first.compact_every.is_some() {
-        claim::announce(claim::ALL_HISTORY);
-    }
-    let outcome = run_all(&jobs, options, &costs);
+    let prefix = matches!(held, Held::Keys(_)).then_some(&*first.plan.prefix);
+    let history = first.compact_every.map_or(Ok(()), |_| {
+        claim::keys::claim_history(&first.plan.endpoints, prefix, first.compact_all)
+    });
+    let outcome = history.and_then(|()| run_all(&jobs, options, &costs));
     let clean_up = Box::pin(jobs[0].clean_up(held, options.keep_data));
     if let Err(error) = block_on(async { clean_up.await.map_err(|error| error.to_string()) }) {
         eprintln!("mainstay-bench: the load's data may be left on the server: {error}");
@@ -54,7 +55,7 @@ pub(crate) fn run_jobs(
 fn run_all(jobs: &[Job], options: &RunArgs, costs: &CostSource) -> Result<ExitCode, String> {
     let mut results = Vec::new();
     let finished = jobs.iter().take_while(|_| !interrupt::requested()).try_for_each(|job| {
-        results.push(run_job(job, options, costs.clone(), Vec::from_iter(job.missing_keys()))?);
+        results.push(run_job(job, options, costs.clone(), Vec::new())?);
         output::checkpoint(&options.json, &document(&results))
     });
     if !results.is_empty() {

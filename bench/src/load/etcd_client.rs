@@ -166,13 +166,22 @@ impl EtcdClient {
         Ok(wire::number(&response, 2)?)
     }
 
-    /// Counts the keys that start with `prefix`.
-    pub(crate) async fn count(&self, prefix: &str) -> Result<u64, CallError> {
-        let mut request = Vec::new();
-        put_bytes(&mut request, 1, prefix.as_bytes());
-        put_bytes(&mut request, 2, &prefix_end(prefix));
-        put_number(&mut request, 9, 1);
-        Ok(wire::number(&self.call(RANGE, &request).await?, 4)?)
+    /// Any key that does not start with `prefix`; without one, any key at all.
+    pub(crate) async fn key_outside(
+        &self,
+        prefix: Option<&str>,
+    ) -> Result<Option<Vec<u8>>, CallError> {
+        // A zero byte is the least key, and as an end means no end.
+        let before = prefix.map(|prefix| (vec![0], prefix.as_bytes().to_vec()));
+        let after = (prefix.map_or(vec![0], prefix_end), vec![0]);
+        for (start, end) in before.into_iter().chain([after]) {
+            let mut pages =
+                Pages { next: Some(start), end, limit: 1, keys_only: true, revision: 0 };
+            if let Some((key, _)) = pages.next(self).await?.unwrap_or_default().pop() {
+                return Ok(Some(key));
+            }
+        }
+        Ok(None)
     }
 
     /// Deletes the keys under `prefix` whose remainder satisfies `is_ours`. It deletes by name,

@@ -1,12 +1,10 @@
 //! A plan together with what sends its requests, and its claim on a running server.
 
-use super::etcd_client::EtcdClient;
 use super::grpc::{CallError, Endpoint};
 use super::mixed::{EtcdMix, RequestKind};
 use super::run::{Kind, Plan};
-use super::runtime::block_on;
 use super::worker::{Context, key_shape};
-use crate::claim::keys::{KeyScope, RECORD};
+use crate::claim::keys::KeyScope;
 use crate::claim::objects::ObjectScope;
 use crate::claim::{Area, Claim, Intent, announce};
 use crate::kube::resource_load::ResourceLoad;
@@ -64,6 +62,8 @@ pub(crate) struct Job {
     pub(crate) name: &'static str,
     /// The period of compactions beside the load.
     pub(crate) compact_every: Option<Duration>,
+    /// Whether they may discard the history of other keys.
+    pub(crate) compact_all: bool,
     /// The Unix time at which the load begins, after its preparation.
     pub(crate) start_at: Option<u64>,
     /// The server processes that the benchmark started. The run fails when one exits.
@@ -96,6 +96,7 @@ impl Job {
             driver,
             name,
             compact_every: None,
+            compact_all: false,
             start_at: None,
             servers: Vec::new(),
             variation: Variation::default(),
@@ -196,33 +197,6 @@ impl Job {
             })?;
         self.plan.prefix = numbered(number).prefix;
         Ok(Held::Keys(Box::new(claim)))
-    }
-
-    /// A warning if the job reads keys that it did not prepare, and some are missing.
-    pub(crate) fn missing_keys(&self) -> Option<String> {
-        let plan = &self.plan;
-        let reads = match &self.driver {
-            Driver::EtcdMix(mix) => mix.uses_keys(),
-            _ => matches!(plan.kind, Kind::Range { .. }),
-        };
-        if plan.prepare || !reads {
-            return None;
-        }
-        let client = EtcdClient::new(&plan.endpoints, plan.request_timeout);
-        let prefix = key_shape(&self.padded_plan()).prefix;
-        // A server that does not respond is reported by the run.
-        let count = async {
-            let records = client.count(&[&prefix, RECORD].concat()).await.ok()?;
-            Some(client.count(&prefix).await.ok()?.saturating_sub(records))
-        };
-        let found = block_on(async { Ok(count.await) }).ok()??;
-        (found < plan.key_space).then(|| {
-            format!(
-                "only {found} of {} keys exist, and reads of missing keys are cheaper; drop \
-                 --no-prepare, or write them in an earlier run with --keep-data",
-                plan.key_space
-            )
-        })
     }
 
     /// Removes what the job wrote, unless `keep_data`. Keys of an earlier run (`--no-prepare`) are kept.

@@ -1,7 +1,7 @@
 //! `mainstay-bench etcd --mix`: reads, writes and lease keep-alives in given proportions.
 
 use super::etcd_client::{EtcdClient, LEASE_REVOKE, number_message};
-use super::grpc::{CallError, Channel, FrameReader, frame};
+use super::grpc::{CallError, Channel, Endpoint, FrameReader, frame};
 use super::random::Random;
 use super::runtime::within;
 use super::template::{self, Template, UpdateTemplates};
@@ -94,7 +94,8 @@ pub(super) async fn run_clients(context: &Rc<Context>, channels: &[Rc<Channel>],
     let leases = Rc::new(EtcdClient::new(&plan.endpoints, plan.request_timeout));
     let channels: Rc<[_]> = channels.into();
     let clients = context.clients().map(|number| {
-        let keeper = LeaseKeeper { client: leases.clone(), lease: None, stream: None };
+        let keeper =
+            LeaseKeeper { client: leases.clone(), lease: None, stream: None, connection: None };
         run_client(
             context.clone(),
             channels.clone(),
@@ -154,6 +155,8 @@ struct LeaseKeeper {
     client: Rc<EtcdClient>,
     lease: Option<u64>,
     stream: Option<(SendStream<Bytes>, FrameReader)>,
+    /// The endpoint and the generation of the connection that carries the stream.
+    connection: Option<(Endpoint, u64)>,
 }
 
 impl LeaseKeeper {
@@ -164,6 +167,10 @@ impl LeaseKeeper {
             None => *self.lease.insert(self.client.grant(limits::KEEP_ALIVE_TTL_SECONDS).await?),
         };
         let request = frame(&number_message(lease));
+        let (endpoint, generation) = (channel.link().endpoint(), channel.link().generation());
+        if self.connection.as_ref().is_none_or(|(at, old)| (at, *old) != (endpoint, generation)) {
+            (self.stream, self.connection) = (None, Some((endpoint.clone(), generation)));
+        }
         // Taken, so that a failure or a timeout discards a stream with a response outstanding.
         let (sender, mut reader) = match self.stream.take() {
             Some((mut sender, reader)) => {

@@ -14,6 +14,9 @@ use crate::limits::{ERROR_KINDS_MAX, LATENCY_DIGITS, LATENCY_NS_MAX};
 /// The kind of failure of an open-loop request that was due in the window and never sent.
 pub(crate) const UNSENT: &str = "unsent: all clients were still waiting after the window's end";
 
+/// The part of a run with the reads that found fewer keys than they asked for.
+pub(crate) const KEYS_MISSING: &str = "keys missing";
+
 /// The measurements of some stretch of time.
 #[derive(Clone, Debug)]
 pub struct Metrics {

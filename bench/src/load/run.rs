@@ -430,6 +430,10 @@ impl<'a> Window<'a> {
         self.total.add(&stragglers);
         let recorders = self.shared.recorders.iter();
         let mut by_endpoint: Vec<_> = recorders.flat_map(|one| one.take_by_endpoint()).collect();
+        // An endpoint without load is reported too.
+        if let several @ 2.. = self.plan.endpoints.len() {
+            by_endpoint.extend((0..several).map(|index| (index, Metrics::default())));
+        }
         by_endpoint.sort_by_key(|(index, _)| *index);
         for (index, metrics) in by_endpoint {
             observer.endpoint(&self.plan.endpoints[index], &metrics);

@@ -381,9 +381,10 @@ async fn write(
         match channel.unary(Method::Put, frame, timeout).await {
             Ok(_) => {
                 team.written.puts(index).fetch_add(1, Ordering::Relaxed);
-                context.recorder().with(|metrics| {
+                let latency = intended.elapsed();
+                context.recorder().at(context.index_of(channel.link().endpoint()), |metrics| {
                     metrics.puts += 1;
-                    metrics.part("put", intended.elapsed());
+                    metrics.part("put", latency);
                 });
             }
             Err(error) => {

@@ -19,7 +19,7 @@ use super::job::{Driver, Job, Listener, Variation};
 use super::lease_object::lease_value;
 use super::pacer::Pacer;
 use super::random::Random;
-use super::recorder::{Recorder, UNSENT};
+use super::recorder::{KEYS_MISSING, Recorder, UNSENT};
 use super::run::{End, Event, Kind, Plan};
 use super::runtime::block_on;
 use super::shares::Shares;
@@ -333,7 +333,7 @@ impl Context {
     }
 
     /// The position of an endpoint in the plan, if that has several.
-    fn index_of(&self, endpoint: &Endpoint) -> Option<usize> {
+    pub(super) fn index_of(&self, endpoint: &Endpoint) -> Option<usize> {
         match &self.shared.plan.endpoints[..] {
             [_] => None,
             several => several.iter().position(|one| one == endpoint),
@@ -591,7 +591,11 @@ pub(super) async fn operation(
 ) -> Result<u32, CallError> {
     let mut request = workload.next(random, &mut context.buffer.borrow_mut());
     for conflicts in 0..limits::CONFLICT_RETRIES_MAX {
+        let read = matches!(request.0, Method::Range).then(|| (request.1.clone(), Instant::now()));
         let response = call(context, channel, request).await?;
+        if let Some((frame, sent)) = read {
+            check_read(context, &frame[template::GRPC_PREFIX_BYTES..], &response, sent)?;
+        }
         match workload.finish(&response) {
             Ok(Outcome::Done) => return Ok(conflicts),
             Ok(Outcome::Conflict) => {
@@ -601,6 +605,31 @@ pub(super) async fn operation(
         }
     }
     Err(CallError::Conflicts(limits::CONFLICT_RETRIES_MAX))
+}
+
+/// A read that lacks keys is cheaper. It has failed if the keys must exist, and is otherwise noted.
+fn check_read(
+    context: &Context,
+    request: &[u8],
+    response: &[u8],
+    sent: Instant,
+) -> Result<(), CallError> {
+    const RANGE_END: u64 = 2;
+    const LIMIT: u64 = 3;
+    const SERIALIZABLE: u64 = 7;
+    let plan = &context.shared.plan;
+    let expected = match (wire::message(request, RANGE_END)?, wire::number(request, LIMIT)?) {
+        (None | Some([]), _) => 1,
+        (_, 0) => plan.key_space,
+        (_, limit) => plan.key_space.min(limit),
+    };
+    if (wire::range_length(response)? as u64) < expected {
+        if plan.prepare && wire::number(request, SERIALIZABLE)? == 0 {
+            return Err(CallError::Protocol("a read lacks keys that were written"));
+        }
+        context.recorder.with(|metrics| metrics.part(KEYS_MISSING, sent.elapsed()));
+    }
+    Ok(())
 }
 
 async fn call(

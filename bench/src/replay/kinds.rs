@@ -12,6 +12,8 @@ use time::OffsetDateTime;
 
 /// Annotations may total 256 KiB.
 const PADDING_BYTES_MAX: usize = 200 * 1024;
+/// The line of the log that last changed an object, or 0. It also marks the object as the replay's.
+pub(super) const LINE: &str = "/metadata/annotations/mainstay-bench-line";
 const CONTAINER_FIELDS: [&str; 10] = [
     "name",
     "image",
@@ -135,6 +137,7 @@ impl Kind {
             return object;
         }
         object["metadata"]["name"] = json!(name);
+        *entry(&mut object, LINE) = json!("0");
         if let Some(pointer) = &self.pod_spec {
             make_pod_spec(
                 entry(&mut object, pointer),
@@ -156,7 +159,7 @@ impl Kind {
             true => {
                 ("/spec/renewTime".into(), json!(objects::micro_time(OffsetDateTime::now_utc())))
             }
-            false => ("/metadata/annotations/mainstay-bench-line".into(), json!(line.to_string())),
+            false => (LINE.into(), json!(line.to_string())),
         });
         change
     }

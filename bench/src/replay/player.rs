@@ -281,7 +281,7 @@ impl Player {
             // No namespace controller has finished the deletion that the log has before this.
             (409, _) if target.is("namespaces") && request.creates() => {
                 let name = self.replay.translator.address(target).name;
-                Box::pin(setup_client.remove_namespace(&name)).await
+                Box::pin(super::setup::remove_namespace(setup_client, &name)).await
             }
             // NodeRestriction misses a relation, such as that of a pod to its node.
             (403, Some((_, groups))) if groups.iter().any(|group| group == NODES_GROUP) => {

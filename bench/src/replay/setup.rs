@@ -1,14 +1,14 @@
 //! What a replay does to the server outside the measurement: it reads discovery, gives the log's
 //! users their rights, creates the objects that the log takes for granted, and removes everything.
 
-use super::kinds::{Catalog, Scope};
+use super::kinds::{Catalog, LINE, Scope};
 use super::names::Names;
 use super::player::Replay;
 use super::request::{Request, Target};
 use super::survey::Survey;
 use super::timeline::Item;
 use super::translate::is_word;
-use crate::kube::cleanup::{OWNER_LABEL, SetupClient};
+use crate::kube::cleanup::{NAMESPACES, OWNER_LABEL, SetupClient};
 use crate::kube::client::{ApiRequest, tolerate};
 use crate::kube::discovery;
 use crate::kube::objects::{LEASES, NODES};
@@ -20,7 +20,6 @@ use serde_json::json;
 use std::sync::Arc;
 
 const RBAC: &str = "rbac.authorization.k8s.io";
-const NAMESPACES: &str = "/api/v1/namespaces";
 const WRITE_VERBS: [&str; 5] = ["create", "update", "patch", "delete", "deletecollection"];
 
 /// The server's resources in the API versions of the log.
@@ -200,9 +199,18 @@ pub(super) async fn remove_objects(
         let names = page.iter().filter_map(|namespace| namespace["metadata"]["name"].as_str());
         let removals = names.filter(|name| is_ours(name)).map(|name| {
             let (setup_client, name) = (setup_client.clone(), name.to_owned());
-            async move { Box::pin(setup_client.remove_namespace(&name)).await }
+            async move { Box::pin(remove_namespace(&setup_client, &name)).await }
         });
         concurrently(limits::CLEANUP_NAMESPACES_IN_FLIGHT, removals).await?;
     }
     Ok(())
+}
+
+pub(super) async fn remove_namespace(client: &SetupClient, name: &str) -> Result<bool, CallError> {
+    // An apply that finds no Lease creates one without the annotation.
+    let is_own = |object: &serde_json::Value| {
+        let mut entries = object["metadata"]["managedFields"].as_array().into_iter().flatten();
+        object.pointer(LINE).is_some() || entries.any(|entry| entry["manager"] == "mainstay-bench")
+    };
+    client.remove(&format!("{NAMESPACES}/{name}"), is_own).await
 }

@@ -64,7 +64,7 @@ pub(crate) fn run(options: &ReportOptions) -> Result<ExitCode, String> {
     findings.lines().iter().for_each(|line| println!("{}", printable(line)));
     match (findings.violations.is_empty(), findings.unchecked.is_empty()) {
         (false, _) => Ok(THRESHOLD_MISSED.into()),
-        (true, false) => Err("--max-regression could not be checked in full".to_owned()),
+        (true, false) => Err("the thresholds could not be checked in full".to_owned()),
         (true, true) => Ok(ExitCode::SUCCESS),
     }
 }

@@ -3,6 +3,7 @@
 use super::bars::ratio_text;
 use super::html::{self, Cell, Judgement};
 use super::page::by_load;
+use super::reading::{Difference, Reading};
 use crate::compare::comparison::{Unit, distinct};
 use crate::compare::statistics::{ROUNDS_TO_JUDGE, Ratio};
 use crate::result::identity;
@@ -14,28 +15,52 @@ pub(crate) struct Figure {
     pub(crate) unit: Unit,
     pub(super) more_is_better: bool,
     pub(crate) read: fn(&SavedRun) -> Option<f64>,
+    /// The value with its uncertainty, for the figures that the gate checks.
+    reading: Option<fn(&SavedRun) -> Option<Reading>>,
 }
 
 const fn time(name: &'static str, read: fn(&SavedRun) -> Option<f64>) -> Figure {
-    Figure { name, unit: Unit::Microseconds, more_is_better: false, read }
+    Figure { name, unit: Unit::Microseconds, more_is_better: false, read, reading: None }
 }
 
 pub(crate) const P50: Figure =
     time("p50", |run| (run.operations > 0).then_some(run.latency.p50_us));
-pub(crate) const P99: Figure =
-    time("p99", |run| (run.operations > 0).then_some(run.latency.p99_us));
+pub(crate) const P99: Figure = Figure {
+    reading: Some(|run| {
+        let p99 = Reading::p99(
+            &run.latency,
+            run.operations,
+            run.failed(),
+            run.details.histogram.as_ref(),
+        )?;
+        Some(p99.over(run.details.timeline.iter().map(|point| point.p99_us)))
+    }),
+    ..time("p99", |run| (run.operations > 0).then_some(run.latency.p99_us))
+};
 pub(crate) const P999: Figure =
     time("p99.9", |run| (run.operations > 0).then_some(run.latency.p999_us));
 pub(crate) const MAX: Figure =
     time("max", |run| (run.operations > 0).then_some(run.latency.max_us));
-pub(crate) const CPU: Figure =
-    time("CPU per operation", |run| Some(run.details.costs.server.as_ref()?.cpu_us_per_operation));
+pub(crate) const CPU: Figure = Figure {
+    reading: Some(|run| Reading::cpu(&run.details.costs, run.operations)),
+    ..time("CPU per operation", |run| Some(run.details.costs.server.as_ref()?.cpu_us_per_operation))
+};
 pub(super) const THROUGHPUT: Figure = Figure {
     name: "throughput",
     unit: Unit::PerSecond,
     more_is_better: true,
     read: |run| Some(run.operations_per_second),
+    reading: Some(|run| {
+        let intervals = run.details.timeline.iter().map(|point| point.operations_per_second);
+        Some(Reading::of(run.operations_per_second).over(intervals))
+    }),
 };
+
+impl Figure {
+    pub(super) fn reading(&self, run: &SavedRun) -> Option<Reading> {
+        self.reading.map_or_else(|| (self.read)(run).map(Reading::of), |read| read(run))
+    }
+}
 
 const SHOWN: [Figure; 5] = [P50, P99, P999, THROUGHPUT, CPU];
 
@@ -48,8 +73,11 @@ pub(super) struct Pair<'a> {
 
 impl Pair<'_> {
     /// A figure in each round of the server, and of the baseline.
-    pub(super) fn values(&self, figure: &Figure) -> [Vec<f64>; 2] {
-        [&self.runs, &self.base].map(|runs| runs.iter().copied().filter_map(figure.read).collect())
+    pub(super) fn readings(
+        &self,
+        read: impl Fn(&SavedRun) -> Option<Reading>,
+    ) -> [Vec<Reading>; 2] {
+        [&self.runs, &self.base].map(|runs| runs.iter().copied().filter_map(&read).collect())
     }
 
     fn title(&self) -> String {
@@ -58,8 +86,8 @@ impl Pair<'_> {
 
     /// `None` if requests failed: a server would gain from failing its slowest ones.
     fn ratio(&self, figure: &Figure) -> Option<Ratio> {
-        let [values, base] = self.values(figure);
-        Ratio::of(&values, &base).filter(|_| !self.has_failures())
+        let difference = Difference::of(&self.readings(|run| figure.reading(run)))?;
+        (!self.has_failures()).then_some(difference.ratio)
     }
 
     fn has_failures(&self) -> bool {
@@ -75,7 +103,7 @@ impl Pair<'_> {
             text += "; measured on different machines";
         }
         if self.has_failures() {
-            text += "; not judged, because requests failed";
+            text += "; no ratios, because requests failed";
         }
         text
     }
@@ -95,7 +123,10 @@ pub(super) fn pairs(runs: &[SavedRun]) -> Vec<Result<Pair<'_>, String>> {
         };
         for (load, runs) in &loads {
             let [base, runs] = servers.map(|origin| {
-                runs.iter().copied().filter(|run| run.details.origin == *origin).collect::<Vec<_>>()
+                runs.iter()
+                    .copied()
+                    .filter(|run| run.details.origin == *origin && !run.interrupted)
+                    .collect::<Vec<_>>()
             });
             match (base.first(), runs.first()) {
                 (None, None) => {}

@@ -2,6 +2,7 @@
 
 use super::page::{distinct_labels, load_title};
 use crate::cluster::result::ClusterReport;
+use crate::compat::results::{infer_settings, mark_unrecorded};
 use crate::conditions::Record;
 use crate::limits;
 use crate::result::cost::ServerCost;
@@ -46,7 +47,8 @@ pub(super) fn read(paths: &[PathBuf], is_gate: bool) -> Result<Saved, String> {
             files.push(RunFile { name, names_servers, runs });
         }
     }
-    let runs = with_origins(files, is_gate);
+    let mut runs = with_origins(files, is_gate);
+    infer_settings(&mut runs);
     match (runs.is_empty(), clusters.is_empty()) {
         (false, true) => Ok(Saved::Runs(runs)),
         (true, false) => combine(clusters).map(|report| Saved::Cluster(Box::new(report))),
@@ -75,7 +77,10 @@ fn with_origins(files: Vec<RunFile>, is_gate: bool) -> Vec<SavedRun> {
                 run.details.label = format!("{name}: {server}");
             }
             let source = if is_source { name.clone() } else { server.clone() };
-            run.details.origin = Origin { source, server };
+            // A file of `report --json` is judged like the files that it combines.
+            if has_siblings || run.details.origin.is_unset() {
+                run.details.origin = Origin { source, server };
+            }
             all.push(run);
         }
     }
@@ -112,6 +117,9 @@ fn runs_of(document: &Value, name: &str) -> Result<Vec<SavedRun>, String> {
                 cpu_us_per_operation: number("cpu_us_per_operation"),
                 resident_bytes: number("resident_bytes"),
             });
+        }
+        if entry.get("figures").unwrap_or(entry).get("settings").is_none() {
+            mark_unrecorded(&mut run);
         }
         // Older versions did not count unsent requests as errors.
         if run.unsent > run.failed() {
@@ -167,7 +175,8 @@ fn combine(named: Vec<(impl std::fmt::Display, ClusterReport)>) -> Result<Cluste
 }
 
 /// The parameters in which the generators of one load may differ.
-const OF_A_GENERATOR: [&str; 12] = [
+const OF_A_GENERATOR: [&str; 13] = [
+    crate::compat::results::UNRECORDED,
     "clients",
     "connections",
     "threads",
@@ -233,6 +242,7 @@ pub(super) fn merge(runs: Vec<SavedRun>) -> Result<SavedRun, String> {
         all.operations += run.operations;
         all.operations_per_second += run.operations_per_second;
         all.unsent += run.unsent;
+        all.interrupted |= run.interrupted;
         for (kind, count) in run.errors {
             *all.errors.entry(kind).or_default() += count;
         }

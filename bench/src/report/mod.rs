@@ -13,5 +13,6 @@ pub(crate) mod output;
 pub(crate) mod page;
 pub(crate) mod plot;
 pub(crate) mod rates;
+mod reading;
 pub(crate) mod scale;
 mod thresholds;

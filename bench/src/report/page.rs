@@ -101,9 +101,9 @@ fn breakdown(run: &SavedRun) -> Vec<Vec<Cell>> {
             }));
             cells
         };
-    let endpoints = run.details.by_endpoint.0.iter();
+    let endpoints = run.details.by_endpoint.rows();
     let endpoints =
-        endpoints.map(|one| row(&one.endpoint, one.operations, Some(one.failed), one.latency));
+        endpoints.map(|(one, failed)| row(&one.endpoint, one.operations, failed, one.latency));
     let parts = run.parts.iter().filter(|(_, part)| part.latency != run.latency);
     endpoints
         .chain(parts.map(|(name, part)| row(name, part.requests, None, part.latency)))

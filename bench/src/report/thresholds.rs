@@ -2,11 +2,11 @@
 
 use super::differences::{self, CPU, Figure, P99, Pair, THROUGHPUT};
 use super::page::by_load;
+use super::reading::{Difference, Reading};
 use crate::cli::parse_duration;
-use crate::cluster::result::ClusterReport;
+use crate::cluster::result::{ClusterReport, Measurement, Outcome, RowResult, ServerResult};
+use crate::compare::comparison::distinct;
 use crate::result::identity;
-
-use crate::compare::statistics::{Ratio, Spread};
 use crate::result::saved::SavedRun;
 use clap::Args;
 use std::time::Duration;
@@ -41,8 +41,10 @@ const FIGURES: [Figure; 3] = [P99, THROUGHPUT, CPU];
 #[derive(Default)]
 pub(super) struct Findings {
     pub(super) violations: Vec<String>,
-    /// Why parts of `--max-regression` have no verdict.
+    /// Why some thresholds have no verdict.
     pub(super) unchecked: Vec<String>,
+    /// `--max-regression` as a fraction.
+    allowed: f64,
 }
 
 impl Findings {
@@ -51,29 +53,131 @@ impl Findings {
         missed.chain(self.unchecked.iter().map(|text| format!("NO VERDICT: {text}"))).collect()
     }
 
-    /// Compares the medians of a figure. `allowed` is a fraction.
-    fn compare(&mut self, pair: &Pair<'_>, figure: &Figure, allowed: f64) {
-        let subject = format!("{}, {}", pair.runs[0].details.label, pair.load);
-        let [values, base_values] = pair.values(figure);
-        let ratio = Ratio::of(&values, &base_values);
-        let (value, base) = match (Spread::of(values), Spread::of(base_values)) {
-            (Some(value), Some(base)) => (value, base),
-            (None, None) => return,
-            _ => {
-                return self
-                    .unchecked
-                    .push(format!("{subject}: {} is known on only one side", figure.name));
+    /// Judges the readings of a server and of its baseline. Without a figure, they are of failures.
+    fn compare(&mut self, subject: &str, figure: Option<&Figure>, readings: &[Vec<Reading>; 2]) {
+        let name = figure.map_or("the share of failed requests", |figure| figure.name);
+        let Some(Difference { ratio, base, is_beyond_noise }) = Difference::of(readings) else {
+            if readings.iter().any(|rounds| !rounds.is_empty()) {
+                self.unchecked
+                    .push(format!("{subject}: {name} is zero, or known on only one side"));
             }
+            return;
         };
-        let limit = base.median * if figure.more_is_better { 1.0 - allowed } else { 1.0 + allowed };
-        let Some(violation) = figure.violation(Some(value.median), limit) else { return };
-        match ratio.and_then(|ratio| ratio.is_beyond_noise()).unwrap_or(!value.overlaps(&base)) {
-            true => self.violations.push(format!("{subject}: {violation}")),
-            false => self.unchecked.push(format!(
-                "{subject}: {violation}, but that is within the noise; measure more rounds"
-            )),
+        let more_is_better = figure.is_some_and(|figure| figure.more_is_better);
+        let limit = base * if more_is_better { 1.0 - self.allowed } else { 1.0 + self.allowed };
+        let value = base * ratio.estimate;
+        let violation = match figure {
+            Some(figure) => figure.violation(Some(value), limit),
+            None => (value > limit)
+                .then(|| format!("{name} is {value:.1} %, and the threshold is {limit:.1} %")),
+        };
+        let Some(violation) = violation else { return };
+        match is_beyond_noise {
+        true => self.violations.push(format!("{subject}: {violation}")),
+        false => self.unchecked.push(format!(
+            "{subject}: {violation}, but that is within the noise; measure more rounds or longer"
+        )),
+    }
+    }
+
+    fn compare_runs(&mut self, pair: &Pair<'_>) {
+        let subject = format!("{}, {}", pair.runs[0].details.label, pair.load);
+        for figure in &FIGURES {
+            self.compare(&subject, Some(figure), &pair.readings(|run| figure.reading(run)));
+        }
+        self.compare(
+            &subject,
+            None,
+            &pair.readings(|run| Some(Reading::failures(run.operations, run.failed()))),
+        );
+        // The total hides a rare kind of request, and the writes beside watchers.
+        let parts = pair.base.iter().flat_map(|run| {
+            run.parts.iter().filter(|(name, part)| part.latency != run.latency && is_load(name))
+        });
+        for name in distinct(parts.map(|(name, _)| name)) {
+            let readings = pair.readings(|run| {
+                let part = run.parts.get(name)?;
+                Reading::p99(&part.latency, part.requests, 0, None)
+            });
+            self.compare(&format!("{subject}, {name}"), Some(&P99), &readings);
         }
     }
+
+    fn compare_clusters(&mut self, own: &ServerResult, base: &ServerResult) {
+        let name = &own.peer.name;
+        let is_measured = |one: &&Measurement| one.outcome() != Outcome::NotMeasured;
+        let common = base.measurements.iter().filter(is_measured).filter_map(|base| {
+            Some([own.measurements.iter().find(|own| own.nodes == base.nodes)?, base])
+        });
+        let searches =
+            own.search.as_ref().zip(base.search.as_ref()).filter(|(_, base)| base.max_nodes > 0);
+        // Near its limit, a search may miss a size that the other held, and still pass.
+        let common =
+            common.filter(|both| searches.is_none() || both.iter().all(|one| one.verdict.holds));
+        let earlier = self.unchecked.len();
+        match common.max_by_key(|[own, _]| own.nodes) {
+            Some(both) => self.compare_size(name, both),
+            None => {
+                self.unchecked.push(format!("{name} and its baseline measured no size in common"))
+            }
+        }
+        let Some((own, base)) = searches else { return };
+        // The largest sizes give the verdict where the latencies do not.
+        self.unchecked.truncate(earlier);
+        let short = shortfall(name, own.max_nodes, base.max_nodes as f64 * (1.0 - self.allowed));
+        match &own.lower_bound_because {
+            None => self.violations.extend(short),
+            Some(reason) => {
+                self.unchecked.extend(short.map(|text| format!("{text}, but {reason}")))
+            }
+        }
+    }
+
+    fn compare_size(&mut self, server: &str, both @ [own, base]: [&Measurement; 2]) {
+        let subject = format!("{server}, {} nodes", own.nodes);
+        if let Some(aborted) = own.aborted.as_ref().filter(|aborted| !aborted.by_server) {
+            return self.unchecked.push(format!("{subject}: {}", aborted.reason));
+        }
+        if base.verdict.holds && !own.verdict.holds {
+            self.violations.push(format!("{subject}: only the baseline held the SLOs"));
+        }
+        for RowResult { name, .. } in &base.rows {
+            let readings = |read: fn(&RowResult) -> Option<Reading>| {
+                both.map(|one| {
+                    one.rows.iter().filter(|row| row.name == *name).filter_map(read).collect()
+                })
+            };
+            let subject = format!("{subject}, {name}");
+            self.compare(
+                &subject,
+                Some(&P99),
+                &readings(|row| {
+                    Reading::p99(&row.latency, row.completed, row.failed, Some(&row.histogram))
+                }),
+            );
+            self.compare(
+                &subject,
+                None,
+                &readings(|row| Some(Reading::failures(row.completed, row.failed))),
+            );
+        }
+        self.compare(
+            &subject,
+            Some(&CPU),
+            &both.map(|one| Vec::from_iter(Reading::cpu(&one.costs, one.requests()))),
+        );
+    }
+}
+
+/// Whether a part of a run is a kind of request that its load consists of.
+fn is_load(part: &str) -> bool {
+    !["compact", crate::load::recorder::KEYS_MISSING].contains(&part)
+}
+
+fn shortfall(server: &str, nodes: u64, least: f64) -> Option<String> {
+    ((nodes as f64) < least).then(|| {
+        format!("{server} held the SLOs with {nodes} nodes, and the threshold is {least:.0}")
+    })
 }
 
 impl Figure {
@@ -86,6 +190,13 @@ impl Figure {
 }
 
 impl Thresholds {
+    fn findings(&self) -> Findings {
+        Findings {
+            allowed: f64::from(self.max_regression.unwrap_or(0)) / 100.0,
+            ..Findings::default()
+        }
+    }
+
     /// Fails if a threshold does not apply to these runs.
     pub(super) fn check_runs(&self, runs: &[SavedRun]) -> Result<Findings, String> {
         if self.min_nodes.is_some() {
@@ -114,8 +225,13 @@ impl Thresholds {
                 limited.chain(failed).for_each(|text| violated(&run.details.label, text));
             }
         }
-        let mut findings = Findings { violations, unchecked: Vec::new() };
-        let Some(percent) = self.max_regression else { return Ok(findings) };
+        let mut findings = Findings { violations, ..self.findings() };
+        for run in runs.iter().filter(|run| run.interrupted && *self != Self::default()) {
+            findings.unchecked.push(format!("{} was stopped before its end", run.name()));
+        }
+        if self.max_regression.is_none() {
+            return Ok(findings);
+        }
         let pairs = differences::pairs(runs);
         if !pairs.iter().any(Result::is_ok) {
             findings
@@ -124,9 +240,7 @@ impl Thresholds {
         }
         for pair in pairs {
             match pair {
-                Ok(pair) => FIGURES
-                    .iter()
-                    .for_each(|figure| findings.compare(&pair, figure, f64::from(percent) / 100.0)),
+                Ok(pair) => findings.compare_runs(&pair),
                 Err(reason) => findings.unchecked.push(reason),
             }
         }
@@ -140,33 +254,26 @@ impl Thresholds {
                 "results of `cluster` take only --min-nodes and --max-regression".to_owned()
             );
         }
-        let held: Vec<u64> = report
-            .servers
-            .iter()
-            .map(|server| server.largest_holding().map_or(0, |one| one.nodes))
-            .collect();
-        if self.max_regression.is_some() && held.len() < 2 {
-            return Err("--max-regression needs two servers or files".to_owned());
-        }
-        let mut findings = Findings::default();
-        let mut least = vec![self.min_nodes.unwrap_or(0) as f64; held.len()];
-        if let Some(percent) = self.max_regression {
-            let origins: Vec<_> = report.servers.iter().map(|server| &server.origin).collect();
+        let (servers, mut findings) = (&report.servers, self.findings());
+        if self.max_regression.is_some() {
+            if servers.len() < 2 {
+                return Err("--max-regression needs two servers or files".to_owned());
+            }
+            let origins: Vec<_> = servers.iter().map(|server| &server.origin).collect();
             for pair in identity::pairs(&origins) {
                 match pair {
-                    Ok([base, own]) => {
-                        least[own] =
-                            least[own].max(held[base] as f64 * (1.0 - f64::from(percent) / 100.0))
-                    }
+                    Ok([base, own]) => findings.compare_clusters(&servers[own], &servers[base]),
                     Err(reason) => findings.unchecked.push(reason),
                 }
             }
         }
-        for ((server, nodes), least) in report.servers.iter().zip(held).zip(least) {
-            let name = &server.peer.name;
-            findings.violations.extend(((nodes as f64) < least).then(|| {
-                format!("{name} held the SLOs with {nodes} nodes, and the threshold is {least:.0}")
-            }));
+        for server in servers {
+            let held = server.largest_holding().map_or(0, |one| one.nodes);
+            findings.violations.extend(shortfall(
+                &server.peer.name,
+                held,
+                self.min_nodes.unwrap_or(0) as f64,
+            ));
         }
         Ok(findings)
     }

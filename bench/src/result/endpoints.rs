@@ -3,8 +3,10 @@
 use super::figures::Latencies;
 use super::histogram::SavedHistogram;
 use super::summary::{grouped, microseconds};
+use crate::compare::comparison::distinct;
 use crate::load::recorder::Metrics;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// An endpoint is called slow if it takes this many times as long as the fastest, and longer by
 /// [`SLOW_MARGIN_US`]. A follower's second round trip stays below that.
@@ -19,9 +21,25 @@ pub(crate) struct EndpointResult {
     pub(crate) failed: u64,
     pub(crate) latency: Latencies,
     pub(crate) histogram: SavedHistogram,
+    /// The requests that are not operations, by kind. Their failures are among `failed`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    parts: BTreeMap<String, Self>,
 }
 
-/// The endpoints that got load; empty if a run had only one.
+impl EndpointResult {
+    fn add(&mut self, histogram: &SavedHistogram) {
+        self.histogram.add(histogram);
+        (self.operations, self.latency) = (self.histogram.0.len(), self.histogram.latencies());
+    }
+
+    fn add_part(&mut self, name: &str, histogram: &SavedHistogram) {
+        let part = self.parts.entry(name.to_owned()).or_default();
+        part.endpoint = format!("{}, {name}", self.endpoint);
+        part.add(histogram);
+    }
+}
+
+/// The endpoints of a run; empty if it had only one.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct ByEndpoint(pub(crate) Vec<EndpointResult>);
 
@@ -33,31 +51,50 @@ impl ByEndpoint {
     }
 
     pub(crate) fn record(&mut self, endpoint: &str, metrics: &Metrics) {
-        self.add(endpoint, &SavedHistogram(metrics.latencies.clone()), metrics.error_count());
+        let own =
+            self.add(endpoint, &SavedHistogram(metrics.latencies.clone()), metrics.error_count());
+        for (name, latencies) in &metrics.parts {
+            own.add_part(name, &SavedHistogram(latencies.clone()));
+        }
     }
 
     /// Adds the results of a concurrent load generator.
     pub(crate) fn merge(&mut self, other: &Self) {
-        other.0.iter().for_each(|one| self.add(&one.endpoint, &one.histogram, one.failed));
+        for one in &other.0 {
+            let own = self.add(&one.endpoint, &one.histogram, one.failed);
+            one.parts.iter().for_each(|(name, part)| own.add_part(name, &part.histogram));
+        }
     }
 
-    pub(crate) fn add(&mut self, endpoint: &str, histogram: &SavedHistogram, failed: u64) {
+    pub(crate) fn add(
+        &mut self,
+        endpoint: &str,
+        histogram: &SavedHistogram,
+        failed: u64,
+    ) -> &mut EndpointResult {
         let index = self.0.iter().position(|one| one.endpoint == endpoint).unwrap_or_else(|| {
             self.0.push(EndpointResult { endpoint: endpoint.to_owned(), ..Default::default() });
             self.0.len() - 1
         });
         let own = &mut self.0[index];
-        own.histogram.add(histogram);
+        own.add(histogram);
         own.failed = own.failed.saturating_add(failed);
-        (own.operations, own.latency) = (own.histogram.0.len(), own.histogram.latencies());
+        own
     }
 
-    /// One line for each endpoint.
+    /// Each endpoint with its failures, followed by its parts.
+    pub(crate) fn rows(&self) -> impl Iterator<Item = (&EndpointResult, Option<u64>)> {
+        self.0.iter().flat_map(|one| {
+            [(one, Some(one.failed))].into_iter().chain(one.parts.values().map(|part| (part, None)))
+        })
+    }
+
+    /// One line for each row.
     pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
-        self.0.iter().map(|EndpointResult { endpoint, operations, failed, latency, .. }| {
-            let [completed, failed] = [operations, failed].map(|count| grouped(*count as f64, 0));
+        self.rows().map(|(EndpointResult { endpoint, operations, latency, .. }, failed)| {
             let [p50, p99, p999, max] = latency.headline().map(microseconds);
-            let counts = format!("{endpoint}: {completed} completed, {failed} failed");
+            let mut counts = format!("{endpoint}: {} completed", grouped(*operations as f64, 0));
+            counts.extend(failed.map(|count| format!(", {} failed", grouped(count as f64, 0))));
             match operations {
                 0 => counts,
                 _ => format!("{counts}, p50 {p50}  p99 {p99}  p99.9 {p999}  max {max}"),
@@ -65,11 +102,29 @@ impl ByEndpoint {
         })
     }
 
-    /// Names the endpoints that did much worse than another.
+    /// Names the endpoints that were not measured, or did much worse than another.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let working = || self.0.iter().filter(|one| one.operations > 0);
+        let mut warnings = Self::warnings_among(&Vec::from_iter(&self.0));
+        for name in distinct(self.0.iter().flat_map(|one| one.parts.keys())) {
+            let parts: Vec<_> = self.0.iter().filter_map(|one| one.parts.get(name)).collect();
+            warnings.extend(Self::warnings_among(&parts));
+            let idle =
+                self.0.iter().filter(|one| one.operations > 0 && !one.parts.contains_key(name));
+            warnings.extend(idle.map(|one| format!("{} completed no {name}", one.endpoint)));
+        }
+        warnings
+    }
+
+    fn warnings_among(all: &[&EndpointResult]) -> Vec<String> {
+        let working = || all.iter().filter(|one| one.operations > 0);
         let warning = |one: &EndpointResult| {
             let endpoint = &one.endpoint;
+            if one.operations == 0 && one.failed == 0 {
+                return Some(format!(
+                    "{endpoint} got no operations: use a client, or a stream of watchers, \
+                     for each endpoint"
+                ));
+            }
             let slower = |name: &str, read: fn(&Latencies) -> f64| {
                 let best = working().map(|other| read(&other.latency)).reduce(f64::min)?;
                 let own = read(&one.latency);
@@ -92,6 +147,6 @@ impl ByEndpoint {
                 },
             )
         };
-        self.0.iter().filter_map(warning).collect()
+        all.iter().copied().filter_map(warning).collect()
     }
 }

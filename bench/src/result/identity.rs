@@ -2,7 +2,7 @@
 
 use super::saved::SavedRun;
 use crate::compare::comparison::distinct;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -33,11 +33,17 @@ pub(crate) fn differing<'a>(one: &'a Settings, other: &'a Settings) -> Vec<&'a s
 }
 
 /// Whose results these are.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 pub(crate) struct Origin {
     /// The file, or the label that the files of several rounds share.
     pub(crate) source: String,
     pub(crate) server: String,
+}
+
+impl Origin {
+    pub(crate) fn is_unset(&self) -> bool {
+        self.source.is_empty()
+    }
 }
 
 /// Pairs the indices of distinct origins, the baseline first. Within one source, that is the first

@@ -51,11 +51,13 @@ impl PerfData {
 
     /// Adds the latency and the failures at each endpoint.
     pub(crate) fn endpoints(&mut self, labels: &Labels, endpoints: &ByEndpoint) {
-        for one in &endpoints.0 {
+        for (one, failed) in endpoints.rows() {
             let mut labels = labels.clone();
             labels.insert("Endpoint", one.endpoint.clone());
             self.latency(&labels, "endpoint_latency", &one.latency, one.operations);
-            self.value(&labels, "endpoint_failed", one.failed as f64, "count");
+            if let Some(failed) = failed {
+                self.value(&labels, "endpoint_failed", failed as f64, "count");
+            }
         }
     }
 

@@ -52,7 +52,7 @@ pub(crate) struct Details {
     /// The run's name in reports.
     pub(crate) label: String,
     /// Set by whoever reads or combines results.
-    #[serde(skip)]
+    #[serde(default, skip_serializing_if = "Origin::is_unset")]
     pub(crate) origin: Origin,
     /// From `--version` of a started server, or `/version` of a running one.
     pub(crate) server_version: Option<String>,
@@ -121,6 +121,8 @@ pub(crate) struct SavedRun {
     pub(crate) parts: BTreeMap<String, Part>,
     pub(crate) errors: BTreeMap<String, u64>,
     pub(crate) unsent: u64,
+    #[serde(default)]
+    pub(crate) interrupted: bool,
     #[serde(flatten)]
     pub(crate) details: Details,
 }
@@ -134,9 +136,9 @@ impl SavedRun {
         self
     }
 
-    /// Whether a member was restarted, which breaks the requests that it has in flight.
+    /// Whether all failures are those of a restart, which breaks the requests in flight.
     pub(crate) fn expects_failures(&self) -> bool {
-        self.details.phase.as_ref().is_some_and(|phase| phase.name.restarts())
+        self.details.phase.as_ref().is_some_and(|phase| phase.recovered == Some(true))
     }
 
     /// The label, and the phase if there is one.
@@ -168,6 +170,7 @@ impl RunResult {
             curve: figures.curve.clone(),
             errors: figures.errors.clone(),
             unsent: figures.unsent,
+            interrupted: figures.interrupted,
             details: self.details.clone(),
         }
     }

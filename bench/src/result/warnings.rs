@@ -48,6 +48,12 @@ pub(crate) fn warnings(figures: &Figures) -> Vec<String> {
             microseconds(slowest)
         ));
     }
+    if let Some(reads) = figures.parts.get(crate::load::recorder::KEYS_MISSING) {
+        warnings.push(format!(
+            "{} reads did not find all their keys, which makes them cheaper; --no-prepare needs the \
+             keys of a run with --keep-data and the same --key-space and --key-size",
+grouped(reads.requests as f64, 0)));
+    }
     if figures.interrupted {
         warnings.push("the run was stopped before its end".to_owned());
     }

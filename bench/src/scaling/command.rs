@@ -114,8 +114,9 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
                 job.plan.connections -= job.plan.connections % serving;
                 job.plan.clients -= job.plan.clients % job.plan.connections.min(job.plan.clients);
             }
-            let threads =
+            let (threads, logs) =
                 instructions::per_operation(&peer, &job, options.operations, &options.dir)?;
+            load.logs.insert(format!("--instructions {executors}"), logs);
             load.instructions.push(instructions::Count::new(executors, threads));
         }
         report.loads.push(load);
@@ -163,6 +164,10 @@ fn measure_steps(
             let warnings = crate::report::page::warnings(&one.result.saved());
             load.warnings
                 .extend(warnings.iter().map(|warning| format!("--cores {count}, {warning}")));
+            load.logs.insert(
+                format!("--cores {count}, round {}", round + 1),
+                one.result.details.logs.clone(),
+            );
             measured.push(one);
         }
     }

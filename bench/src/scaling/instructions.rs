@@ -3,7 +3,7 @@
 
 use crate::compare::machine::shell_words;
 use crate::compare::peer::{Peer, find};
-use crate::compare::server::ScratchDirectory;
+use crate::compare::server::{Logs, ScratchDirectory};
 use crate::compare::subject::Subject;
 use crate::limits;
 use crate::load::job::Job;
@@ -66,24 +66,24 @@ pub(super) fn per_operation(
     job: &Job,
     operations: u64,
     parent: &Path,
-) -> Result<Vec<Thread>, String> {
-    let (baseline, few) = count(peer, job, 1, parent)?;
-    let (loaded, many) = count(peer, job, operations + 1, parent)?;
+) -> Result<(Vec<Thread>, Logs), String> {
+    let (baseline, few, _) = count(peer, job, 1, parent)?;
+    let (loaded, many, logs) = count(peer, job, operations + 1, parent)?;
     let own = |(name, thread): (&String, &Thread)| {
         let baseline = baseline.get(name).map_or(0.0, |thread| thread.instructions);
         let added = (thread.instructions - baseline).max(0.0);
         Thread { instructions: added / many.saturating_sub(few).max(1) as f64, ..*thread }
     };
-    Ok(loaded.iter().map(own).collect())
+    Ok((loaded.iter().map(own).collect(), logs))
 }
 
-/// Returns the instructions of each thread, and the completed operations.
+/// Returns the instructions of each thread, the completed operations, and the logs.
 fn count(
     peer: &Peer,
     job: &Job,
     total: u64,
     parent: &Path,
-) -> Result<(BTreeMap<String, Thread>, u64), String> {
+) -> Result<(BTreeMap<String, Thread>, u64, Logs), String> {
     let valgrind = find(Path::new("valgrind")).ok_or("--instructions needs valgrind in PATH")?;
     let directory = ScratchDirectory::create(parent, "callgrind")?;
     let (script, counts) = (directory.path().join("server"), directory.path().join("counts"));
@@ -119,6 +119,7 @@ fn count(
     if let Some((kind, count)) = finished.measures.errors.iter().next() {
         return Err(format!("requests failed under callgrind: {count} x {kind}"));
     }
+    let logs = subject.logs();
     subject.stop();
     let mut threads = BTreeMap::new();
     for entry in std::fs::read_dir(directory.path()).map_err(failed)? {
@@ -130,7 +131,7 @@ fn count(
     if threads.is_empty() {
         return Err("callgrind wrote no counts: the server did not stop in time".to_owned());
     }
-    Ok((threads, finished.measures.operations()))
+    Ok((threads, finished.measures.operations(), logs))
 }
 
 fn summary(profile: &str) -> Option<Thread> {

@@ -3,11 +3,13 @@
 use super::instructions::Count;
 use crate::compare::comparison::{PeerInfo, Unit};
 use crate::compare::machine::MachineInfo;
+use crate::compare::server::Logs;
 use crate::compare::statistics::Spread;
 use crate::report::html::{self, Cell};
 use crate::report::plot::{Axis, Plot, Series};
 use crate::result::summary::{grouped, printable};
 use serde::Serialize;
+use std::collections::BTreeMap;
 
 const STEP_COLUMNS: [&str; 7] =
     ["Executors", "Throughput", "Speedup", "CPU per operation", "Busiest thread", "p99", "Failed"];
@@ -36,6 +38,8 @@ pub(super) struct LoadResult {
     pub(super) steps: Vec<Step>,
     pub(super) instructions: Vec<Count>,
     pub(super) warnings: Vec<String>,
+    /// By run.
+    pub(super) logs: BTreeMap<String, Logs>,
 }
 
 /// All rounds with one number of executors.

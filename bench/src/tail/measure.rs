@@ -11,7 +11,7 @@ use crate::compare::peer::Peer;
 use crate::compare::settle::settle;
 use crate::compare::testbed::{Testbed, probed_directory};
 use crate::load::etcd_client::EtcdClient;
-use crate::load::job::Job;
+use crate::load::job::{Driver, Job};
 use crate::load::recorder::{Metrics, UNSENT};
 use crate::load::run::{self, End, Finished, Observer};
 use crate::load::runtime::block_on;
@@ -29,6 +29,9 @@ use std::sync::mpsc;
 use std::time::{Duration, Instant, SystemTime};
 
 const DEFAULT_RATE: f64 = 500.0;
+/// Clients get this long to reconnect to a restarted member. The phase then lasts at least as long
+/// again, to show that requests succeed.
+const RECOVERY: Duration = Duration::from_secs(1);
 
 /// The validated options of the scenario.
 pub(crate) struct Scenario {
@@ -42,6 +45,8 @@ pub(crate) struct Scenario {
 struct Ended {
     phase: Phase,
     work: Work,
+    /// For a restart: requests that are due later must succeed.
+    excused_until: Option<Instant>,
     began_at: SystemTime,
     length: Duration,
     window: EndedWindow,
@@ -77,7 +82,11 @@ impl Scenario {
             return Err("--duration of a phase must be from 100ms to 24h".to_owned());
         }
         for job in jobs {
-            if job.plan.kind.measures_events() || job.compact_every.is_some() || !job.plan.prepare {
+            let uses_keys = !matches!(&job.driver, Driver::EtcdMix(mix) if !mix.uses_keys());
+            if job.plan.kind.measures_events()
+                || job.compact_every.is_some()
+                || (uses_keys && !job.plan.prepare)
+            {
                 return Err(
                     "--scenario takes neither the workload watch, --compact-every nor --no-prepare"
                         .to_owned(),
@@ -96,29 +105,36 @@ impl Scenario {
         Ok(Self { phases, fill_keys: options.fill_keys, length: options.duration })
     }
 
-    /// Returns a result for each phase. The last one has the servers' logs.
+    /// Fills `results` with the phases that end, also if a later one fails. The last has the logs.
     pub(crate) fn measure(
         &self,
         testbed: &Testbed,
         peer: &Peer,
         job: &Job,
-    ) -> Result<Vec<RunResult>, String> {
+        results: &mut Vec<RunResult>,
+    ) -> Result<(), String> {
         let mut scratch = testbed.directory("probe")?;
         let path = probed_directory(&mut scratch, &testbed.conditions)?.join("probe");
         let file =
             File::create_new(&path).map_err(|error| format!("{}: {error}", path.display()))?;
         let mut fleet = Fleet::start_on(testbed, peer, "tail", testbed.members)?;
         fleet.impose_conditions(&peer.name)?;
-        let results = self.before_and_after_filling(&mut fleet, job, &file);
-        interrupt::check()?;
-        let mut results = results
-            .map_err(|error| format!("{}: {error}; its log:\n{}", peer.name, fleet.log_end()))?;
-        for RunResult { figures, details } in &mut results {
+        let outcome = self.before_and_after_filling(&mut fleet, job, &file, results);
+        for RunResult { figures, details } in results.iter_mut() {
             details.label.clone_from(&peer.name);
             details.floor_us = testbed.record().floor.latency_us(has_writes(figures));
         }
-        results.last_mut().expect("there is a phase").details.logs = fleet.logs();
-        Ok(results)
+        if let Some(last) = results.last_mut() {
+            last.details.logs = fleet.logs();
+            last.details.warnings.extend(
+                outcome
+                    .as_ref()
+                    .err()
+                    .map(|error| format!("the scenario ended after this phase: {error}")),
+            );
+        }
+        interrupt::check()?;
+        outcome.map_err(|error| format!("{}: {error}; its log:\n{}", peer.name, fleet.log_end()))
     }
 
     fn before_and_after_filling(
@@ -126,20 +142,20 @@ impl Scenario {
         fleet: &mut Fleet,
         job: &Job,
         probed: &File,
-    ) -> Result<Vec<RunResult>, String> {
+        results: &mut Vec<RunResult>,
+    ) -> Result<(), String> {
         let (before, after) =
             self.phases.split_at(usize::from(self.phases[0] == Phase::NewDirectory));
-        let mut results = Vec::new();
         if !before.is_empty() {
-            results = self.under_load(fleet, job, probed, before)?;
+            self.under_load(fleet, job, probed, before, results)?;
         }
         if !after.is_empty() {
             let members = EtcdClient::for_each(&fleet.endpoints()?, limits::PHASE_REQUEST_TIMEOUT);
             supervised(fleet, phase::fill(&members, self.fill_keys))?
                 .map_err(|error| format!("cannot fill it: {error}"))?;
-            results.extend(self.under_load(fleet, job, probed, after)?);
+            self.under_load(fleet, job, probed, after, results)?;
         }
-        Ok(results)
+        Ok(())
     }
 
     /// Runs `phases` while one load goes on. Servers are restarted on this thread, with which they end.
@@ -149,15 +165,17 @@ impl Scenario {
         job: &Job,
         probed: &File,
         phases: &[Phase],
-    ) -> Result<Vec<RunResult>, String> {
-        let unsettled = block_on(settle(&fleet.processes()))?;
+        results: &mut Vec<RunResult>,
+    ) -> Result<(), String> {
+        let mut unsettled = block_on(settle(&fleet.processes()))?;
         let probes = &Probes::new(Trace::new(self.length));
         let mut job = Job { listener: Some(probes.trace.clone()), fails_over: true, ..job.clone() };
         job.plan.endpoints = fleet.endpoints()?;
         let mut endless = job.clone();
         endless.plan.end = End::After(limits::DURATION_MAX);
         let (began, warmed_up) = mpsc::channel();
-        let ended = std::thread::scope(|scope| {
+        let mut ended = Vec::new();
+        let outcome = std::thread::scope(|scope| {
             let stop = StopGuard(probes);
             let load =
                 scope.spawn(move || run::run_job(&endless, &mut LoadControl { began, probes }));
@@ -165,18 +183,21 @@ impl Scenario {
             scope.spawn(|| probes.watch_timer());
             scope.spawn(|| probes.watch_costs());
             let warmed_up = warmed_up.recv().map_err(|_| "the load did not begin".to_owned());
-            let ended = warmed_up.and_then(|()| self.run_phases(fleet, &job, probes, phases));
+            let outcome =
+                warmed_up.and_then(|()| self.run_phases(fleet, &job, probes, phases, &mut ended));
             drop(stop);
             load.join().map_err(|_| "the load panicked")?.map_err(|error| error.to_string())?;
             disk.join()
                 .map_err(|_| "the disk probe panicked")?
                 .map_err(|error| format!("the disk probe: {error}"))?;
-            ended
-        })?;
-        let spans = ended.into_iter().zip(probes.trace.take());
-        let mut results: Vec<_> = spans.map(|(ended, span)| ended.result(&job, span)).collect();
-        results[0].details.warnings.extend(unsettled);
-        Ok(results)
+            outcome
+        });
+        for (ended, span) in ended.into_iter().zip(probes.trace.take()) {
+            let mut result = ended.result(&job, span);
+            result.details.warnings.extend(unsettled.take());
+            results.push(result);
+        }
+        outcome
     }
 
     fn run_phases(
@@ -185,8 +206,9 @@ impl Scenario {
         job: &Job,
         probes: &Probes,
         phases: &[Phase],
-    ) -> Result<Vec<Ended>, String> {
-        let (mut start, mut ended) = (probes.trace.mark(), Vec::new());
+        ended: &mut Vec<Ended>,
+    ) -> Result<(), String> {
+        let mut start = probes.trace.mark();
         *probes.meter() = Meter::new(fleet.processes());
         let loader_cpu = || proc::own_threads_cpu_time(run::THREAD_PREFIX);
         for &phase in phases {
@@ -204,17 +226,25 @@ impl Scenario {
                 Phase::FollowerRestart => Ok(restart(fleet, probes, 1)?),
                 Phase::LeaderRestart => Ok(restart(fleet, probes, 0)?),
             };
-            wait_until(fleet, end)?;
+            let excused_until = phase.restarts().then(|| Instant::now() + RECOVERY);
+            wait_until(fleet, excused_until.map_or(end, |until| end.max(until + RECOVERY)))?;
             let next = probes.trace.mark();
             let window =
                 std::mem::replace(&mut *probes.meter(), Meter::new(fleet.processes())).costs.end();
             let loader_cpu = loader_cpu().saturating_sub(cpu_before);
-            ended.push(Ended { phase, work, began_at, length: next - start, window, loader_cpu });
+            ended.push(Ended {
+                phase,
+                work,
+                excused_until,
+                began_at,
+                length: next - start,
+                window,
+                loader_cpu,
+            });
             start = next;
         }
         // After this, every request of the last phase has been sent, or counts as unsent.
-        wait_until(fleet, start + limits::LATE_SEND_GRACE)?;
-        Ok(ended)
+        wait_until(fleet, start + limits::LATE_SEND_GRACE)
     }
 }
 
@@ -264,6 +294,7 @@ impl Ended {
             measures.failure(&format!("{}: {error}", self.phase));
             "failed".to_owned()
         });
+        let recovered = self.excused_until.map(|until| span.last_failure <= Some(until));
         let finished = Finished {
             began_at: self.began_at,
             window: self.length,
@@ -284,13 +315,16 @@ impl Ended {
             ]
             .concat(),
             settings: job.settings(),
-            phase: Some(PhaseDetails { name: self.phase, work, samples }),
+            phase: Some(PhaseDetails { name: self.phase, work, recovered, samples }),
             histogram: Some(SavedHistogram(finished.measures.latencies)),
             by_endpoint,
             costs,
             timeline,
             ..Details::default()
         };
+        if recovered == Some(false) {
+            details.warnings.push("requests still failed after the member was back".to_owned());
+        }
         details.settings.insert("phase".to_owned(), json!(self.phase));
         RunResult { figures, details }
     }

@@ -22,6 +22,9 @@ pub(crate) struct PhaseDetails {
     pub(crate) name: Phase,
     /// What was done beside the load, in words.
     pub(super) work: String,
+    /// For a restart: whether the failures ended once the member was back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) recovered: Option<bool>,
     /// One for each point of the run's timeline.
     pub(super) samples: Vec<Sample>,
 }
@@ -58,6 +61,8 @@ pub(super) struct Span {
     slice_length: Duration,
     slices: Vec<Slice>,
     pub(super) by_endpoint: BTreeMap<String, Metrics>,
+    /// When the last failed request was due.
+    pub(super) last_failure: Option<Instant>,
 }
 
 impl Span {
@@ -131,6 +136,7 @@ impl Trace {
             slice_length: self.slice_length,
             slices: Vec::new(),
             by_endpoint: BTreeMap::new(),
+            last_failure: None,
         });
         start
     }
@@ -169,6 +175,7 @@ impl Listener for Trace {
                 }
                 Err(kind) => {
                     metrics.failure(kind);
+                    span.last_failure = span.last_failure.max(Some(due));
                     span.slice(due).failed += 1;
                 }
             }

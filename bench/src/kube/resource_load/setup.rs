@@ -4,7 +4,7 @@ use super::file::type_of;
 use super::load::{Naming, ObjectSet, ResourceLoad};
 use crate::claim::objects::{ObjectScope, setup_in_use};
 use crate::claim::{Area, Claim, Intent};
-use crate::kube::cleanup::{SetupClient, is_ours};
+use crate::kube::cleanup::SetupClient;
 use crate::kube::client::tolerate;
 use crate::kube::discovery::{self, Resource};
 use crate::kube::objects::{self, LEASE_NAMESPACE, LEASES};
@@ -147,8 +147,7 @@ impl ResourceLoad {
             let Some(resource) = resource.filter(is_unused) else { continue };
             let name = object["metadata"]["name"].as_str().unwrap_or_default();
             let path = format!("{}/{name}", resource.collection(&scope.namespace));
-            if setup_client.get(&path).await?.is_some_and(|found| is_ours(&found)) {
-                setup_client.delete_all([path.clone()].into_iter()).await?;
+            if setup_client.remove(&path, |_| false).await? {
                 // A definition that is still terminating would fail the next run.
                 within(setup_client.timeout, async {
                     while setup_client.get(&path).await?.is_some() {

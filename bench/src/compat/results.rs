@@ -1,0 +1,58 @@
+//! Results of releases that did not save `settings`. Their command lines stand in for those.
+
+use crate::load::job::Variation;
+use crate::result::identity::{differing, fields, of_run};
+use crate::result::saved::SavedRun;
+use serde_json::{Value, json};
+
+/// The only setting of such a run, until a newer run of the same load supplies the real ones.
+pub(crate) const UNRECORDED: &str = "unrecorded_flags";
+
+/// The flags of a run that those releases had, but did not record in `asked`.
+fn flags(run: &SavedRun) -> Value {
+    let command = run.details.machine.as_ref().map_or("", |machine| &machine.command);
+    let mut words = command.split([' ', '=', '\'']).filter(|word| !word.is_empty());
+    let mut flags = std::collections::BTreeSet::new();
+    while let Some(word) = words.next() {
+        flags.insert(match word {
+            "--serializable" | "--no-prepare" => word.to_owned(),
+            "--seed"
+            | "--compact-every"
+            | "--request-timeout"
+            | "--watchers-per-stream"
+            | "--speed"
+            | "--identity" => {
+                format!("{word} {}", words.next().unwrap_or_default())
+            }
+            _ => continue,
+        });
+    }
+    json!(flags)
+}
+
+pub(crate) fn mark_unrecorded(run: &mut SavedRun) {
+    run.details.settings = [(UNRECORDED.to_owned(), flags(run))].into();
+}
+
+/// Gives each marked run the settings of a newer run with the same parameters and flags.
+pub(crate) fn infer_settings(runs: &mut [SavedRun]) {
+    let (old, new): (Vec<_>, Vec<_>) =
+        runs.iter_mut().partition(|run| run.details.settings.contains_key(UNRECORDED));
+    let later_options = fields(&Variation::default());
+    for old in old {
+        let is_alike = |new: &SavedRun| {
+            let settings = &new.details.settings;
+            let is_unknown = |name: &&str| {
+                *name == UNRECORDED
+                    || (settings.contains_key(*name) && !later_options.contains_key(*name))
+            };
+            let are_defaults = settings.is_empty() && flags(old) == json!([]);
+            new.details.phase.is_none()
+                && (are_defaults || flags(old) == flags(new))
+                && differing(&of_run(old), &of_run(new)).iter().all(is_unknown)
+        };
+        if let Some(new) = new.iter().find(|new| is_alike(new)) {
+            old.details.settings.clone_from(&new.details.settings);
+        }
+    }
+}
