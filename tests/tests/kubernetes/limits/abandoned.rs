@@ -64,7 +64,7 @@ fn a_write_that_waits_for_a_webhook_ends_with_its_request() {
 
 /// On an external etcd, a pod is marked and removed in two writes.
 #[test]
-fn a_collection_that_times_out_has_no_half_deleted_object() {
+fn a_collection_whose_deletion_fails_has_no_half_deleted_object() {
     const PODS: &str = "/api/v1/namespaces/default/pods";
     let directory = Directory::new();
     let store = Mainstay::store(directory.path(), &[]);
@@ -73,21 +73,22 @@ fn a_collection_that_times_out_has_no_half_deleted_object() {
     client
         .create("/api/v1/namespaces/default/serviceaccounts", &json!({"metadata": {"name": "a"}}));
     let spec = json!({"serviceAccountName": "a", "containers": [{"name": "a", "image": "a"}]});
-    for number in 0..400 {
+    for number in 0..100 {
         client.create(PODS, &json!({"metadata": {"name": format!("a{number}")}, "spec": spec}));
     }
-    let timeouts_ms = (0..16).map(|power| 1 << power);
-    let mut statuses = timeouts_ms.map(|ms| {
-        let status = server
-            .api
-            .connect()
-            .patiently()
-            .ask("DELETE", &format!("{PODS}?timeout={ms}ms"), "", None)
-            .status;
-        wait_for("no pod is terminating", || {
-            !client.get(PODS).text().contains("deletionTimestamp")
-        });
-        status
+    let policies = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
+    let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["DELETE"], "resources": ["pods"]});
+    let policy = json!({"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "oldObject.metadata.name != 'a99'"}]});
+    client.create(policies, &json!({"metadata": {"name": "a"}, "spec": policy}));
+    let binding = json!({"policyName": "a", "validationActions": ["Deny"]});
+    client.create(
+        &policies.replace("ies", "ybindings"),
+        &json!({"metadata": {"name": "a"}, "spec": binding}),
+    );
+    wait_for("the policy applies", || {
+        client.ask("DELETE", &format!("{PODS}/a99?dryRun=All"), "", None).status == 422
     });
-    assert!(statuses.any(|status| status == 200));
+    assert_eq!(client.ask("DELETE", PODS, "", None).status, 422);
+    // The denied pod is the last one, so all other deletions had begun.
+    assert_eq!(client.get(PODS).json()["items"].as_array().unwrap().len(), 1);
 }

@@ -10,7 +10,7 @@ use super::{
     BUDGET_BYTES, MAPS, TABLE, THINGS, any_fields, config_map, define, definition_of_things,
     metric, peak_bytes, start_with_tenants, thing,
 };
-use crate::support::{MERGE, patch, read_events};
+use crate::support::{MERGE, Server, patch, read_events};
 
 const PODS: &str = "/api/v1/namespaces/default/pods";
 
@@ -147,32 +147,16 @@ fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
 }
 
 #[test]
-fn concurrent_deletions_return_their_values_or_change_nothing() {
-    let server = start_with_tenants();
+fn a_deletion_at_the_gateway_returns_its_values_beyond_the_limit_of_a_request() {
+    let server = Server::start(&["--cores=1", "--max-held-bytes=16777216"]);
     let (address, value) = (&server.process.etcd, base64(&"x".repeat(1_000_000)));
-    let call =
-        |method, body: Value| http::post(address, &format!("/v3/kv/{method}"), &body.to_string());
-    for number in 0..160 {
-        let body = format!(
-            r#"{{"key": "{}", "value": "{value}"}}"#,
-            base64(&format!("{}-{number}", number % 4))
-        );
+    for number in 0..30 {
+        let body = format!(r#"{{"key": "{}", "value": "{value}"}}"#, base64(&format!("a{number}")));
         assert_eq!(http::post(address, "/v3/kv/put", &body).status, 200);
     }
-    let delete = |prefix| {
-        let (key, end) = (base64(&format!("{prefix}-")), base64(&format!("{prefix}.")));
-        let deleted = call("deleterange", json!({"key": key, "range_end": end, "prev_kv": true}));
-        let left = call("range", json!({"key": key, "range_end": end, "count_only": true})).body;
-        assert!(
-            (deleted.body.len() > 40 * value.len()) != left.contains(r#""count":"40""#),
-            "{:.300} {left}",
-            deleted.body
-        );
-    };
-    std::thread::scope(|threads| {
-        (0..4).for_each(|prefix| _ = threads.spawn(move || delete(prefix)))
-    });
-    assert!(peak_bytes(&server) < BUDGET_BYTES);
+    let all = json!({"key": base64("a"), "range_end": base64("b"), "prev_kv": true});
+    let deleted = http::post(address, "/v3/kv/deleterange", &all.to_string()).body;
+    assert!(deleted.len() > 30 * value.len(), "{deleted:.300}");
 }
 
 /// The count is interrupted while it watches the store.
