@@ -103,5 +103,13 @@ for name in kubernetes.example.com 10.43.0.1; do kubectl --tls-server-name $name
 grep -x -- --cluster-cidr=10.244.0.0/16 /var/lib/mainstay-node/kube-controller-manager.flags
 retry 60 grep "backup of revision" server.log
 
+# `init` has a default of its own for this setting, which must not hide what the cluster had.
+restore copy
+left=/var/lib/mainstay/restored-settings.json
+echo '{"format": 1, "flags": {}, "others": ["enable-bootstrap-token-auth"]}' >$left
+refuses "for its default: enable-bootstrap-token-auth"
+echo '{"format": 1, "flags": {"token-auth-file": ["absent"]}, "others": []}' >$left
+refuses "did not have enable-bootstrap-token-auth"
+
 restore "$project"/tests/fixtures/archive-1/*.db
 refuses --service-cluster-ip-range

@@ -25,6 +25,8 @@ use crate::member_token;
 /// The server's own default has 254 addresses, which many networks use for machines.
 const SERVICE_RANGE: &str = "10.96.0.0/16";
 const SERVICE_RANGE_V6: &str = "fd00:10:96::/112";
+/// Workers need this setting to join.
+const BOOTSTRAP_TOKENS: &str = "enable-bootstrap-token-auth";
 
 #[derive(Args)]
 struct Identity {
@@ -74,7 +76,6 @@ impl Identity {
         if let Some(address) = self.advertise_address {
             machine.set("advertise-address", Some(&address.to_string()))?;
         }
-        machine.set_default("enable-bootstrap-token-auth", "true")?;
         machine.set_default("kubelet-preferred-address-types", "InternalIP,Hostname")?;
         Ok(name)
     }
@@ -107,6 +108,7 @@ impl Init {
         let is_member = machine.has_data() && authority.is_some();
         let is_rebuilt = rebuild::is_restored(&machine);
         rebuild::adopt(&mut machine, is_member)?;
+        machine.set_default(BOOTSTRAP_TOKENS, "true")?;
         if !is_member || machine.config.get("join").is_none() {
             set_origin(&mut machine, None)?;
             let address = machine.check(None)?;
@@ -150,6 +152,7 @@ impl Join {
         };
         let (token, mut machine) = (token.map_err(Failure::Other)?, Machine::inspect()?);
         let name = self.identity.configure(&mut machine)?;
+        machine.set_default(BOOTSTRAP_TOKENS, "true")?;
         set_origin(&mut machine, Some(&self.address))?;
         let is_member = machine.has_data();
         if is_member {

@@ -9,6 +9,7 @@ use mainstay_join::recorded::{self, BACKUP, Record};
 use mainstay_location::{Folder, Location};
 use mainstay_net::atomic_file;
 
+use super::BOOTSTRAP_TOKENS;
 use super::machine::{CONFIG_FILE, Machine};
 use crate::failure::Failure;
 
@@ -105,7 +106,7 @@ pub(super) fn adopt(machine: &mut Machine, is_member: bool) -> Result<(), Failur
     });
     if !disputed.is_empty() {
         return Err(Failure::other(format!(
-            "the members differed in these settings, which must agree. Give each a value in {CONFIG_FILE}, or \"\" for none: {}",
+            "the members differed in these settings, which must agree. Give each a value in {CONFIG_FILE}, or \"\" for its default: {}",
             disputed.join(", ")
         )));
     }
@@ -113,6 +114,11 @@ pub(super) fn adopt(machine: &mut Machine, is_member: bool) -> Result<(), Failur
         eprintln!(
             "warning: the cluster had settings that are not restored. Set those that you need in {CONFIG_FILE}: {}",
             lacking.join(", ")
+        );
+    }
+    if !machine.config.has(BOOTSTRAP_TOKENS) {
+        eprintln!(
+            "warning: the cluster did not have {BOOTSTRAP_TOKENS}, which is now set for workers to join. You can set it to false in {CONFIG_FILE}"
         );
     }
     let mut missing = String::new();
