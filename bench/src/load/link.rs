@@ -121,7 +121,10 @@ impl Link {
     pub(crate) async fn reopen(&self) {
         let Ok(_one_at_a_time) = self.dialing.try_write() else { return };
         match connect(self.endpoint(), true).await {
-            Ok(connection) => drop(self.connections.replace(vec![connection])),
+            Ok(connection) => {
+                self.connections.replace(vec![connection]);
+                self.generation.set(self.generation.get() + 1);
+            }
             Err(_) => tokio::time::sleep(limits::RECONNECT_PAUSE).await,
         }
     }

@@ -36,6 +36,9 @@ pub(crate) struct Thresholds {
 }
 
 const FIGURES: [Figure; 3] = [P99, THROUGHPUT, CPU];
+/// A kind of request that the baseline sent less often is not compared: a few latencies differ by
+/// any factor between equal servers.
+const REQUESTS_TO_JUDGE: u64 = 10;
 
 /// The outcome of a check.
 #[derive(Default)]
@@ -92,7 +95,9 @@ impl Findings {
         );
         // The total hides a rare kind of request, and the writes beside watchers.
         let parts = pair.base.iter().flat_map(|run| {
-            run.parts.iter().filter(|(name, part)| part.latency != run.latency && is_load(name))
+            run.parts.iter().filter(|(name, part)| {
+                part.requests >= REQUESTS_TO_JUDGE && part.latency != run.latency && is_load(name)
+            })
         });
         for name in distinct(parts.map(|(name, _)| name)) {
             let readings = pair.readings(|run| {
@@ -141,7 +146,12 @@ impl Findings {
         if base.verdict.holds && !own.verdict.holds {
             self.violations.push(format!("{subject}: only the baseline held the SLOs"));
         }
-        for RowResult { name, .. } in &base.rows {
+        let rows: Vec<_> =
+            base.rows.iter().filter(|row| row.completed >= REQUESTS_TO_JUDGE).collect();
+        if rows.is_empty() {
+            self.unchecked.push(format!("{subject}: the baseline completed too few requests"));
+        }
+        for RowResult { name, .. } in rows {
             let readings = |read: fn(&RowResult) -> Option<Reading>| {
                 both.map(|one| {
                     one.rows.iter().filter(|row| row.name == *name).filter_map(read).collect()
