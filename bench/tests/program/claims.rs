@@ -168,10 +168,10 @@ fn kept_keys_go_only_to_a_run_that_asks_for_them() {
 #[test]
 fn a_prefix_is_held_until_its_run_is_killed() {
     let Some(server) = Server::start("test-held-keys") else { return };
-    let mut first =
-        server.background(&server.load(
-            "--prefix /p/ --workload lease-flood --rate 20 --duration 5m --compact-every 100ms",
-        ));
+    let mut first = server.background(&server.load(
+        "--prefix /p/ --workload lease-flood --rate 20 --duration 5m --compact-every 100ms \
+             --compact-all",
+    ));
     first.until(|| server.keys("/p/leases") == 5);
     let before = server.creations("/p");
     for prefix in ["/p/", "/p", "/p/1"] {
@@ -266,4 +266,93 @@ fn kept_objects_outlast_other_loads_with_their_definition() {
         server.bench(0, &format!("{KUBE} --duration 1s --mix {flags}"));
     }
     assert_eq!(server.keys("/registry/bench.mainstay.example/widgets/"), 2);
+}
+
+#[test]
+fn a_definition_or_namespace_with_an_object_of_someone_else_stays() {
+    let Some(server) = Server::start("test-containers") else { return };
+    let load = r"
+setup:
+- {apiVersion: v1, kind: Namespace, metadata: {name: used}}
+- {apiVersion: v1, kind: Namespace, metadata: {name: unused}}
+- apiVersion: apiextensions.k8s.io/v1
+  kind: CustomResourceDefinition
+  metadata: {name: things.a.example}
+  spec:
+    group: a.example
+    scope: Namespaced
+    names: {kind: Thing, plural: things}
+    versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+object: {apiVersion: a.example/v1, kind: Thing}
+requests: [{verb: get}]";
+    std::fs::write(server.files.path().join("load.yaml"), load).unwrap();
+    let mut run = server.background(&format!("{KUBE} --mix load.yaml --duration 5m"));
+    run.until(|| server.keys("/registry/a.example/things/") == 2);
+    server.shell(
+        r#"kubectl -n used create configmap mine
+           echo '{"apiVersion": "a.example/v1", "kind": "Thing", "metadata": {"name": "mine"}}' |
+             kubectl create --raw /apis/a.example/v1/namespaces/default/things -f -
+           printf '{"metadata": {"name": "mine", "ownerReferences": [{"apiVersion": "v1",
+             "kind": "Namespace", "name": "default", "uid": "%s"}]}}' \
+             $(kubectl get namespace default -o jsonpath={.metadata.uid}) |
+             kubectl create --raw /api/v1/namespaces/mainstay-bench/secrets -f -"#,
+    );
+    run.stop();
+    let keys = [
+        "a.example/things/",
+        "configmaps/used/mine",
+        "secrets/mainstay-bench/",
+        "namespaces/unused",
+    ];
+    assert_eq!(keys.map(|key| server.keys(&format!("/registry/{key}"))), [1, 1, 1, 0]);
+}
+
+#[test]
+fn a_replay_removes_only_namespaces_that_hold_nothing_else() {
+    let Some(server) = Server::start("test-replay-cleanup") else { return };
+    let log = crate::planted::audit_log().replace("00:00:00.9", "00:05:00.9");
+    std::fs::write(server.files.path().join("log"), log).unwrap();
+    for is_used in [false, true] {
+        let mut run = server.background("replay log --identity shared");
+        run.until(|| server.keys("/registry/configmaps/bench-") >= 10);
+        if is_used {
+            server.shell("kubectl create secret generic mine -n $(kubectl get ns -o name | grep -o bench-.*)");
+        }
+        run.stop();
+        assert_eq!(
+            ["namespaces", "secrets"].map(|kind| server.keys(&format!("/registry/{kind}/bench-"))),
+            [usize::from(is_used); 2]
+        );
+    }
+}
+
+#[test]
+fn a_namespace_that_cannot_be_listed_stays() {
+    let Some(server) = Server::start("test-unlisted") else { return };
+    server.shell(
+        "kubectl create serviceaccount limited
+         kubectl create clusterrole limited --verb='*' --resource=namespaces,leases
+         kubectl create clusterrolebinding limited --clusterrole=limited --serviceaccount=default:limited
+         cp data/admin.kubeconfig data/limited
+         token=$(kubectl create token limited); export KUBECONFIG=data/limited
+         kubectl config set-credentials limited --token=$token
+         kubectl config set-context --current --user=limited");
+    let printed = server.bench(0, &format!("{KUBE} --duration 1s --kubeconfig data/limited"));
+    assert!(printed.contains("stays, because not all that it holds can be listed"), "{printed}");
+    assert!(server.shell("kubectl get namespace mainstay-bench").contains("Active"));
+}
+
+#[test]
+fn the_history_of_other_keys_is_not_compacted_without_consent() {
+    let Some(server) = Server::start("test-history") else { return };
+    for load in
+        [server.load("--duration 1s --rate 20"), format!("{CLUSTER} --api etcd {WINDOW} 1s")]
+    {
+        for prefix in ["/a/", "/z/"] {
+            let printed = server.bench(1, &format!("{load} --prefix {prefix} --compact-every 1s"));
+            assert!(printed.contains("is not the run's; --compact-all"), "{printed}");
+            assert_eq!(server.keys(prefix), 0);
+        }
+    }
+    server.shell("etcdctl get any --rev 2");
 }

@@ -54,7 +54,7 @@ fn every_workload_runs_without_errors() {
             79,
         ),
         ("--mix put=1,txn-put=1,range=4,list=1,keep-alive=1 --total 300 --key-space 50", 300),
-        ("--workload put --total 300 --rate 600 --compact-every 100ms", 300),
+        ("--workload put --total 300 --rate 600 --compact-every 100ms --compact-all", 300),
     ] {
         let output = bench(&format!(
             "etcd --endpoints {endpoint} --clients 8 --json {} --hdr-log {} {workload}",
@@ -244,9 +244,14 @@ fn a_load_removes_its_keys_and_no_others() {
         assert_eq!(keys(), 1, "{workload}");
     }
     let printed = bench_in(&files, 0, &format!("{load} --workload range --no-prepare"));
-    assert!(printed.contains(" of 20 keys exist"), "{printed}");
+    assert!(printed.contains("40 reads did not find all their keys"), "{printed}");
     bench_in(&files, 0, &format!("{load} --workload range --keep-data"));
     assert_eq!(keys(), 22, "the other key, the load's and its record");
+    let read = format!("{load} --workload range --no-prepare");
+    assert!(!bench_in(&files, 0, &read).contains("did not find"));
+    let other_names =
+        read.replace("--key-space 20", "--key-space 1").replace("/shared/", "/shared");
+    assert!(bench_in(&files, 0, &other_names).contains("40 reads did not find"));
     server.stop();
 }
 

@@ -43,12 +43,15 @@ fn contains(bytes: &[u8], text: &str) -> bool {
     memchr::memmem::find(bytes, text.as_bytes()).is_some()
 }
 
-/// Whether a request is a write of a load, and not of its claim, setup or cleanup.
+/// Whether a request is a write or a read of a load, and not of its claim, setup or cleanup.
 fn is_measured(request: &http::request::Parts, body: &[u8]) -> bool {
     let path = request.uri.path();
     if path.ends_with("/Txn") {
         let compare = message(&body[5..], 1).unwrap().unwrap_or_default();
         return contains(compare, "/leases/") && number(compare, 6) != Ok(0);
+    }
+    if path.ends_with("/Range") {
+        return contains(body, "/range-");
     }
     let is_update = [Method::PUT, Method::PATCH].contains(&request.method);
     path.ends_with("/Put")
@@ -92,7 +95,16 @@ fn take_message(buffer: &mut BytesMut, content_type: &str) -> Option<(Bytes, u64
 impl Proxy {
     /// Starts a proxy that lives as long as the process. With `tls`, it serves TLS too.
     pub(crate) fn start(server: &Endpoint, tls: Option<&Tls>, fault: Fault) -> Arc<Self> {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        Self::start_at("127.0.0.1:0", server, tls, fault)
+    }
+
+    pub(crate) fn start_at(
+        address: &str,
+        server: &Endpoint,
+        tls: Option<&Tls>,
+        fault: Fault,
+    ) -> Arc<Self> {
+        let listener = std::net::TcpListener::bind(address).unwrap();
         listener.set_nonblocking(true).unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let proxy = Arc::new(Self {

@@ -2,8 +2,38 @@
 
 use crate::mock::{self, Reply};
 use crate::{bench_in, read_json, scratch};
+use mainstay_bench::compare::server::ScratchDirectory;
 use serde_json::{Value, json};
 use std::time::Duration;
+
+/// That of requests which all take equally long.
+fn latency(ms: f64) -> Value {
+    let names = ["min", "mean", "deviation", "p50", "p90", "p99", "p999", "p9999", "max"];
+    names.into_iter().map(|name| (format!("{name}_us"), ms * 1e3)).collect()
+}
+
+/// Writes a result with other values at some pointers.
+fn write_edited(files: &ScratchDirectory, name: &str, result: &Value, edits: &Value) -> Value {
+    let mut result = result.clone();
+    for (pointer, value) in edits.as_object().unwrap() {
+        let (parent, key) = pointer.rsplit_once('/').unwrap();
+        result.pointer_mut(parent).unwrap()[key] = value.clone();
+    }
+    std::fs::write(files.path().join(name), result.to_string()).unwrap();
+    result
+}
+
+/// The exit code for the files `a` and `b`, which must also be that for their combination.
+fn verdict(files: &ScratchDirectory, flags: &str) -> i32 {
+    let [apart, combined] = ["a b --json both", "both"].map(|names| {
+        let mut report = crate::command(&format!("report {names} --max-regression 10 {flags}"));
+        let output = report.current_dir(files.path()).output().unwrap();
+        assert!(!output.stdout.is_empty(), "{output:?}");
+        output.status.code().unwrap()
+    });
+    assert_eq!(apart, combined);
+    apart
+}
 
 #[test]
 fn the_gate_compares_like_with_like_and_admits_noise() {
@@ -13,7 +43,7 @@ fn the_gate_compares_like_with_like_and_admits_noise() {
     let write = |name: &str, servers: &[(&str, &[f64])]| {
         let entry = |peer: &str, p99_ms: f64| {
             let mut figures = run.clone();
-            figures["latency"]["p99_us"] = json!(p99_ms * 1e3);
+            figures["latency"] = latency(p99_ms);
             json!({"peer": peer, "figures": figures})
         };
         let runs: Vec<Value> = servers
@@ -31,11 +61,13 @@ fn the_gate_compares_like_with_like_and_admits_noise() {
         (&[slow, ("fast", &[20.0])], 3, "fewer than 3 rounds"),
         (&[slow, ("fast", &[4.9, 5.0, 5.1])], 0, "better"),
         (&[slow, ("fast", &[8.0, 12.0, 15.0])], 1, "within the noise; measure more rounds"),
+        (&[slow, ("fast", &[10.0, 10.0, 9999.0])], 1, "within the noise; measure more rounds"),
         (&[slow], 1, "after has no server named fast"),
         (&[], 1, "holds no runs"),
     ] {
         write("after", after);
-        let printed = bench_in(&files, code, "report before after --max-regression 10");
+        let printed = bench_in(&files, code, "report before after --max-regression 10 --json both");
+        bench_in(&files, code, "report both --max-regression 10");
         assert!(printed.contains(expected), "{after:?}: {printed}");
     }
 }
@@ -81,4 +113,86 @@ fn equal_servers_are_no_regression_and_a_much_slower_one_does_not_pass() {
     let (equal, slower) = (gate("b1 b2 b3"), gate("c1 c2 c3"));
     assert!(equal.contains("within the noise") && !equal.contains("MISSED"), "{equal}");
     assert!(slower.contains("p99 is") && slower.contains("and the threshold is"), "{slower}");
+}
+
+#[test]
+fn single_runs_pass_or_fail_only_on_evidence() {
+    let (files, address) = (scratch("test-single"), mock::start(|_| Reply::After(Duration::ZERO)));
+    bench_in(&files, 0, &format!("etcd --endpoints {address} --total 5 --json a"));
+    let intervals = |rate: f64| {
+        json!(vec![
+            json!({"seconds": 1, "operations_per_second": rate,
+            "failures_per_second": 0, "p50_us": 1e3, "p99_us": 1e3});
+            5
+        ])
+    };
+    let edits = json!({
+        "/latency": latency(1.0), "/operations": 100, "/operations_per_second": 100,
+        "/timeline": intervals(100.0), "/server/cpu_us_per_operation": 100,
+        "/parts": {"put": {"requests": 10, "latency": latency(100.0)}},
+    });
+    let base = write_edited(&files, "a", &read_json(&files.path().join("a")), &edits);
+    let cases = [
+        (0, json!({})),
+        (1, json!({"/interrupted": true})),
+        (1, json!({"/latency/p99_us": 9e3, "/timeline": []})),
+        (1, json!({"/server/cpu_us_per_operation": 200})),
+        (3, json!({"/server/cpu_us_per_operation": 900})),
+        (3, json!({"/errors": {"timeout": 6}})),
+        (3, json!({"/parts/put/latency": latency(300.0)})),
+        (3, json!({"/operations_per_second": 80, "/timeline": intervals(80.0)})),
+    ];
+    let codes = cases.each_ref().map(|(_, edits)| {
+        write_edited(&files, "b", &base, edits);
+        verdict(&files, "--max-errors 50")
+    });
+    assert_eq!(codes, cases.map(|(code, _)| code));
+}
+
+#[test]
+fn a_baseline_without_settings_is_identified_by_its_command_line() {
+    let (files, address) = (scratch("test-older"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let run = |name: &str, flags: &str| {
+        bench_in(&files, 0, &format!("etcd --endpoints {address} --total 5 --json {name} {flags}"));
+        let edits = json!({"/latency": latency(1.0), "/operations_per_second": 9, "/server": null});
+        write_edited(&files, name, &read_json(&files.path().join(name)), &edits)
+    };
+    let mut old = run("a", "--seed 2");
+    old.as_object_mut().unwrap().remove("settings");
+    write_edited(&files, "a", &old, &json!({}));
+    let codes = ["--seed=2", "", "--seed 3", "--seed 2 --key-size 99"].map(|flags| {
+        run("b", flags);
+        verdict(&files, "")
+    });
+    assert_eq!(codes, [0, 1, 1, 1]);
+}
+
+#[test]
+fn clusters_are_compared_at_one_size_or_by_their_searches() {
+    let Some(server) = crate::etcd("test-cluster-gate") else { return };
+    let files = scratch("test-cluster-gate-files");
+    let cluster = "cluster --api etcd --shape light --nodes 2 --pods-per-node 0 --duration 1s --warmup 0s \
+        --lease-interval 500ms --request-slo 20s --watch-slo 20s --compact-every 1s --json a";
+    bench_in(&files, 0, &format!("{cluster} --endpoints {}", server.endpoint().authority()));
+    let report = read_json(&files.path().join("a"));
+    let size = |key: &str, value: Value| json!({format!("/servers/0/measurements/0/{key}"): value});
+    let report = write_edited(&files, "a", &report, &size("rows/0/completed", json!(10)));
+    let report = write_edited(&files, "a", &report, &size("rows/1/completed", json!(1)));
+    let search = |nodes: u64, cut: Option<&str>| json!({"/servers/0/search": {"max_nodes": nodes, "lower_bound_because": cut}});
+    let cases = [
+        (0, json!({}), json!({})),
+        (0, size("rows/1/latency", latency(1.0)), size("rows/1/latency", latency(9.0))),
+        (3, size("rows/0/latency", latency(6.0)), size("rows/0/latency", latency(300.0))),
+        (3, json!({}), size("verdict/holds", json!(false))),
+        (1, json!({}), size("nodes", json!(1))),
+        (0, search(100, None), search(95, None)),
+        (3, search(100, None), search(50, None)),
+        (1, search(100, None), search(50, Some("--time-limit was reached"))),
+    ];
+    let codes = cases.each_ref().map(|(_, before, after)| {
+        write_edited(&files, "a", &report, before);
+        write_edited(&files, "b", &report, after);
+        verdict(&files, "")
+    });
+    assert_eq!(codes, cases.map(|(code, ..)| code));
 }

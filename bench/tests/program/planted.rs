@@ -1,13 +1,18 @@
-//! The commands that load a running server, behind proxies with planted faults. Counts must be
+//! The commands against servers behind proxies with planted faults. Counts must be
 //! exact. Times have lower bounds, which a busy machine cannot break.
 
 use crate::faults::{DELAY, Fault, Proxy, STALL};
-use crate::{bench_in, etcd, kubernetes, read_json, scratch};
+use crate::servers::write_script;
+use crate::{bench_in, etcd, kubernetes, mock, read_json, scratch};
 use mainstay_bench::compare::peer::Peer;
 use mainstay_bench::compare::server::{ScratchDirectory, Server};
 use mainstay_bench::kube::api_server::ApiServer;
+use mainstay_bench::load::grpc::Endpoint;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 const FAULTS: [Fault; 5] =
     [Fault::None, Fault::Delay, Fault::Stall, Fault::Errors, Fault::LostEvents];
@@ -96,7 +101,11 @@ const LOAD: &str =
 #[test]
 fn each_endpoint_gets_its_share_of_requests_whatever_it_does_with_them() {
     let Some(server) = etcd("test-planted-puts") else { return };
-    for (label, load) in [("put", "--threads 2"), ("mix", "--mix put --no-prepare")] {
+    for (label, load) in [
+        ("put", "--threads 2"),
+        ("mix", "--mix put --no-prepare"),
+        ("range", "--workload range --no-prepare"),
+    ] {
         each_case(&server, label, &FAULTS[..4], |case| {
             let run = case.run(case.fault == Fault::Errors, &format!("{LOAD} {load}"));
             for (proxy, result) in case.endpoints(&run) {
@@ -177,7 +186,7 @@ fn a_simulation_misses_the_slos_for_a_fault_at_any_endpoint() {
     });
 }
 
-fn audit_log() -> String {
+pub(crate) fn audit_log() -> String {
     let line = |number| {
         let time = format!("2020-01-01T00:00:00.{number}00000Z");
         let event = json!({
@@ -238,4 +247,123 @@ fn the_commands_for_api_servers_report_each_fault() {
             scope.spawn(move || check(fault));
         }
     });
+}
+
+#[test]
+fn an_endpoint_without_watchers_or_writers_is_reported() {
+    let Some(server) = etcd("test-planted-idle") else { return };
+    each_case(&server, "idle", &[Fault::Delay], |case| {
+        let load =
+            format!("{LOAD} --workload watch --watchers 1").replace("--total 60", "--total 3");
+        let run = case.run(false, &load);
+        let (_, last) = case.endpoints(&run).next().unwrap();
+        assert_slowed(case.fault, &last["parts"]["put"], "min_us");
+        let run = case.run(false, &load.replace("--clients 18", "--clients 1 --connections 3"));
+        assert_eq!(run["warnings"].to_string().matches("got no operations").count(), 2);
+    });
+}
+
+#[test]
+fn a_read_that_lacks_prepared_keys_has_failed() {
+    // The mock stores no puts.
+    let address = mock::start(|_| mock::Reply::After(Duration::ZERO));
+    for load in ["--workload range", "--workload list", "--mix range,list"] {
+        let files = scratch("test-lost-keys");
+        bench_in(
+            &files,
+            1,
+            &format!("etcd --endpoints {address} {load} --key-space 3 --total 7 --json run"),
+        );
+        assert_eq!(failures(&read_json(&files.path().join("run"))), 7);
+    }
+}
+
+/// Runs a command on members that it starts, each behind a proxy. Returns its JSON and the proxies.
+fn behind_proxies(
+    mainstay: &Path,
+    (command, fault, code): (&str, Fault, i32),
+    faulty: usize,
+) -> (Value, Vec<Arc<Proxy>>) {
+    let files = scratch(&format!("test-proxied-{}-{fault:?}-{faulty}", &command[..7]));
+    // `$3` is the member's name and `$7` its URL. It listens on another address of the loopback.
+    let script = format!(
+        r#"[ $1 = store ] || exec echo 1
+           echo $3 ${{7#*//}} >>members
+           first="$1 $2 $3 $4 $5 $6 http://127.0.0.2:${{7##*:}}"; shift 7
+           exec '{}' $first "$@" --cores=1"#,
+        mainstay.display()
+    );
+    write_script(&files, &script);
+    let arguments = command.replacen(' ', " --peer a=mainstay:./server --members 3 --json run ", 1);
+    let mut proxies = BTreeMap::new();
+    std::thread::scope(|scope| {
+        let run = scope.spawn(|| bench_in(&files, code, &arguments));
+        while !run.is_finished() {
+            let members = std::fs::read_to_string(files.path().join("members")).unwrap_or_default();
+            for (name, address) in members.lines().filter_map(|line| line.split_once(' ')) {
+                let fault =
+                    if ["m2", "m1", "m0"][..faulty].contains(&name) { fault } else { Fault::None };
+                let server = Endpoint::parse(&address.replace(".1:", ".2:")).unwrap();
+                proxies
+                    .entry(name.to_owned())
+                    .or_insert_with(|| Proxy::start_at(address, &server, None, fault));
+            }
+            std::thread::sleep(Duration::from_millis(10));
+        }
+    });
+    (read_json(&files.path().join("run")), proxies.into_values().take(3).collect())
+}
+
+#[test]
+fn the_commands_that_start_servers_count_errors_and_lost_events() {
+    let Some(mainstay) = kubernetes::mainstay() else { return };
+    let compare = "compare --clients 30 --rounds 1 --duration 1s --warmup 0s --idle 0s --workloads";
+    let check = |case: (&str, Fault, i32), faulty| {
+        let (saved, proxies) = behind_proxies(&mainstay, case, faulty);
+        let run = saved.pointer("/runs/0/figures").unwrap_or(&saved["outcomes"][0]);
+        assert_eq!(proxies.iter().filter(|proxy| proxy.planted() > 0).count(), faulty, "{case:?}");
+        for proxy in &proxies {
+            let mut all = run["by_endpoint"].as_array().unwrap().iter();
+            let result = all.find(|one| one["endpoint"] == proxy.address).unwrap();
+            let [completed, failed] =
+                ["operations", "failed"].map(|key| result[key].as_u64().unwrap());
+            if case.0.starts_with("compare") {
+                assert_eq!(failed, proxy.planted(), "{case:?}");
+            } else {
+                // A kill or a change of members can add failures.
+                assert!(failed >= proxy.planted(), "{case:?}: {result}");
+                assert!(
+                    (1..=proxy.writes() - proxy.planted()).contains(&completed),
+                    "{case:?}: {result}"
+                );
+            }
+        }
+    };
+    let [puts, events] =
+        ["put --", "watch -- --watchers 3"].map(|load| format!("{compare} {load} --rate 30"));
+    std::thread::scope(|scope| {
+        for case in [
+            (&*puts, Fault::Errors, 1),
+            (&*events, Fault::LostEvents, 1),
+            (
+                "failover --kills 1 --victim follower --settle 2s --every 30ms --request-timeout 20s",
+                Fault::Errors,
+                0,
+            ),
+            ("catchup --keys 1 --rate 30 --beside 1s", Fault::Errors, 0),
+        ] {
+            for faulty in [1, 3] {
+                scope.spawn(move || check(case, faulty));
+            }
+        }
+    });
+}
+
+#[test]
+fn a_restart_excuses_no_failures_that_go_on() {
+    let Some(mainstay) = kubernetes::mainstay() else { return };
+    let command = "compare --scenario tail --phases follower-restart --fill-keys 1 --rounds 1 \
+        --workloads put --duration 1s --warmup 0s -- --rate 30";
+    let (saved, _) = behind_proxies(&mainstay, (command, Fault::Errors, 1), 2);
+    assert_eq!(saved["runs"][0]["figures"]["phase"]["recovered"], false);
 }

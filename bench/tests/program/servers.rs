@@ -7,7 +7,11 @@ use std::process::Command;
 
 /// Writes `./server`, which becomes etcd and runs `beside` in the background. `$4` is its URL.
 pub(crate) fn write_server(files: &ScratchDirectory, beside: &str) {
-    let script = format!("#!/bin/sh\n[ \"$1\" = --version ] || ({beside}) &\nexec etcd \"$@\"\n");
+    write_script(files, &format!("[ \"$1\" = --version ] || ({beside}) &\nexec etcd \"$@\""));
+}
+
+pub(crate) fn write_script(files: &ScratchDirectory, body: &str) {
+    let script = format!("#!/bin/sh\n{body}\n");
     // In another process, so that no child of this one inherits it open for writing.
     let mut write = Command::new("sh");
     write.args(["-c", r#"printf %s "$0" >server && chmod +x server"#, &script]);
@@ -53,7 +57,7 @@ fn finished_runs_are_saved_when_a_later_server_does_not_start() {
             "/runs/0/figures/logs/m0",
         ),
         ("failover --kills 1 --settle 100ms --victim follower", "/outcomes/0/by_endpoint/2"),
-        ("data --keys 10 --settle 0s --rewrite 0s", "/filled/0"),
+        ("data --keys 10 --settle 0s --rewrite 0s", "/filled/0/logs/m0"),
     ] {
         let files = scratch("test-saved");
         bench_in(
@@ -102,4 +106,27 @@ fn a_frozen_member_shows_at_its_endpoint() {
             scope.spawn(move || check(command));
         }
     });
+}
+
+#[test]
+fn start_and_scaling_save_the_version_and_the_log() {
+    let Some(mainstay) = crate::kubernetes::mainstay() else { return };
+    for (command, log) in [
+        (
+            "scaling --cores 1 --loads put --clients 1 --duration 100ms --warmup 0s",
+            "/loads/0/logs/--cores 1, round 1/m0",
+        ),
+        ("start --leases 0", "/starts/0/logs/m0"),
+    ] {
+        let files = scratch("test-logs");
+        bench_in(
+            &files,
+            0,
+            &format!("{command} --rounds 1 --json saved --mainstay-bin {}", mainstay.display()),
+        );
+        let saved = read_json(&files.path().join("saved"));
+        for pointer in ["/peer/version", log] {
+            assert_ne!(saved.pointer(pointer).unwrap().as_str().unwrap(), "");
+        }
+    }
 }

@@ -70,3 +70,34 @@ fn the_timer_probe_tells_a_pause_of_the_host_from_one_of_the_server() {
         assert_eq!(samples.iter().any(|one| one["timer_probe_us"].as_f64() > Some(3.5e6)), is_host);
     }
 }
+
+#[test]
+fn finished_phases_outlast_a_crash() {
+    if !has("etcd") {
+        return;
+    }
+    let files = scratch("test-crash");
+    // Only the second phase logs this.
+    let wait =
+        "until grep -q 'compact tree index' $2/../log; do sleep 0.1; kill -0 $$ || exit; done";
+    write_server(&files, &format!("{wait}; kill -9 $$"));
+    let options = "--peer one=etcd:./server --members 1 --phases quiet,compaction --mix keep-alive";
+    bench_in(&files, 1, &format!("{TAIL} {options} --duration 3s -- --rate 30"));
+    let result = read_json(&files.path().join("tail.json"));
+    assert_eq!(result["runs"][0]["figures"]["phase"]["name"], "quiet");
+    let last = &result["runs"].as_array().unwrap().last().unwrap()["figures"];
+    assert!(last["logs"]["m0"].as_str().unwrap().contains("compact tree index"));
+}
+
+#[test]
+fn idle_keep_alive_streams_are_replaced_after_a_restart() {
+    let Some(mainstay) = crate::kubernetes::mainstay() else { return };
+    // Each client sends every three seconds.
+    let options = "--scenario tail --phases follower-restart --fill-keys 1 --rounds 1 --warmup 3s \
+        --duration 3s --mix keep-alive --clients 90 -- --rate 30";
+    bench_in(
+        &scratch("test-keep-alive"),
+        0,
+        &format!("compare --peer one=mainstay:{} {options}", mainstay.display()),
+    );
+}
