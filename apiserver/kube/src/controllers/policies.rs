@@ -1,8 +1,12 @@
 //! Reports a `ValidatingAdmissionPolicy`'s type-checking warnings in its status.
 
+use std::pin::pin;
+
+use mainstay_engine::runtime::blocking;
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::Section;
 
 use super::event::WatchEvent;
 use super::manager::{Manager, Next};
@@ -11,6 +15,7 @@ use super::queue::Task;
 use super::write;
 use crate::admission::extension::GROUP;
 use crate::admission::policy::type_check;
+use crate::interruption::limited;
 
 const PLURAL: &str = "validatingadmissionpolicies";
 
@@ -27,7 +32,12 @@ pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiErro
     if generation <= object::integer_at(&policy, &["status", "observedGeneration"]) {
         return Ok(Next::Done);
     }
-    let warnings = type_check::warnings(client.catalog(), &policy);
+    let check = type_check::prepare(client.catalog(), &policy);
+    let warnings = match Section::attempt(&check) {
+        Some(warnings) => warnings,
+        // An offloaded check would delay the compilation of new policies.
+        None => limited(pin!(blocking(check))).await?,
+    };
     let mut checked = json!({});
     if !warnings.is_empty() {
         checked["expressionWarnings"] = Value::Array(warnings);

@@ -76,6 +76,26 @@ fn large_bodies_are_decoded_off_the_executor() {
     }
 }
 
+#[test]
+fn a_long_policy_is_type_checked_off_the_executor() {
+    const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
+    let server = Server::start(&["--cores=1"]);
+    let mut admin = server.api.connect().patiently();
+    let resources =
+        ["pods", "secrets", "configmaps", "services", "nodes", "endpoints", "events", "namespaces"];
+    let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": resources});
+    let expression =
+        vec!["object.metadata.labels.all(a, a + a != object.metadata.name)"; 20].join("&&");
+    let mut validations = vec![json!({"expression": expression}); 300];
+    validations.push(json!({"expression": "object.unknown == 1"}));
+    let spec = json!({"matchConstraints": {"resourceRules": [rule]}, "validations": validations});
+    admin.create(POLICIES, &json!({"metadata": {"name": "a"}, "spec": spec}));
+    wait_for("it has a warning", || {
+        admin.get(&format!("{POLICIES}/a")).text().contains("validations[300].expression")
+    });
+    assert_no_stall(&server);
+}
+
 /// Compares the executor's CPU time with that of all threads, which holds for any machine and build.
 #[test]
 fn wide_metadata_is_processed_off_the_executor() {

@@ -20,22 +20,43 @@ const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
 /// `status.typeChecking.expressionWarnings`.
 pub fn warnings(catalog: &Catalog, policy: &Object) -> Vec<Value> {
-    let (empty, builtin) = (Object::new(), Schema::described(&catalog.gates));
-    let spec = object::map(policy, "spec").unwrap_or(&empty);
-    let params = object::map(spec, "paramKind").map(|kind| {
+    prepare(catalog, policy)()
+}
+
+/// Looks the kinds up, and returns the rest of [`warnings`], which any thread can run.
+pub(crate) fn prepare(
+    catalog: &Catalog,
+    policy: &Object,
+) -> impl Fn() -> Vec<Value> + Send + use<> {
+    let builtin = Schema::described(&catalog.gates);
+    let spec = object::map(policy, "spec").cloned().unwrap_or_default();
+    let params = object::map(&spec, "paramKind").map(|kind| {
         let text = |field: &str| object::text(kind, field);
         let is_it = |entry: &&Rc<Entry>| {
             entry.api_version == text("apiVersion") && entry.resource.kind == text("kind")
         };
-        catalog.all().iter().find(is_it).and_then(|entry| declared(&builtin, entry))
+        catalog.all().iter().find(is_it).map(|entry| entry.detached())
     });
-    let kinds: Vec<(String, CelEnvironment)> = kinds(catalog, spec)
+    let kinds = Vec::from_iter(kinds(catalog, &spec).iter().map(|entry| entry.detached()));
+    move || {
+        let params = params.as_ref().map(|entry| declared(&builtin, entry.as_ref()?));
+        check(&builtin, &spec, &kinds, &params)
+    }
+}
+
+fn check(
+    builtin: &Schema,
+    spec: &Object,
+    kinds: &[Entry],
+    params: &Option<Option<Arc<Declared>>>,
+) -> Vec<Value> {
+    let kinds: Vec<(String, CelEnvironment)> = kinds
         .iter()
         .filter_map(|entry| {
             let row = &entry.resource;
             let group = if row.group.is_empty() { "" } else { row.group.as_str() };
             let name = format!("{group}/{}, Kind={}", row.version, row.kind);
-            let language = CelEnvironment::typed(declared(&builtin, entry)?, params.clone());
+            let language = CelEnvironment::typed(declared(builtin, entry)?, params.clone());
             Some((name, with_variables(language, spec)))
         })
         .collect();
@@ -55,6 +76,7 @@ pub fn warnings(catalog: &Catalog, policy: &Object) -> Vec<Value> {
 
 fn problems(kinds: &[(String, CelEnvironment)], text: &str) -> Vec<String> {
     let problem = |(name, language): &(String, CelEnvironment)| {
+        mainstay_request::steps(text.len());
         let expression = language.compile(text, ResultType::Anything);
         let message = expression.problem()?;
         let message = message.strip_prefix("compilation failed: ").unwrap_or(message);
@@ -67,6 +89,7 @@ fn problems(kinds: &[(String, CelEnvironment)], text: &str) -> Vec<String> {
 fn with_variables(mut language: CelEnvironment, spec: &Object) -> CelEnvironment {
     for variable in object::list(spec, "variables").iter().filter_map(Value::as_object) {
         let text = object::text(variable, "expression");
+        mainstay_request::steps(text.len());
         let expression = language.compile(text, ResultType::Anything);
         language.add_variable(object::text(variable, "name"), &expression);
     }
