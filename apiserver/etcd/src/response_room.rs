@@ -14,7 +14,7 @@ use mainstay_engine::{Record, StoreError};
 use mainstay_net::client_memory;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::limits::PENDING_BYTES;
-use mainstay_net::request::{RequestScope, with_current};
+use mainstay_net::request::{Purpose, RequestScope, with_current};
 
 use crate::Authorized;
 use crate::errors::from_store;
@@ -116,6 +116,12 @@ async fn check_reads(
     let store = &server.store;
     let copies = if store.is_leader() { 1 } else { FORWARDED_RESPONSE_COPIES }
         + if server.at_gateway { GATEWAY_RESPONSE_COPIES } else { 0 };
+    // The gateway sends its base64 in one piece, and a client that holds too much loses its response.
+    let fits = |all_copies: usize| {
+        client_memory::fits(all_copies)
+            && (!server.at_gateway
+                || all_copies / copies / 2 * 3 <= Purpose::Creation.limit_bytes())
+    };
     let (mut reads, mut puts) = (Vec::new(), Vec::new());
     visit_returned(transaction, &mut |read| {
         reads.push(RangeRequest { serializable: true, ..read.clone() })
@@ -127,8 +133,7 @@ async fn check_reads(
         + puts.iter().map(|(_, bytes)| bytes).sum::<usize>();
     let most_bytes = intervals * store_bytes + keys * store_bytes.min(server.options.request_bytes);
     if reads.iter().all(|read| read.revision <= 0)
-        && (most_bytes < PENDING_BYTES
-            || client_memory::fits(UNRESERVED_RESPONSES * copies * most_bytes))
+        && (most_bytes < PENDING_BYTES || fits(UNRESERVED_RESPONSES * copies * most_bytes))
     {
         return Ok(());
     }
@@ -154,12 +159,10 @@ async fn check_reads(
         };
         let is_large = records.len() > INLINE_ITEMS;
         bytes += by_size(is_large, move || records.into_iter().map(size).sum::<usize>()).await?;
-        if bytes >= PENDING_BYTES
-            && !client_memory::fits(request.journal::<Room>().reserve(copies * bytes))
-        {
+        if bytes >= PENDING_BYTES && !fits(request.journal::<Room>().reserve(copies * bytes)) {
             let text = format!(
                 "nothing was deleted or written: a response of {bytes} bytes does not fit into the server's \
-                 memory budget (--max-memory-bytes); use smaller ranges, fewer at a time, or no prev_kv"
+                 memory budget (--max-memory-bytes, --max-held-bytes); use smaller ranges, fewer at a time, or no prev_kv"
             );
             return Err(Status::new(Code::ResourceExhausted, text));
         }

@@ -147,16 +147,21 @@ fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
 }
 
 #[test]
-fn a_deletion_at_the_gateway_returns_its_values_beyond_the_limit_of_a_request() {
-    let server = Server::start(&["--cores=1", "--max-held-bytes=16777216"]);
+fn a_deletion_at_the_gateway_returns_its_values_or_changes_nothing() {
+    let server = Server::start(&["--cores=1", "--max-held-bytes=33554432"]);
     let (address, value) = (&server.process.etcd, base64(&"x".repeat(1_000_000)));
     for number in 0..30 {
         let body = format!(r#"{{"key": "{}", "value": "{value}"}}"#, base64(&format!("a{number}")));
         assert_eq!(http::post(address, "/v3/kv/put", &body).status, 200);
     }
-    let all = json!({"key": base64("a"), "range_end": base64("b"), "prev_kv": true});
-    let deleted = http::post(address, "/v3/kv/deleterange", &all.to_string()).body;
-    assert!(deleted.len() > 30 * value.len(), "{deleted:.300}");
+    let delete_up_to = |end| {
+        let request = json!({"key": base64("a"), "range_end": base64(end), "prev_kv": true});
+        http::post(address, "/v3/kv/deleterange", &request.to_string()).body
+    };
+    let refused = delete_up_to("b");
+    assert!(refused.contains("nothing was deleted"), "{refused:.300}");
+    let deleted = delete_up_to("a2");
+    assert!(deleted.len() > 12 * value.len(), "{deleted:.300}");
 }
 
 /// The count is interrupted while it watches the store.
