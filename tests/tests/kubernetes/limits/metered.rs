@@ -270,3 +270,21 @@ fn a_policy_that_copies_a_string_for_each_item_is_stopped() {
     assert_eq!(client.post(PODS, &pod).status, 413);
     assert!(peak_bytes(&server) < BUDGET_BYTES);
 }
+
+#[test]
+fn a_table_counts_the_pairs_of_endpoints_without_building_them() {
+    const ENDPOINTS: &str = "/api/v1/namespaces/default/endpoints";
+    let server = start_with_tenants();
+    let mut client = server.api.connect().patiently();
+    let ports =
+        Vec::from_iter((0..4000).map(|number| json!({"name": format!("a{number}"), "port": 80})));
+    let subset = json!({"addresses": vec![json!({"ip": "192.0.2.1"}); 4000], "ports": ports});
+    client.create(ENDPOINTS, &json!({"metadata": {"name": "a"}, "subsets": [subset]}));
+    assert!(
+        client
+            .ask("GET", ENDPOINTS, TABLE, None)
+            .text()
+            .contains("192.0.2.1:80 + 15999997 more...")
+    );
+    assert!(peak_bytes(&server) < BUDGET_BYTES);
+}

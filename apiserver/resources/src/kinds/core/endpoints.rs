@@ -97,23 +97,25 @@ fn addresses_cell(object: &Object) -> Value {
     if subsets.is_empty() {
         return "<none>".into();
     }
-    let mut all: Vec<String> = Vec::new();
+    // Only the first pairs are built, since an object can have millions.
+    let (mut first, mut count) = (Vec::new(), 0);
     for subset in subsets.iter().filter_map(Value::as_object) {
         let addresses = object::list(subset, "addresses").iter().map(|one| text(one, "ip"));
         let ports = object::list(subset, "ports");
+        count += addresses.len() * ports.len().max(1);
         if ports.is_empty() {
-            all.extend(addresses.clone().map(str::to_owned));
+            first.extend(addresses.clone().take(LISTED - first.len()).map(str::to_owned));
         }
         for port in ports {
             let port = port.get("port").and_then(Value::as_i64).unwrap_or(0);
-            all.extend(addresses.clone().map(|address| match address.contains(':') {
+            let listed = addresses.clone().take(LISTED - first.len());
+            first.extend(listed.map(|address| match address.contains(':') {
                 true => format!("[{address}]:{port}"),
                 false => format!("{address}:{port}"),
             }));
         }
     }
-    let count = all.len();
-    truncated_list(all, LISTED, ",", count).into()
+    truncated_list(first, LISTED, ",", count).into()
 }
 
 #[cfg(test)]
