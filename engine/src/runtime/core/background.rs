@@ -72,6 +72,8 @@ impl CoreState {
         let mut due_ms = monotonic_ms();
         let memory = ["data", "history", "raft_log"].map(|owner| Holding::new(owner, 0));
         loop {
+            // This comes before the sleep, so that the first requests have a limit too.
+            self.check_memory();
             self.shared.lease_clock().tick(self.number, due_ms, monotonic_ms());
             due_ms = monotonic_ms() + TICK_MS;
             sleep(Duration::from_millis(TICK_MS)).await;

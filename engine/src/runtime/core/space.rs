@@ -3,9 +3,12 @@
 use super::CoreState;
 
 impl CoreState {
+    pub(super) fn check_memory(&self) {
+        self.shared.set_memory_room_bytes(crate::runtime::memory::room_bytes());
+    }
+
     /// Runs at every tick of core 0, and after every WAL write while space is low.
     pub(super) fn check_space(&self) {
-        self.shared.set_memory_room_bytes(crate::runtime::memory::room_bytes());
         let Some((mut space, has_failed)) = self.wal.as_ref().and_then(|wal| wal.space()) else {
             return;
         };
