@@ -45,6 +45,21 @@ def rewritten(results, stored):
     return [new["metadata"].get("resourceVersion") != old["metadata"]["resourceVersion"] for new, old in zip(results, stored)]
 
 
+def differ_by_the_second(results, stored, sent):
+    """Whether a write changed only the time of a manager, which the other server already had in the second of `sent`."""
+    def split(one):
+        managers = by_manager(one["metadata"].get("managedFields", []))
+        timeless = {key: {**entry, "time": None} for key, entry in managers.items()}
+        rest = {**one, "metadata": {**one["metadata"], "resourceVersion": None, "managedFields": timeless}}
+        return {key: entry.get("time", "") for key, entry in managers.items()}, rest
+
+    writer = rewritten(results, stored).index(True)
+    (new_times, new), (old_times, old), (kept_times, _) = map(split, (results[writer], stored[writer], results[1 - writer]))
+    renewed = [key for key in new_times if new_times[key] != old_times.get(key)]
+    second = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(sent))
+    return new == old and bool(renewed) and all(kept_times.get(key, "") >= second for key in renewed)
+
+
 class Sequence:
     def __init__(self, servers, schema, report, resource, seed, number):
         self.servers, self.schema, self.report, self.resource = servers, schema, report, resource
@@ -81,6 +96,7 @@ class Sequence:
         if use_protobuf:
             headers["Content-Type"] = protobuf.MEDIA_TYPE
         url = f"{path}?{urlencode(query)}" if query else path
+        sent = time.time()
         for server, body in zip(self.servers, bodies):
             data = b"" if body is None else protobuf.encode(self.schema, body) if use_protobuf else json.dumps(body).encode()
             server.send(Request(method, url, data, headers))
@@ -98,6 +114,8 @@ class Sequence:
         if is_write and all(succeeded) and self.stored and decoded[0].get("kind") == self.resource.kind and not found:
             wrote = rewritten(decoded, self.stored)
             if wrote[0] != wrote[1]:
+                if differ_by_the_second(decoded, self.stored, sent):
+                    raise Diverged
                 found.append(f"new resourceVersion: expected {wrote[0]}, got {wrote[1]}")
         if is_write and all(succeeded) and method == "PUT" and path.endswith("/status") and not bodies[0]["metadata"].get("labels"):
             self.facts["status_without_labels"] = True
