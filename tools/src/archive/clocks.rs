@@ -29,6 +29,8 @@ struct Opinion<'a> {
     possible: RangeInclusive<Revision>,
     /// Why it does not know, although the time lies between its ends.
     doubt: Option<String>,
+    /// Which changes the position may lack, if the member had not heard from a quorum for a while.
+    uncertainty: Option<String>,
 }
 
 /// Returns `None` if the time is outside of all archives.
@@ -47,6 +49,18 @@ pub(super) fn position_at(copies: &Copies, time_ms: i64) -> Result<Option<Positi
     let positions = || opinions.iter().filter_map(|it| it.position);
     // No member dates an entry before its commit, so the latest position is the most exact.
     if let Some(agreed) = positions().filter(is_agreed).max() {
+        let of_agreed = opinions.iter().filter(|it| it.position == Some(agreed));
+        // The minimum is `None` if any of them is certain.
+        if let Some(uncertainty) = of_agreed.map(|it| it.uncertainty.as_ref()).min().flatten() {
+            // An election or an overload delays all members. One alone may have missed what the others did.
+            if members(&|it| it.position.is_some()) == 1 && members(&|_| true) > 1 {
+                return Err(uncertainty.clone());
+            }
+            eprintln!(
+                "warning: changes from up to {} s before that time may be left out: {uncertainty}",
+                TIME_TOLERANCE_MS / 1000
+            );
+        }
         return Ok(Some(agreed));
     }
     if positions().next().is_none() {
@@ -91,7 +105,13 @@ impl Opinion<'_> {
     /// Reads only the entries around the time.
     fn of(span: &Span, time_ms: i64) -> Opinion<'_> {
         if let doubt @ Some(_) = ambiguity(span, time_ms) {
-            return Opinion { span, position: None, possible: 0..=Revision::MAX, doubt };
+            return Opinion {
+                span,
+                position: None,
+                possible: 0..=Revision::MAX,
+                doubt,
+                uncertainty: None,
+            };
         }
         let (early_ms, late_ms) = (time_ms - SKEW_MS, time_ms + SKEW_MS);
         let from = Reader::index_before(&span.listing, early_ms);
@@ -101,6 +121,7 @@ impl Opinion<'_> {
         let mut highest =
             start.filter(|start| start.complete_ms > late_ms).map(|start| start.revision);
         let (mut lowest, mut is_past, mut is_complete, mut doubt) = (0, false, false, None);
+        let mut uncertainty = None;
         let mut reader = Reader::new(&span.listing, from.unwrap_or(0));
         while highest.is_none() {
             let block = match reader.next_block() {
@@ -119,12 +140,12 @@ impl Opinion<'_> {
             if !is_past {
                 (reached, doubt) = (Some(block.end), None);
                 lowest = if block.latest_ms <= early_ms { block.end.revision } else { lowest };
-            } else if block.earliest_ms + TIME_TOLERANCE_MS >= time_ms {
+            } else if block.earliest_ms + SKEW_MS >= time_ms {
                 is_complete = true;
             } else if let Some(last) =
-                reached.take_if(|last| !is_complete && last.revision < block.end.revision)
+                reached.filter(|last| !is_complete && last.revision < block.end.revision)
             {
-                doubt = Some(format!(
+                let undated = Some(format!(
                     "revisions {} to {} were committed between {} and {}, while this member was stopped, \
                      cut off or not archiving. Give one of those times, or another member's archive. \
                      The last state before that is --to-revision {}",
@@ -134,6 +155,11 @@ impl Opinion<'_> {
                     format_time(block.latest_ms),
                     last.revision
                 ));
+                if block.earliest_ms + TIME_TOLERANCE_MS >= time_ms {
+                    (is_complete, uncertainty) = (true, undated);
+                } else {
+                    (reached, doubt) = (None, undated);
+                }
             }
             is_complete |= block.end.complete_ms >= time_ms;
             highest = match block.batches.first() {
@@ -148,6 +174,12 @@ impl Opinion<'_> {
         let bases =
             span.bases.iter().filter(|(_, base)| (earliest_ms..=time_ms).contains(&base.time_ms));
         let position = bases.map(|(_, base)| (base.revision, None)).chain(archived).max();
-        Opinion { span, position, possible: lowest..=highest.unwrap_or(Revision::MAX), doubt }
+        Opinion {
+            span,
+            position,
+            possible: lowest..=highest.unwrap_or(Revision::MAX),
+            doubt,
+            uncertainty,
+        }
     }
 }

@@ -271,3 +271,32 @@ fn a_failed_backup_is_repeated_within_seconds() {
         server.stderr().contains("backup of revision")
     });
 }
+
+#[test]
+fn a_short_absence_does_not_pass_for_a_time_without_changes() {
+    let site = Site::new();
+    let flags =
+        vec!["--backup-archive".to_owned(), format!("--backup-dir={}", text(&site.backups))];
+    let mut cluster = Cluster::start(Options { flags, ..Options::three(Kind::Mainstay) });
+    wait_for("each archive has a backup", || site.files("base").len() >= 3);
+    let (leader, followers) = cluster.roles();
+    let (absent, name) = (followers[0], format!("{:0>16}-1", id(&cluster, followers[0])));
+    wait_until_archived(cluster.client(absent), put(cluster.client(leader), "key", "first"));
+    cluster.kill(absent);
+    let missed = put(cluster.client(leader), "key", "missed");
+    wait_until_archived(cluster.client(leader), missed);
+    // This is more than clocks may differ, and less than an election may take.
+    std::thread::sleep(Duration::from_millis(600));
+    let target = format!("--to-time={}", date("now", "+%FT%T.%3NZ"));
+    cluster.start_member(absent);
+    cluster.wait_member_healthy(absent);
+    let last = put(cluster.client(leader), "key", "last");
+    (0..3).for_each(|member| wait_until_archived(cluster.client(member), last));
+    drop(cluster);
+    assert_eq!(restored(&site.backups, &target).revision, missed);
+
+    for path in site.files("wal").iter().filter(|path| !text(path).contains(&name)) {
+        fs::write(path, [0xff; 200]).unwrap();
+    }
+    assert_refused(&site.backups, &[&target], &["cannot restore"]);
+}

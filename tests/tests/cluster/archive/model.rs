@@ -296,6 +296,7 @@ fn check(
                 "no backup leads",
                 "is not in the archive",
                 "after a backup",
+                "and a backup had revision",
                 "was stopped",
             ];
             // The entries after the model's last one may have reached only the damaged archive.
