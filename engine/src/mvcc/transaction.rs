@@ -161,6 +161,11 @@ fn holds<V: View>(tracked: &TrackedView<'_, V>, compare: &Compare) -> bool {
     records.iter().all(|record| holds_for(compare, Some(record)))
 }
 
+/// One of the live records in the range of `compare` that gives the same result as all of them.
+pub(crate) fn deciding_record(compare: &Compare, records: &[Record]) -> Option<Record> {
+    records.iter().find(|record| !holds_for(compare, Some(record))).or(records.first()).cloned()
+}
+
 fn holds_for(compare: &Compare, record: Option<&Record>) -> bool {
     let number = |of: fn(&Record) -> i64| record.map_or(0, of);
     let order = match &compare.target {

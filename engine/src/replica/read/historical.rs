@@ -7,6 +7,7 @@ use super::serializable::LocalView;
 use crate::error::StoreError;
 use crate::limits::RESPONSE_RECORD_BYTES;
 use crate::message::{Request, RequestId};
+use crate::mvcc::transaction::deciding_record;
 use crate::mvcc::{fill_in_historical, historical_ranges};
 use crate::replica::{Output, Replica, response_room};
 use crate::request::{RangeRequest, RangeResponse, Transaction};
@@ -108,11 +109,18 @@ impl Replica {
     pub(crate) fn historical_read(
         &mut self,
         request_id: RequestId,
-        outcome: Result<RangeResponse, StoreError>,
+        mut outcome: Result<RangeResponse, StoreError>,
         out: &mut Output,
     ) {
         let Some(historical) = self.historical.get_mut(&request_id) else { return };
         assert!(std::mem::take(&mut historical.reading), "one range is read at a time");
+        // Otherwise the evaluation would sort and compare the records of all compares in one turn.
+        if historical.local.is_some()
+            && let Some(compare) = historical.transaction.compares.get(historical.outcomes.len())
+            && let Ok(response) = &mut outcome
+        {
+            response.records = Vec::from_iter(deciding_record(compare, &response.records));
+        }
         historical.records += outcome.as_ref().map_or(0, |response| response.records.len());
         historical.outcomes.push(outcome);
         if !response_room::fits(

@@ -1,7 +1,9 @@
 //! Wide and large requests of users with few rights do not hold an executor.
 
 use mainstay_tests::cpu_time::{Reading, wait_until_idle};
+use mainstay_tests::http;
 use mainstay_tests::wait::wait_for;
+use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
 use super::{MAPS, RBAC, metric};
@@ -94,6 +96,28 @@ fn a_long_policy_is_type_checked_off_the_executor() {
         admin.get(&format!("{POLICIES}/a")).text().contains("validations[300].expression")
     });
     assert_no_stall(&server);
+}
+
+#[test]
+fn many_compares_of_many_keys_are_evaluated_one_at_a_time() {
+    // The records of all compares together do not fit.
+let server = Server::start(&["--cores=1", "--max-txn-ops=1000", "--max-memory-bytes=200000000"]);
+    let transact = |request: Value| {
+        let response = http::post(&server.process.etcd, "/v3/kv/txn", &request.to_string());
+        assert_eq!(response.status, 200, "{}", response.body);
+        response.body.contains(r#""succeeded":true"#)
+    };
+    let put = |key: String| json!({"request_put": {"key": base64(&key)}});
+    for batch in many("k", 10) {
+        transact(json!({"success": Vec::from_iter(many(&batch, 1000).into_iter().map(put))}));
+    }
+    let compare =
+        json!({"key": base64("k"), "range_end": base64("l"), "target": "VERSION", "version": 1});
+    let read = json!({"request_range": {"key": base64("k"), "serializable": true}});
+    assert!(transact(json!({"compare": vec![&compare; 128], "success": [read]})));
+    assert_no_stall(&server);
+    transact(json!({"success": [put("k5500".to_owned())]}));
+    assert!(!transact(json!({"compare": [compare], "success": [read]})));
 }
 
 /// Compares the executor's CPU time with that of all threads, which holds for any machine and build.
