@@ -88,7 +88,10 @@ impl Map {
     }
 
     pub fn get(&self, name: &str) -> Option<&Value> {
-        self.find(name).map(|(.., value)| value)
+        let (.., value) = self.find(name)?;
+        // A loop that only reads, such as one over the pairs of two lists, takes no other step.
+        mainstay_request::step();
+        Some(value)
     }
 
     /// A member, with its index if the members are few.

@@ -223,3 +223,13 @@ fn exact_parsing_refuses_what_a_value_would_lose() {
         }
     }
 }
+
+#[test]
+fn a_loop_that_only_reads_members_is_interrupted() {
+    let value = json!({"a": 1});
+    let read = |times| {
+        mainstay_request::Section::attempt(|| (0..times).filter(|_| value["a"].is_number()).count())
+    };
+    mainstay_request::set_slice_of_thread(1 << 20);
+    assert_eq!([read(10), read(1_000_000)], [Some(10), None]);
+}

@@ -77,6 +77,7 @@ impl ReloadedConfig {
             &mut *self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let now_ms = timer::monotonic_ms();
         if now_ms >= *due_ms {
+            let _unmetered = mainstay_request::Unmetered::begin();
             *due_ms = now_ms + FILE_CHECK_INTERVAL_MS;
             // An empty CA file would mean the system's CAs, and an empty token none.
             let files = |name: &str| match read_file(&self.directory.join(name))? {
