@@ -11,7 +11,7 @@ use bytes::Bytes;
 use http::Response;
 use mainstay_machinery::clock::Now;
 use mainstay_net::request;
-use mainstay_request::Section;
+use mainstay_request::{Section, Unmetered};
 
 use crate::limits::JOURNAL_BYTES;
 
@@ -24,6 +24,7 @@ struct Journal {
     /// The calls of this attempt, and those of earlier ones that it has not repeated.
     calls: VecDeque<Call>,
     earlier_calls: Vec<Call>,
+    exceeded_rates: Option<Vec<String>>,
 }
 
 /// One call of a webhook.
@@ -76,6 +77,15 @@ pub(crate) fn random(fresh: [u8; 16]) -> [u8; 16] {
         journal.random[journal.drawn - 1]
     });
     recorded.unwrap_or(fresh)
+}
+
+/// The rate limits that the write exceeds. Only its first attempt calls `take_tokens`.
+pub(crate) fn exceeded_rates(take_tokens: impl Fn() -> Vec<String>) -> Vec<String> {
+    let recorded = while_repeatable(|journal| {
+        let _unmetered = Unmetered::begin();
+        journal.exceeded_rates.get_or_insert_with(&take_tokens).clone()
+    });
+    recorded.unwrap_or_else(take_tokens)
 }
 
 pub(crate) fn record(call: &Call) {

@@ -50,7 +50,7 @@ impl Random {
         str::from_utf8(&self.uuid_letters()).expect("digits are ASCII").to_owned()
     }
 
-    /// The UID of a new object, which stays the same if its write is repeated.
+    /// The UID of a new object or token, which stays the same if its write is repeated.
     pub(crate) fn object_uid(&self) -> String {
         let letters = Random::letters_of(journal::random(self.sixteen()));
         str::from_utf8(&letters).expect("digits are ASCII").to_owned()

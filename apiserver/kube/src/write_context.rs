@@ -9,6 +9,7 @@ use mainstay_gate::User;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::WriteOptions;
 
+use crate::journal;
 use crate::limits::WARNINGS_PER_REQUEST;
 
 /// The context of one write request.
@@ -92,7 +93,7 @@ pub(crate) fn server_context() -> WriteContext {
     WriteContext {
         options: WriteOptions::default(),
         field_manager: "kube-apiserver".to_owned(),
-        now: Now::new(timer::wall_clock()),
+        now: journal::time(Now::new(timer::wall_clock())),
         warnings: Default::default(),
         user: User::server().into(),
     }

@@ -27,6 +27,8 @@ pub(super) struct Capture {
     bytes: usize,
     requester: Requester,
     reservations: Vec<Reservation>,
+    /// How many of them are for the parts. The others are for their decoding.
+    part_reservations: usize,
 }
 
 /// There is no memory for a response.
@@ -42,6 +44,7 @@ impl Capture {
             bytes: 0,
             requester: Requester::current(),
             reservations: Vec::new(),
+            part_reservations: 0,
         }
     }
 
@@ -55,6 +58,7 @@ impl Capture {
         if self.parts.is_none() || self.reserve(part.len()).is_err() {
             (self.parts, self.reservations) = Default::default();
         }
+        self.part_reservations = self.reservations.len();
         self.parts.iter_mut().for_each(|parts| parts.push(part.clone()));
     }
 
@@ -71,6 +75,8 @@ impl Capture {
 
     /// The response, if it is a document. The memory for its line stays reserved until this is dropped.
     pub(super) fn decode(&mut self) -> Result<Option<Value>, TooLarge> {
+        // An earlier call may have been interrupted.
+        self.reservations.truncate(self.part_reservations);
         mainstay_request::steps(self.bytes / 2);
         if let Some(tree) = self.tree.clone() {
             self.reserve(3 * self.bytes)?;

@@ -79,7 +79,7 @@ pub(crate) async fn issue(
     }
     let extended = signer.map_or(EXTENDED_SECONDS, |it| it.token_seconds_max.min(EXTENDED_SECONDS));
     let end = now + if is_extended { extended } else { seconds };
-    let id = random.uuid();
+    let id = random.object_uid();
     let claims = json!({
         "aud": request["spec"]["audiences"], "exp": end, "iat": now, "nbf": now,
         "iss": issuer.name(), "jti": id, "kubernetes.io": private,

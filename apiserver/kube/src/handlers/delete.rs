@@ -9,6 +9,7 @@ use mainstay_machinery::{feature, object};
 
 use super::{ResourceRequest, unsafe_delete};
 use crate::encoding;
+use crate::journal;
 use crate::reader::list::ListReader;
 use crate::registry::delete::{Deleted, success_status};
 use crate::response::shape::IncludeObject;
@@ -36,7 +37,12 @@ impl ResourceRequest<'_> {
             Deletion { user: &self.user, notes: &self.call.warnings, of_collection: false };
         let registry = &self.kube.generic_registry;
         let deleted = registry
-            .delete_with_admission(&self.target, &options, self.now(), Some(deletion))
+            .delete_with_admission(
+                &self.target,
+                &options,
+                journal::time(self.now()),
+                Some(deletion),
+            )
             .await?;
         match deleted {
             Deleted::Gone(object) if !self.target.entry.kind.delete.returns_object => {

@@ -95,6 +95,27 @@ fn policies_annotate_every_kind_of_write_even_if_it_is_denied() {
     }
 }
 
+/// Some of these sizes use up their slice after the token is signed.
+#[test]
+fn a_token_request_that_moves_annotates_the_token_that_it_returns() {
+    let mut audited = Audited::start();
+    audited.client.create(&format!("{CORE}/serviceaccounts"), &json!({"metadata": {"name": "a"}}));
+    for count in (1000..20_000).step_by(1000) {
+        let request = json!({"spec": {"audiences": vec!["a"; count]}});
+        let issued = audited.client.post(&format!("{CORE}/serviceaccounts/a/token"), &request);
+        let spec = json!({"token": issued.json()["status"]["token"], "audiences": ["a"]});
+        let review = audited
+            .client
+            .create("/apis/authentication.k8s.io/v1/tokenreviews", &json!({"spec": spec}));
+        let id =
+            &review["status"]["user"]["extra"]["authentication.kubernetes.io/credential-id"][0];
+        assert_eq!(
+            audited.of(&issued)["authentication.kubernetes.io/issued-credential-id"],
+            id.as_str().unwrap()
+        );
+    }
+}
+
 #[test]
 fn pod_security_tokens_and_deprecated_apis_annotate() {
     let mut audited = Audited::start();

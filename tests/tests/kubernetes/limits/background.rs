@@ -1,5 +1,6 @@
 //! A large write runs on the background executor, under the same rules as on its core.
 
+use mainstay_tests::process::Directory;
 use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Map, Value, json};
@@ -143,4 +144,28 @@ fn a_repeated_write_does_not_take_the_uid_of_the_namespace_that_it_made() {
         let namespace = client.get(&format!("/api/v1/namespaces/n{count}")).json();
         assert_ne!(created["metadata"]["uid"], namespace["metadata"]["uid"]);
     }
+}
+
+/// Some of these sizes use up their slice between admission and the commit.
+#[test]
+fn an_event_that_moves_takes_one_token_of_its_rate_limit() {
+    let directory = Directory::new();
+    let limits = json!({"apiVersion": "eventratelimit.admission.k8s.io/v1alpha1", "kind": "Configuration", "limits": [{"type": "SourceAndObject", "qps": 1, "burst": 1}]});
+    let configuration = json!({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration", "plugins": [{"name": "EventRateLimit", "configuration": limits}]});
+    let file = directory.path().join("admission.json");
+    std::fs::write(&file, configuration.to_string()).unwrap();
+    let server = Server::start(&[
+        "--cores=1",
+        "--enable-admission-plugins=EventRateLimit",
+        &format!("--admission-control-config-file={}", file.display()),
+    ]);
+    let mut client = server.api.connect().patiently();
+    for count in (500..10_000).step_by(200) {
+        let labels = Map::from_iter((0..count).map(|key| (format!("k{key}"), json!(""))));
+        let subject = json!({"namespace": "default", "name": format!("a{count}")});
+        let event =
+            json!({"metadata": {"generateName": "a", "labels": labels}, "involvedObject": subject});
+        client.create("/api/v1/namespaces/default/events", &event);
+    }
+    assert!(!metric(&mut client, "mainstay_background_writes_total", "events").is_empty());
 }

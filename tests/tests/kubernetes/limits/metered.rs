@@ -166,6 +166,26 @@ fn a_deletion_at_the_gateway_returns_its_values_or_changes_nothing() {
 
 /// The count is interrupted while it watches the store.
 #[test]
+fn simultaneous_writes_share_the_room_for_their_responses() {
+    let server = start_with_tenants();
+    let post = |method: &str, body: Value| {
+        http::post(&server.process.etcd, &format!("/v3/kv/{method}"), &body.to_string())
+    };
+    let value = base64(&"x".repeat(1_000_000));
+    assert_eq!(post("put", json!({"key": base64("large"), "value": value})).status, 200);
+    let write = |number: usize| {
+        let key = json!({"key": base64(&number.to_string())});
+        let mut operations = vec![json!({"request_range": {"key": base64("large")}}); 20];
+        operations.push(json!({"request_put": key}));
+        let response = post("txn", json!({"success": operations}));
+        let is_written = post("range", key).body.contains("kvs");
+        assert_eq!(response.body.len() > 20 * value.len(), is_written, "{:.300}", response.body);
+    };
+    std::thread::scope(|scope| (0..16).for_each(|number| drop(scope.spawn(move || write(number)))));
+    assert!(peak_bytes(&server) < BUDGET_BYTES);
+}
+
+#[test]
 fn a_long_count_for_a_quota_moves_once() {
     let server = start_with_tenants();
     let mut client = server.api.connect().patiently();

@@ -101,7 +101,8 @@ fn a_long_policy_is_type_checked_off_the_executor() {
 #[test]
 fn many_compares_of_many_keys_are_evaluated_one_at_a_time() {
     // The records of all compares together do not fit.
-let server = Server::start(&["--cores=1", "--max-txn-ops=1000", "--max-memory-bytes=200000000"]);
+    let server =
+        Server::start(&["--cores=1", "--max-txn-ops=1000", "--max-memory-bytes=200000000"]);
     let transact = |request: Value| {
         let response = http::post(&server.process.etcd, "/v3/kv/txn", &request.to_string());
         assert_eq!(response.status, 200, "{}", response.body);

@@ -10,6 +10,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use super::super::attempt::WriteRequest;
+use crate::journal;
 
 /// The default and the maximum `cacheSize` of a limit.
 const BUCKETS: usize = 4096;
@@ -110,6 +111,15 @@ pub(in super::super) fn check(attempt: WriteRequest<'_>, event: &Object) -> Resu
     if !is_event || attempt.context.options.dry_run {
         return Ok(());
     }
+    match journal::exceeded_rates(|| take_tokens(attempt, event)).as_slice() {
+        [] => Ok(()),
+        [one] => Err(ApiError::too_many_requests(one.as_str(), 0)),
+        many => Err(ApiError::too_many_requests(format!("[{}]", many.join(", ")), 0)),
+    }
+}
+
+/// Returns a message for each limit that had no token.
+fn take_tokens(attempt: WriteRequest<'_>, event: &Object) -> Vec<String> {
     let rates = &attempt.settings.event_rates;
     let now_ms = timer::monotonic_ms();
     let mut reached = Vec::new();
@@ -124,11 +134,7 @@ pub(in super::super) fn check(attempt: WriteRequest<'_>, event: &Object) -> Resu
             reached.push(format!("limit reached on type {:?} for key {key}", limit.kind));
         }
     }
-    match reached.as_slice() {
-        [] => Ok(()),
-        [one] => Err(ApiError::too_many_requests(one.as_str(), 0)),
-        many => Err(ApiError::too_many_requests(format!("[{}]", many.join(", ")), 0)),
-    }
+    reached
 }
 
 fn source_and_object(event: &Object) -> String {

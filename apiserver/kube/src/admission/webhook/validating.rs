@@ -7,6 +7,7 @@ use mainstay_request::Section;
 use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
 use crate::admission::extension::attributes::{AdmissionRequest, Objects, VersionedObjects};
+use crate::interruption;
 
 /// Calls every matching webhook.
 pub async fn run(
@@ -20,15 +21,15 @@ pub async fn run(
             matched.push((hook, versioned));
         }
     }
-    let calls = matched.iter().enumerate().map(|(index, (hook, versioned))| {
+    // A call that is in flight could only be made again. So the write stays on this executor, and a
+    // call that is stopped lets the others finish.
+    let section = Section::current().without_slice();
+    let calls = matched.iter().enumerate().map(|(index, (hook, versioned))| async move {
         // Boxed because the call's future is large.
-        Box::pin(invoke(index, hook, request, versioned))
+        section.run(Box::pin(invoke(index, hook, request, versioned)).as_mut()).await
     });
-    // The write stays on this executor meanwhile, because a call that is in flight could only be made again.
-    let before = Section::current().without_slice().replace_current();
     let results = join_all(calls).await;
-    before.replace_current();
-    results.into_iter().collect()
+    results.into_iter().try_for_each(|result| result.map_err(interruption::fail)?)
 }
 
 async fn invoke(
