@@ -114,7 +114,7 @@ fn many_compares_of_many_keys_are_evaluated_one_at_a_time() {
     }
     let compare =
         json!({"key": base64("k"), "range_end": base64("l"), "target": "VERSION", "version": 1});
-    let read = json!({"request_range": {"key": base64("k"), "serializable": true}});
+    let read = json!({"request_range": {"key": base64("k"), "range_end": base64("l"), "count_only": true}});
     assert!(transact(json!({"compare": vec![&compare; 128], "success": [read]})));
     assert_no_stall(&server);
     transact(json!({"success": [put("k5500".to_owned())]}));
