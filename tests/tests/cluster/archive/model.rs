@@ -127,7 +127,10 @@ impl Model {
     fn add_history(&mut self, inherited: BTreeMap<String, String>) {
         let id = Wait::SLOW.until("each member has a backup", || {
             let log = self.cluster.log(0);
+            // Other lines name the backups of the other cluster.
             let id = log
+                .lines()
+                .rfind(|line| line.contains("info: backup of revision"))?
                 .rsplit_once("Z-")?
                 .1
                 .get(..16)
