@@ -13,7 +13,7 @@ use super::{Given, check_peer_flags};
 use crate::report::command::ReportOptions;
 use crate::scaling::command::ScalingOptions;
 use clap::{ArgMatches, FromArgMatches, Subcommand};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::ExitCode;
 
 /// Load and side-by-side measurement of etcd v3 servers and Kubernetes API servers, over public
@@ -93,18 +93,7 @@ pub(crate) fn parse_load(words: &[String]) -> Result<(LoadArgs, Given), String> 
 /// # Errors
 /// The command could not be carried out.
 pub fn run() -> Result<ExitCode, String> {
-    let matches = definition().get_matches();
-    execute(&matches).inspect_err(|error| {
-        let json =
-            matches.subcommand().and_then(|(_, own)| own.try_get_one::<PathBuf>("json").ok()?);
-        if let Some(path) = json {
-            crate::report::output::add_error(path, error);
-        }
-    })
-}
-
-fn execute(matches: &ArgMatches) -> Result<ExitCode, String> {
-    let (command, given) = command_of(matches)?;
+    let (command, given) = command_of(&definition().get_matches())?;
     crate::interrupt::watch();
     crate::sys::raise_open_file_limit();
     if let Some(parent) = command.scratch_parent() {

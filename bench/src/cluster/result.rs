@@ -16,7 +16,6 @@ use crate::result::figures::Latencies;
 use crate::result::histogram::SavedHistogram;
 use crate::result::identity::{Origin, Settings};
 use crate::result::saved::TimePoint;
-use crate::result::summary::grouped;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -54,9 +53,6 @@ pub(crate) struct ServerResult {
     pub(crate) measurements: Vec<Measurement>,
     /// Present with `--find-max`.
     pub(crate) search: Option<SearchResult>,
-    /// Why its command did not reach its end. Set when the result is read from a file.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) unfinished: Option<String>,
 }
 
 /// The outcome of `--find-max`.
@@ -66,10 +62,6 @@ pub(crate) struct SearchResult {
     pub(crate) max_nodes: u64,
     /// Why the search ended before the server's limit was found, if it did.
     pub(crate) lower_bound_because: Option<String>,
-}
-
-impl SearchResult {
-    pub(crate) const AT_MAX_NODES: &str = "--max-nodes was reached";
 }
 
 /// Which objective applies to a row.
@@ -223,23 +215,6 @@ fn smallest_failing(measurements: &[Measurement]) -> Option<&Measurement> {
 }
 
 impl Measurement {
-    /// What must not happen even if a fault breaks the SLOs.
-    pub(crate) fn hard_failures(&self) -> Vec<String> {
-        let counts = [
-            (self.counts.events_lost, "watch events were lost"),
-            (self.counts.events_out_of_order, "watch events were repeated or out of order"),
-            (
-                self.fault.as_ref().map_or(0, |_| self.counts.watches_down),
-                "watches did not come back",
-            ),
-        ];
-        let counts = counts
-            .into_iter()
-            .filter(|(count, _)| *count > 0)
-            .map(|(count, what)| format!("{} {what}", grouped(count as f64, 0)));
-        self.aborted.iter().map(|aborted| aborted.reason.clone()).chain(counts).collect()
-    }
-
     pub(crate) fn outcome(&self) -> Outcome {
         self.outcome_if(self.verdict.holds)
     }

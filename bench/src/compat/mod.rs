@@ -58,7 +58,7 @@ pub(crate) mod kube {
         use crate::load::worker::{Shared, Start};
         use std::sync::Arc;
         use std::sync::mpsc::Sender;
-        use tokio::sync::oneshot;
+        use tokio::sync::{Barrier, oneshot};
 
         pub async fn run(
             number: usize,
@@ -68,15 +68,7 @@ pub(crate) mod kube {
             events: &Sender<Event>,
         ) -> Result<(), String> {
             let (load, scope) = (Arc::new(ResourceLoad::of_mix(mix)), Scope::default());
-            generator::run(
-                number,
-                shared,
-                (&load, &scope),
-                &crate::load::worker::Team::alone(&crate::load::job::Job::of(&shared.plan)),
-                start,
-                events,
-            )
-            .await
+            generator::run(number, shared, (&load, &scope), &Barrier::new(1), start, events).await
         }
     }
 

@@ -3,12 +3,10 @@
 use super::etcd_client::{EtcdClient, LEASE_REVOKE, number_message};
 use super::grpc::{CallError, Channel, Endpoint, FrameReader, frame};
 use super::random::Random;
-use super::run::Plan;
-use super::runtime::{concurrently, within};
-use super::shares::Shares;
+use super::runtime::within;
 use super::template::{self, Template, UpdateTemplates};
 use super::wire;
-use super::worker::{self, Context, Team};
+use super::worker::{self, Context};
 use super::workload::{Puts, Ranges, Workload, stamped_value};
 use crate::limits;
 use bytes::Bytes;
@@ -82,40 +80,8 @@ struct Templates {
     update: Arc<UpdateTemplates>,
 }
 
-/// Grants the leases of a thread's clients, each at the client's own endpoint.
-pub(super) async fn prepare(
-    thread: usize,
-    plan: &Plan,
-    team: &Team,
-    mix: &EtcdMix,
-) -> Result<Vec<(usize, LeaseKeeper)>, CallError> {
-    // A lease must not expire while other threads prepare, or before `--start-at`.
-    team.prepared.wait().await;
-    let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
-    let wait = team.start_at.unwrap_or(0).saturating_sub(now).min(limits::DURATION_MAX.as_secs());
-    let (clients, shares) =
-        (EtcdClient::for_each(&plan.endpoints, plan.request_timeout), Shares::of(plan));
-    let needs_lease = mix.has(&[RequestKind::KeepAlive]);
-    let keepers = (thread..plan.clients).step_by(plan.threads).map(|number| {
-        let client = clients[shares.endpoint_of(number)].clone();
-        async move {
-            let lease = match needs_lease {
-                true => Some(client.grant(limits::KEEP_ALIVE_TTL_SECONDS + wait).await?),
-                false => None,
-            };
-            Ok((number, LeaseKeeper { client, lease, stream: None, connection: None }))
-        }
-    });
-    concurrently(limits::PREPARE_IN_FLIGHT, keepers).await
-}
-
 /// Runs this thread's clients.
-pub(super) async fn run_clients(
-    context: &Rc<Context>,
-    channels: &[Rc<Channel>],
-    mix: &EtcdMix,
-    keepers: Vec<(usize, LeaseKeeper)>,
-) {
+pub(super) async fn run_clients(context: &Rc<Context>, channels: &[Rc<Channel>], mix: &EtcdMix) {
     let plan = &context.shared().plan;
     let shape = worker::key_shape(plan);
     let value = stamped_value(plan.value_size_bytes, &mut Random::new(plan.seed));
@@ -125,8 +91,11 @@ pub(super) async fn run_clients(
         list: Arc::new(template::list(&shape, limits::LIST_PAGE, mix.serializable)),
         update: Arc::new(UpdateTemplates::new(&shape, &value)),
     });
+    let leases = Rc::new(EtcdClient::new(&plan.endpoints, plan.request_timeout));
     let channels: Rc<[_]> = channels.into();
-    let clients = keepers.into_iter().map(|(number, keeper)| {
+    let clients = context.clients().map(|number| {
+        let keeper =
+            LeaseKeeper { client: leases.clone(), lease: None, stream: None, connection: None };
         run_client(
             context.clone(),
             channels.clone(),
@@ -182,7 +151,7 @@ async fn run_client(
 }
 
 /// One client's lease and its keep-alive stream, as an etcd session has them.
-pub(super) struct LeaseKeeper {
+struct LeaseKeeper {
     client: Rc<EtcdClient>,
     lease: Option<u64>,
     stream: Option<(SendStream<Bytes>, FrameReader)>,
@@ -191,7 +160,7 @@ pub(super) struct LeaseKeeper {
 }
 
 impl LeaseKeeper {
-    /// The first call opens the stream. A lease that has expired is replaced.
+    /// The first call also grants the lease and opens the stream.
     async fn keep_alive(&mut self, channel: &Channel) -> Result<(), CallError> {
         let lease = match self.lease {
             Some(lease) => lease,

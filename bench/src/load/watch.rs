@@ -28,8 +28,7 @@ use crate::limits;
 
 /// The kind of failure of an acknowledged write that a watcher did not receive.
 pub(crate) const MISSING: &str = "watch events missing";
-pub(crate) const ENDED: &str = "a watch ended";
-pub(crate) const OUT_OF_ORDER: &str = "watch events repeated or out of order";
+const OUT_OF_ORDER: &str = "watch events repeated or out of order";
 const NO_PREVIOUS: &str = "watch events without the previous value";
 
 /// What the watchers of all threads must receive.
@@ -79,25 +78,8 @@ struct Watchers {
 
 struct Watcher {
     number: u64,
-    sequence: Sequence,
-}
-
-/// The events of one watch, of either API. A repeated event does not make up for a lost one.
-#[derive(Default)]
-pub(crate) struct Sequence {
     received: u64,
     revision: u64,
-}
-
-impl Sequence {
-    /// Counts an event if it is newer than all before it.
-    pub(crate) fn accept(&mut self, revision: u64) -> Result<(), &'static str> {
-        if revision <= self.revision {
-            return Err(OUT_OF_ORDER);
-        }
-        (self.revision, self.received) = (revision, self.received + 1);
-        Ok(())
-    }
 }
 
 /// Runs the watchers of thread `number`; the first thread writes too.
@@ -264,7 +246,7 @@ impl Stream {
             false => all,
         };
         let created =
-            self.watchers.by_id.values().map(|watcher| (watcher.number, watcher.sequence.received));
+            self.watchers.by_id.values().map(|watcher| (watcher.number, watcher.received));
         let watchers = created.chain(self.watchers.requested.iter().map(|number| (*number, 0)));
         watchers.map(move |(number, received)| expected(number).saturating_sub(received))
     }
@@ -332,7 +314,7 @@ impl Watchers {
             match field? {
                 (CREATED, Field::Varint(1)) => {
                     let number = self.requested.pop_front().ok_or(UNKNOWN)?;
-                    self.by_id.insert(id, Watcher { number, sequence: Sequence::default() });
+                    self.by_id.insert(id, Watcher { number, received: 0, revision: 0 });
                 }
                 (CANCELED, Field::Varint(1)) => {
                     return Err(CallError::Protocol("the watch was compacted or cancelled"));
@@ -341,10 +323,12 @@ impl Watchers {
                     let pair = wire::message(event, 2)?.ok_or(WireError)?;
                     let Some(stamp) = stamp(pair)? else { continue };
                     let watcher = self.by_id.get_mut(&id).ok_or(UNKNOWN)?;
-                    if let Err(kind) = watcher.sequence.accept(wire::number(pair, 3)?) {
-                        record(Err(kind));
+                    let revision = wire::number(pair, 3)?;
+                    if revision <= watcher.revision {
+                        record(Err(OUT_OF_ORDER));
                         continue;
                     }
+                    (watcher.revision, watcher.received) = (revision, watcher.received + 1);
                     let lacks_previous = self.wants_previous && wire::message(event, 3)?.is_none();
                     record(if lacks_previous { Err(NO_PREVIOUS) } else { Ok(stamp) });
                 }
@@ -397,7 +381,11 @@ async fn write(
         match channel.unary(Method::Put, frame, timeout).await {
             Ok(_) => {
                 team.written.puts(index).fetch_add(1, Ordering::Relaxed);
-                context.beside_watchers(channel.link().endpoint(), "put", intended.elapsed());
+                let latency = intended.elapsed();
+                context.recorder().at(context.index_of(channel.link().endpoint()), |metrics| {
+                    metrics.puts += 1;
+                    metrics.part("put", latency);
+                });
             }
             Err(error) => {
                 context.failure(channel.link().endpoint(), &error.to_string());

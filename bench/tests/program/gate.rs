@@ -135,8 +135,6 @@ fn single_runs_pass_or_fail_only_on_evidence() {
     let cases = [
         (0, json!({})),
         (1, json!({"/interrupted": true})),
-        (1, json!({"/unfinished": "killed"})),
-        (3, json!({"/errors": {"watch events missing": 1}})),
         (1, json!({"/latency/p99_us": 9e3, "/timeline": []})),
         (1, json!({"/server/cpu_us_per_operation": 200})),
         (3, json!({"/server/cpu_us_per_operation": 900})),
@@ -181,15 +179,8 @@ fn clusters_are_compared_at_one_size_or_by_their_searches() {
     let report = write_edited(&files, "a", &report, &size("rows/0/completed", json!(10)));
     let report = write_edited(&files, "a", &report, &size("rows/1/completed", json!(1)));
     let search = |nodes: u64, cut: Option<&str>| json!({"/servers/0/search": {"max_nodes": nodes, "lower_bound_because": cut}});
-    let recovery =
-        |seconds: f64| size("fault", json!({"at_seconds": 0, "recovered_seconds": seconds}));
     let cases = [
         (0, json!({}), json!({})),
-        (1, json!({"/unfinished": "killed"}), json!({})),
-        (3, json!({}), size("counts/events_lost", json!(50))),
-        (0, recovery(1.6), recovery(1.6)),
-        (3, recovery(1.6), recovery(295.0)),
-        (1, search(4, Some("stopped by a signal")), search(4, None)),
         (0, size("rows/1/latency", latency(1.0)), size("rows/1/latency", latency(9.0))),
         (3, size("rows/0/latency", latency(6.0)), size("rows/0/latency", latency(300.0))),
         (3, json!({}), size("verdict/holds", json!(false))),
@@ -204,20 +195,4 @@ fn clusters_are_compared_at_one_size_or_by_their_searches() {
         verdict(&files, "")
     });
     assert_eq!(codes, cases.map(|(code, ..)| code));
-}
-
-#[test]
-fn totals_hide_neither_an_endpoint_nor_failures_nor_a_copy() {
-    let files = scratch("test-hidden");
-    let [one, other] = [(); 2].map(|()| mock::start(|_| Reply::After(Duration::ZERO)));
-    bench_in(&files, 0, &format!("etcd --endpoints {one},{other} --rate 99 --total 20 --json a"));
-    let edits =
-        json!({"/by_endpoint/0/latency": latency(9.0), "/by_endpoint/1/latency": latency(9.0)});
-    let base = write_edited(&files, "a", &read_json(&files.path().join("a")), &edits);
-    write_edited(&files, "b", &base, &json!({"/by_endpoint/1/latency": latency(600.0)}));
-    assert_eq!(verdict(&files, ""), 3);
-    write_edited(&files, "b", &base, &json!({"/errors": {"timeout": 9}}));
-    bench_in(&files, 0, "report a --max-p99 1m --max-errors 99");
-    bench_in(&files, 3, "report b --max-p99 1m --max-errors 99");
-    assert!(bench_in(&files, 1, "report --merge a a").contains("occurs twice"));
 }

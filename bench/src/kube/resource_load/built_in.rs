@@ -14,14 +14,11 @@ pub(crate) const EVERYDAY: [(&str, [&str; 2]); 12] = [
     ("pod-status", [POD, include_str!("built_in/pod-status.yaml")]),
     ("apply-deployment", [include_str!("built_in/apply-deployment.yaml"), ""]),
     ("apply-custom", [include_str!("built_in/apply-custom.yaml"), ""]),
-    (
-        "pods-by-label",
-        [POD, "requests: [{verb: list, labelSelector: 'app=app-{{group}}', expect: bench-}]"],
-    ),
-    ("pods-table", [POD, "requests: [{verb: list, accept: table, expect: bench-}]"]),
-    ("pods-metadata", [POD, "requests: [{verb: list, accept: metadata, expect: bench-}]"]),
-    ("pods-protobuf", [POD, "requests: [{verb: list, accept: protobuf, expect: bench-}]"]),
-    ("pods-json", [POD, "requests: [{verb: list, expect: bench-}]"]),
+    ("pods-by-label", [POD, "requests: [{verb: list, labelSelector: 'app=app-{{group}}'}]"]),
+    ("pods-table", [POD, "requests: [{verb: list, accept: table}]"]),
+    ("pods-metadata", [POD, "requests: [{verb: list, accept: metadata}]"]),
+    ("pods-protobuf", [POD, "requests: [{verb: list, accept: protobuf}]"]),
+    ("pods-json", [POD, "requests: [{verb: list}]"]),
     ("pod-watch", [POD, include_str!("built_in/pod-watch.yaml")]),
     ("pod-events", [POD, include_str!("built_in/pod-events.yaml")]),
     ("lease-rebuilt", [include_str!("built_in/lease-rebuilt.yaml"), ""]),
@@ -35,20 +32,18 @@ fn file_of(action: Action) -> [&'static str; 2] {
         Action::NodeStatus => [include_str!("built_in/node-status.yaml"), ""],
         Action::ConfigMap => [include_str!("built_in/config-map.yaml"), ""],
         Action::GetPod => pods("requests: [{verb: get, pick: any}]"),
-        Action::ListPods => pods("requests: [{verb: list, expect: bench-}]"),
-        Action::CompressedPods => pods("requests: [{verb: list, gzip: true, expect: bench-}]"),
-        Action::PageOfPods => {
-            pods("requests: [{verb: list, name: page, limit: 500, expect: bench-}]")
-        }
+        Action::ListPods => pods("requests: [{verb: list}]"),
+        Action::CompressedPods => pods("requests: [{verb: list, gzip: true}]"),
+        Action::PageOfPods => pods("requests: [{verb: list, name: page, limit: 500}]"),
         Action::PodsOfNode => pods(include_str!("built_in/pods-of-node.yaml")),
         Action::PodsWithLabel => pods(include_str!("built_in/pods-with-label.yaml")),
-        Action::TableOfPods => pods(
-            r#"requests: [{verb: list, accept: table, limit: 500, expect: '"cells":["bench-'}]"#,
-        ),
+        Action::TableOfPods => {
+            pods("requests: [{verb: list, accept: table, limit: 500, expect: columnDefinitions}]")
+        }
         Action::MetadataOfPods => pods(
             "requests: [{verb: list, accept: metadata, resourceVersion: '0', expect: '{{namespace}}'}]",
         ),
-        Action::StreamPods => pods("requests: [{verb: stream, name: list, expect: bench-}]"),
+        Action::StreamPods => pods("requests: [{verb: stream, name: list}]"),
         Action::Event => {
             [EVENT, "naming: serial\nrequests: [{verb: create, name: event, pick: any}]"]
         }

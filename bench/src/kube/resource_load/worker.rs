@@ -13,11 +13,10 @@ use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::random::Random;
 use crate::load::runtime::within;
-use crate::load::worker::{Context, Shared, Team};
+use crate::load::worker::{Context, Shared};
 use http::Method;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Instant;
 use time::OffsetDateTime;
 
@@ -109,7 +108,7 @@ impl Worker {
         session.call(&ApiRequest { content_type: MERGE, ..ApiRequest::patch(&path, body) }).await
     }
 
-    pub(super) async fn run(mut self, context: Rc<Context>, team: Arc<Team>) {
+    pub(super) async fn run(mut self, context: Rc<Context>) {
         let (load, locations) = (self.load.clone(), self.locations.clone());
         let weights: Vec<u32> = load.operations.iter().map(|operation| operation.weight).collect();
         let mut choices = context.random(self.number as usize);
@@ -127,12 +126,6 @@ impl Worker {
             self.swap_retained(operation, turn, &mut retained);
             let result = self.operate(&context, operation, subject, &mut retained, intended).await;
             self.swap_retained(operation, turn, &mut retained);
-            if result.is_ok()
-                && load.mix.lease_watchers > 0
-                && load.sets[operation.set].kind == "Lease"
-            {
-                team.lease_writes.fetch_add(1, Ordering::Relaxed);
-            }
             if let Err(error) = result {
                 context.failure(self.client.link().endpoint(), &error.to_string());
                 if error.breaks_connection() {
@@ -236,16 +229,11 @@ impl Worker {
             ..ApiRequest::json(method, &path, body)
         };
         let session = Session::once(&self.client);
-        if retains == Retained::Nothing || request.verb.reads_collection() {
-            let beginning = match request.verb {
-                Verb::Stream => {
-                    let mut first = None;
-                    let keep = |event: &[u8]| _ = first.get_or_insert_with(|| event.to_vec());
-                    Box::pin(session.stream_list(&sent, keep)).await?;
-                    first.unwrap_or_default()
-                }
-                _ => session.drain(&sent).await?,
-            };
+        if request.verb == Verb::Stream {
+            return Box::pin(session.stream_list(&sent)).await.map(drop);
+        }
+        if retains == Retained::Nothing || request.verb == Verb::List {
+            let beginning = session.drain(&sent).await?;
             // An empty list would be misleadingly fast.
             let lacks = |text: String| memchr::memmem::find(&beginning, text.as_bytes()).is_none();
             if expected.is_some_and(lacks) {
