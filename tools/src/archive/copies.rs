@@ -128,6 +128,12 @@ impl Copies {
         self.spans.iter().filter_map(|span| span.end).min_by_key(|end| Reverse(end.index))
     }
 
+    /// Whether an archive has gone on after the last readable point of any.
+    pub(super) fn has_unreadable_end(&self) -> bool {
+        let end = self.end().unwrap_or_default();
+        self.spans.iter().any(|span| span.last_index > end.index)
+    }
+
     /// Fails if nothing shows how far the log went after the newest backup, because no archive has a
     /// readable last segment. Warns if all end before that backup, which may be a moment ahead of them.
     pub(super) fn check_end(&self) -> Result<(), String> {

@@ -139,7 +139,8 @@ pub(crate) fn scan(
         let block = match log.next() {
             Ok(block) => block,
             Err(errors) => {
-                gap.get_or_insert(errors);
+                // Where segments are absent, no archive has an error to give.
+                gap = gap.filter(|earlier| !earlier.is_empty()).or(Some(errors));
                 log.skip();
                 continue;
             }
@@ -149,10 +150,13 @@ pub(crate) fn scan(
             (None, Some(base)) => base.start_revision,
             (None, None) => copies.end().map_or(0, |end| end.revision),
         };
+        // A gap without errors is harmless only if what follows it shows that no revision is missing.
+        let is_end = block.is_none() && to.is_none();
+        let is_open = is_end && gap.is_some() && copies.has_unreadable_end();
         let errors = gap.take().unwrap_or_default();
-        if !errors.is_empty() || reached.is_some_and(|reached| reached < resumed) {
+        if is_open || !errors.is_empty() || reached.is_some_and(|reached| reached < resumed) {
             let after = reached.unwrap_or(0);
-            let until = if block.is_none() && to.is_none() { Revision::MAX } else { resumed };
+            let until = if is_end { Revision::MAX } else { resumed };
             problems.push(Problem::new(until, describe_gap(after, Some(resumed), &errors)));
         }
         let Some(block) = block else {

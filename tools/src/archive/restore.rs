@@ -131,11 +131,10 @@ impl Search<'_> {
         };
         // A backup alone must not stand in for an archive that went further. Behind damage, that may be
         // any revision.
-        let end = copies.end().unwrap_or_default();
         let needed = match &best {
             Some(rebuilt) => rebuilt.state.reached.revision + 1,
-            None if copies.spans.iter().any(|span| span.last_index > end.index) => Revision::MAX,
-            None => end.revision,
+            None if copies.has_unreadable_end() => Revision::MAX,
+            None => copies.end().unwrap_or_default().revision,
         };
         let mut later: Vec<_> = copies
             .standalone

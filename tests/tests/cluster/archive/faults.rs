@@ -73,6 +73,30 @@ fn damage_and_missing_files_are_named_and_never_passed() {
     assert_eq!(restored(source, "--to-revision=latest").revision, last);
 }
 
+#[test]
+fn a_gap_before_an_unreadable_end_is_named() {
+    let site = Site::new();
+    for number in 1..=2 {
+        let server = site.start();
+        put(&server.etcd, "key", &marked(number));
+        assert!(server.stop().success());
+    }
+    let mut segments = site.files("wal");
+    let newest = segments.pop().unwrap();
+    segments.iter().for_each(|path| fs::remove_file(path).unwrap());
+    // The magic number of its header.
+    let mut bytes = fs::read(&newest).unwrap();
+    bytes[0] ^= 0x10;
+    fs::write(&newest, bytes).unwrap();
+
+    let source = text(&site.backups);
+    assert_refused(&site.backups, &["--to-revision=latest"], &["has a gap"]);
+    for command in [&["archive", source][..], &["history", "key", "--backup-dir", source]] {
+        let error = refused(command);
+        assert!(error.contains("has a gap") && error.contains(text(&newest)), "{error}");
+    }
+}
+
 /// Writes and compacts so that a snapshot makes the first segment of the WAL unnecessary.
 fn outdate_the_wal(server: &Mainstay, data: &Path) -> i64 {
     let put_and_compact = |count: usize, value: &str| {
