@@ -12,6 +12,11 @@ use libmimalloc_sys as mi;
 
 /// The alignment that every mimalloc block has.
 const WORD: usize = align_of::<usize>();
+/// A block of this size returns its memory to the kernel when it is freed. mimalloc would keep it for a
+/// second, so a request that copies a large buffer a few times would use several times what it holds.
+const RETURNED_BYTES: usize = 32 << 20;
+/// A multiple of every page size.
+const PAGE_ALIGN: usize = 64 << 10;
 
 // SAFETY: mimalloc defines this function, which has no preconditions.
 unsafe extern "C" {
@@ -24,6 +29,17 @@ pub(crate) fn release_free_memory() {
     // The call does nothing on a thread that has never allocated.
     drop(std::hint::black_box(Box::new(0_u8)));
     mi_collect(true);
+}
+
+/// # Safety
+/// The caller owns the `bytes` at `block`, which are at least [`RETURNED_BYTES`], and needs them no more.
+#[cold]
+// SAFETY: the whole pages lie within the block.
+unsafe fn return_pages(block: *mut u8, bytes: usize) {
+    let skipped = block.addr().next_multiple_of(PAGE_ALIGN) - block.addr();
+    let length = (bytes - skipped) / PAGE_ALIGN * PAGE_ALIGN;
+    // SAFETY: as above. If the call fails, mimalloc returns the pages later.
+    unsafe { libc::madvise(block.add(skipped).cast(), length, libc::MADV_DONTNEED) };
 }
 
 /// The server's global allocator.
@@ -55,13 +71,29 @@ unsafe impl GlobalAlloc for Mimalloc {
     }
 
     // SAFETY: the caller guarantees that the block came from this allocator.
-    unsafe fn dealloc(&self, block: *mut u8, _layout: Layout) {
+    unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
+        if layout.size() >= RETURNED_BYTES {
+            // SAFETY: the caller gives up the block.
+            unsafe { return_pages(block, layout.size()) };
+        }
         // SAFETY: `mi_free` accepts blocks from any mimalloc allocation function.
         unsafe { mi::mi_free(block.cast()) }
     }
 
     // SAFETY: as in `dealloc`.
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, bytes: usize) -> *mut u8 {
+        if (RETURNED_BYTES..bytes).contains(&layout.size()) {
+            // SAFETY: the caller guarantees that the new layout is valid. The blocks are distinct, and
+            // both hold the old size.
+            return unsafe {
+                let moved = self.alloc(Layout::from_size_align_unchecked(bytes, layout.align()));
+                if !moved.is_null() {
+                    std::ptr::copy_nonoverlapping(block, moved, layout.size());
+                    self.dealloc(block, layout);
+                }
+                moved
+            };
+        }
         // SAFETY: as above. This function skips the alignment handling for word alignment by
         // itself.
         unsafe { mi::mi_realloc_aligned(block.cast(), bytes, layout.align()).cast() }
@@ -71,6 +103,29 @@ unsafe impl GlobalAlloc for Mimalloc {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_large_block_keeps_its_contents_as_it_grows_and_leaves_no_pages_behind() {
+        let is_resident = |block: *mut u8| {
+            let page = block.wrapping_add(RETURNED_BYTES / 2).map_addr(|at| at & !(PAGE_ALIGN - 1));
+            let mut state = 0;
+            // SAFETY: the call reads no memory, and writes one byte for the one page.
+            unsafe { libc::mincore(page.cast(), 1, &raw mut state) == 0 && state & 1 == 1 }
+        };
+        let [small, large] =
+            [1, 2].map(|factor| Layout::array::<u8>(factor * RETURNED_BYTES).unwrap());
+        // SAFETY: each block is used within its size, and freed once with its layout.
+        unsafe {
+            let first = Mimalloc.alloc(small);
+            first.write_bytes(7, small.size());
+            assert!(is_resident(first));
+            let second = Mimalloc.realloc(first, small, large.size());
+            assert!(!is_resident(first) && is_resident(second));
+            assert_eq!([second.read(), second.add(small.size() - 1).read()], [7, 7]);
+            Mimalloc.dealloc(second, large);
+            assert!(!is_resident(second));
+        }
+    }
 
     #[test]
     fn blocks_are_aligned_and_no_larger_than_their_size_class() {

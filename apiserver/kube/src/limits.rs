@@ -253,6 +253,10 @@ pub(crate) const LIST_CHUNK_BYTES: usize = 63 * 1024;
 pub(crate) const LIST_AHEAD_BYTES: usize = 2 * 1024 * 1024;
 const _: () = assert!(GZIP_MIN_BYTES <= LIST_AHEAD_BYTES);
 
+/// Encoded bytes that a core copies at once. No stored object is longer, but printer columns can repeat one
+/// many times in its row.
+pub(crate) const COPIED_ON_CORE_BYTES_MAX: usize = 4 << 20;
+
 /// How long an unused label or field index is kept. Kubelets list at startup and after an outage, so
 /// lookups come in bursts. In between, the index would cost memory per pod and work per change.
 pub(crate) const BY_NODE_IDLE_TIMEOUT: Duration = Duration::from_secs(600);

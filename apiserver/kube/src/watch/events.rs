@@ -163,12 +163,14 @@ impl<'a> EventWriter<'a> {
                 out.truncate(start);
                 let (key, value) =
                     (Bytes::copy_from_slice(object.version().key), object.value.clone());
+                // The event may be too long to be copied on a core.
+                let before = Bytes::from(std::mem::take(out));
                 let writing = self.elsewhere(move |writer| {
                     let (object, mut out) =
-                        (SelectableFields::new(key, value, revision), Vec::new());
+                        (SelectableFields::new(key, value, revision), before.to_vec());
                     writer.write("ADDED", &object, encoder, &mut out).map(|()| out)
                 });
-                out.extend(Box::pin(writing).await?);
+                *out = Box::pin(writing).await?;
             }
         }
         Ok(())
@@ -286,6 +288,7 @@ pub(super) fn joined(mut events: Vec<Bytes>) -> Bytes {
         return events.swap_remove(0);
     }
     let mut out = Vec::with_capacity(events.iter().map(Bytes::len).sum());
+    mainstay_request::step();
     for piece in events.iter().flat_map(|event| copy::pieces(event)) {
         out.extend_from_slice(piece);
     }

@@ -10,7 +10,7 @@ use bytes::{BufMut as _, Bytes};
 use flate2::write::GzEncoder;
 use flate2::{Compression, Crc};
 
-use crate::limits::WATCH_DEFLATE_MIN_BYTES;
+use crate::limits::{COPIED_ON_CORE_BYTES_MAX, WATCH_DEFLATE_MIN_BYTES};
 
 /// Deflate, without flags, time or operating system (RFC 1952).
 const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
@@ -27,7 +27,10 @@ pub(super) fn member(events: &[u8]) -> Bytes {
 
 fn deflated(events: &[u8]) -> std::io::Result<Vec<u8>> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-    encoder.write_all(events)?;
+    for chunk in events.chunks(COPIED_ON_CORE_BYTES_MAX) {
+        mainstay_request::step();
+        encoder.write_all(chunk)?;
+    }
     encoder.flush()?;
     encoder.finish()
 }

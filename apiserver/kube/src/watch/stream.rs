@@ -32,7 +32,7 @@ use super::{backfill, definition, gzip};
 use crate::catalog::Target;
 use crate::fairness::Seats;
 use crate::fairness::shared::Counted;
-use crate::limits::{LIST_CHUNK_BYTES, WATCH_BATCH_BYTES};
+use crate::limits::{COPIED_ON_CORE_BYTES_MAX, LIST_CHUNK_BYTES, WATCH_BATCH_BYTES};
 use crate::metrics::watch_cache;
 use crate::metrics::watch_cache::{CHANGES, EVENTS, INITIAL_EVENTS, TERMINATIONS};
 use crate::reader::ObjectReader;
@@ -213,7 +213,7 @@ pub(crate) async fn start(
         match result {
             Ok(Some(bytes)) => {
                 watch.has_sent = true;
-                Some((Ok(watch.encoded(bytes)), (watch, None)))
+                Some((Ok(bytes), (watch, None)))
             }
             Ok(None) => None,
             Err(error) => {
@@ -223,16 +223,30 @@ pub(crate) async fn start(
                 }
                 let mut out = Vec::new();
                 write_error(&error, watch.request.representation.encoding, &mut out);
-                Some((Ok(watch.encoded(out.into())), (watch, None)))
+                Some((Ok(encoded(out.into(), watch.is_gzipped)), (watch, None)))
             }
         }
     });
     Ok((events, outlet))
 }
 
+fn encoded(events: Bytes, is_gzipped: bool) -> Bytes {
+    if is_gzipped { gzip::member(&events) } else { events }
+}
+
 impl Watch {
-    fn encoded(&self, events: Bytes) -> Bytes {
-        if self.is_gzipped { gzip::member(&events) } else { events }
+    /// Joins and compresses events, on another thread if they are long.
+    async fn to_part(&self, events: Vec<Bytes>) -> Result<Option<Bytes>, ApiError> {
+        let (is_gzipped, bytes) = (self.is_gzipped, events.iter().map(Bytes::len).sum::<usize>());
+        // A group has no tables, and could send its next batch during a wait.
+        let is_long = bytes > COPIED_ON_CORE_BYTES_MAX
+            && (is_gzipped || events.len() > 1)
+            && !matches!(self.source, Source::Group(_));
+        let encode = move || Ok(Some(encoded(joined(events), is_gzipped)));
+        if !is_long {
+            return encode();
+        }
+        Box::pin(self.reader.in_background(&self.request.target.entry, move |_, _| encode())).await
     }
 
     /// Whether it is about one object.
@@ -298,12 +312,12 @@ impl Watch {
     async fn next_bytes(&mut self) -> Result<Option<Bytes>, ApiError> {
         if let Some(initial) = &mut self.initial {
             if let Some(events) = initial.shared.next() {
-                return Ok(Some(events));
+                return Ok(Some(encoded(events, self.is_gzipped)));
             }
             // Boxed, like other rare steps, to keep the future of every idle watch small.
             let events = Box::pin(self.initial_events()).await?;
             if !events.is_empty() {
-                return Ok(Some(events.into()));
+                return self.to_part(vec![events.into()]).await;
             }
         }
         if std::mem::take(&mut self.is_new) {
@@ -356,7 +370,7 @@ impl Watch {
                 yield_now().await;
             }
         }
-        Ok(Some(joined(out)))
+        self.to_part(out).await
     }
 
     /// Waits for changes, but no longer than until something else is due.

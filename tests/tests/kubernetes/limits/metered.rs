@@ -164,7 +164,6 @@ fn a_deletion_at_the_gateway_returns_its_values_or_changes_nothing() {
     assert!(deleted.len() > 12 * value.len(), "{deleted:.300}");
 }
 
-/// The count is interrupted while it watches the store.
 #[test]
 fn simultaneous_writes_share_the_room_for_their_responses() {
     let server = start_with_tenants();
@@ -180,11 +179,17 @@ fn simultaneous_writes_share_the_room_for_their_responses() {
         let response = post("txn", json!({"success": operations}));
         let is_written = post("range", key).body.contains("kvs");
         assert_eq!(response.body.len() > 20 * value.len(), is_written, "{:.300}", response.body);
+        is_written
     };
-    std::thread::scope(|scope| (0..16).for_each(|number| drop(scope.spawn(move || write(number)))));
+    let written = std::thread::scope(|scope| {
+        let writers = Vec::from_iter((0..16).map(|number| scope.spawn(move || write(number))));
+        Vec::from_iter(writers.into_iter().map(|writer| writer.join().unwrap()))
+    });
+    assert!(written.contains(&true), "all were refused");
     assert!(peak_bytes(&server) < BUDGET_BYTES);
 }
 
+/// The count is interrupted while it watches the store.
 #[test]
 fn a_long_count_for_a_quota_moves_once() {
     let server = start_with_tenants();

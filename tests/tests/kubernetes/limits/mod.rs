@@ -3,6 +3,7 @@
 mod abandoned;
 mod background;
 mod definitions;
+mod enlarged;
 mod generated;
 mod growth;
 mod heads;

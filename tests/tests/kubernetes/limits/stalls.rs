@@ -13,7 +13,7 @@ use crate::support::Server;
 const LONGEST_STALL_SECONDS: f64 = 0.3;
 
 #[track_caller]
-fn assert_no_stall(server: &Server) {
+pub(super) fn assert_no_stall(server: &Server) {
     let longest = metric(server, "mainstay_executor_longest_stall_seconds");
     assert!(longest < LONGEST_STALL_SECONDS, "{}", server.process.stderr());
 }

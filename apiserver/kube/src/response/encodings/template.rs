@@ -44,6 +44,8 @@ impl Template {
     fn end_text(&mut self) {
         self.parts.put_u8(TEXT);
         self.put_size(self.text.len());
+        self.parts.reserve(self.text.len());
+        mainstay_request::step();
         self.parts.append(&mut self.text);
     }
 
@@ -58,6 +60,8 @@ pub(crate) fn render(mut template: &[u8], value: &[u8], now_unix_seconds: i64, o
         match template.get_u8() {
             TEXT => {
                 let length = template.get_u32_ne() as usize;
+                out.reserve(length);
+                mainstay_request::step();
                 out.extend_from_slice(&template[..length]);
                 template.advance(length);
             }

@@ -11,6 +11,7 @@ use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::{Counter, REGISTRY};
+use mainstay_request::Section;
 
 use super::{Style, context};
 use crate::catalog::Entry;
@@ -98,32 +99,36 @@ impl Items {
         match pace.attempt(stored.value.len(), || work(self, stored)).await {
             Some(result) => result,
             None => {
-                Box::pin(self.elsewhere(stored, move |items, stored| work(items, stored))).await
+                let stored = stored.clone();
+                Box::pin(self.elsewhere(move |items| work(items, &stored))).await
             }
         }
     }
 
-    /// Like [`write`](Self::write), on another thread.
-    pub(super) async fn write_elsewhere(&mut self, stored: &Stored) -> Result<Bytes, ApiError> {
-        let writing = self.elsewhere(stored, |items, stored| {
-            let mut out = BytesMut::new();
-            items.write(stored, &mut out).map(|()| (out, items.written_size))
+    /// Like [`write`](Self::write), on another thread. `out` goes there too, because the item may be too long
+    /// to be copied on a core.
+    pub(super) async fn write_elsewhere(
+        &mut self,
+        stored: &Stored,
+        out: &mut BytesMut,
+    ) -> Result<(), ApiError> {
+        let (stored, before) = (stored.clone(), std::mem::take(out).freeze());
+        let writing = self.elsewhere(move |items| {
+            let mut out = BytesMut::from(&before[..]);
+            items.write(&stored, &mut out).map(|()| (out, items.written_size))
         });
-        let (out, written_size) = writing.await?;
-        self.written_size = written_size;
-        Ok(out.freeze())
+        (*out, self.written_size) = writing.await?;
+        Ok(())
     }
 
     async fn elsewhere<T: Send + 'static>(
         &self,
-        stored: &Stored,
-        work: impl FnOnce(&mut Items, &Stored) -> Result<T, ApiError> + Clone + Send + 'static,
+        work: impl FnOnce(&mut Items) -> Result<T, ApiError> + Clone + Send + 'static,
     ) -> Result<T, ApiError> {
-        let (stored, Items { style, encoder, written_size, .. }) = (stored.clone(), self);
-        let (style, encoder, written_size) = (*style, *encoder, *written_size);
+        let Items { style, encoder, written_size, .. } = *self;
         let job = move |reader: &Rc<ObjectReader>, entry: &Rc<Entry>| {
             let (reader, entry) = (reader.clone(), entry.clone());
-            work(&mut Items { reader, entry, style, encoder, written_size }, &stored)
+            work(&mut Items { reader, entry, style, encoder, written_size })
         };
         self.reader.in_background(&self.entry, job).await
     }
@@ -144,7 +149,7 @@ impl Items {
                     Some(result) => result?,
                     None => {
                         out.truncate(start);
-                        out.put(Box::pin(items.write_elsewhere(stored)).await?);
+                        Box::pin(items.write_elsewhere(stored, &mut out)).await?;
                     }
                 }
             }
@@ -254,8 +259,19 @@ impl Items {
     }
 
     /// The envelope before and after items of this total size. For JSON and YAML it only matters
-    /// whether that is zero.
-    pub(super) fn around(&self, metadata: Value, size: usize) -> [Bytes; 2] {
+    /// whether that is zero. That of a table has the definitions of any number of columns.
+    pub(super) async fn envelope(
+        &self,
+        metadata: Value,
+        size: usize,
+    ) -> Result<[Bytes; 2], ApiError> {
+        match Section::attempt(|| self.around(metadata.clone(), size)) {
+            Some(envelope) => Ok(envelope),
+            None => Box::pin(self.elsewhere(move |items| Ok(items.around(metadata, size)))).await,
+        }
+    }
+
+    fn around(&self, metadata: Value, size: usize) -> [Bytes; 2] {
         let Representation { encoding, shape, pretty } = self.style.representation;
         if encoding == Encoding::Protobuf {
             let encoder = match shape {

@@ -26,8 +26,8 @@ use mainstay_request::{Section, Unmetered};
 use super::Style;
 use super::items::Items;
 use crate::limits::{
-    GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES,
-    WHOLE_LIST_BUDGET_DIVISOR, WHOLE_LIST_BYTES,
+    COPIED_ON_CORE_BYTES_MAX, GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES,
+    LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES, WHOLE_LIST_BUDGET_DIVISOR, WHOLE_LIST_BYTES,
 };
 use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;
@@ -78,7 +78,7 @@ impl ListWriter {
                 Encoding::Protobuf => segments.plain_bytes(),
                 _ => segments.objects(),
             };
-            let parts = segments.between(self.items.around(metadata, size));
+            let parts = segments.between(self.items.envelope(metadata, size).await?);
             return Ok(with_body(BoxedBody::stream(stream::iter(parts.map(Ok))), style));
         }
         let size = match self.items.encoding() {
@@ -87,7 +87,8 @@ impl ListWriter {
             Encoding::Json | Encoding::Yaml => None,
         };
         let mut ahead = self.beginning().await?;
-        let [head, tail] = self.items.around(metadata, size.unwrap_or(self.items.written_size));
+        let [head, tail] =
+            self.items.envelope(metadata, size.unwrap_or(self.items.written_size)).await?;
         ahead.push_front(head);
         if self.written_bytes < GZIP_MIN_BYTES {
             self.check_size(size)?;
@@ -127,6 +128,9 @@ impl ListWriter {
         let (mut bytes, mut pace) = (0, self.items.reader.slicer.pace());
         for stored in self.rest.as_slice() {
             let template = self.items.compute(&mut pace, stored, Items::template).await?;
+            if template.len() > COPIED_ON_CORE_BYTES_MAX {
+                return Ok(false);
+            }
             bytes += template.len();
             self.reserved.set(bytes);
             self.templates.push_back(template);
@@ -238,7 +242,7 @@ impl ListWriter {
             out.truncate(end);
             if written.transpose()?.is_none() && end == start {
                 let stored = self.rest.next().expect("only an object is interrupted");
-                out.extend_from_slice(&Box::pin(self.items.write_elsewhere(&stored)).await?);
+                Box::pin(self.items.write_elsewhere(&stored, &mut out)).await?;
                 break;
             }
         }
@@ -306,12 +310,24 @@ impl Sending {
     }
 
     async fn next_plain(&mut self) -> Result<Option<Bytes>, ApiError> {
-        if let Some(part) = self.ahead.pop_front() {
-            self.reserved.set(self.reserved.bytes() - part.len());
-            return Ok(Some(part));
+        if self.ahead.is_empty() && self.writer.has_more().await? {
+            let part = self.writer.next_part().await?;
+            if self.gzip.is_none() || part.len() <= LIST_CHUNK_BYTES {
+                return Ok(Some(part));
+            }
+            self.reserved.set(part.len());
+            self.ahead.push_back(part);
         }
-        if self.writer.has_more().await? {
-            return self.writer.next_part().await.map(Some);
+        // A slice of time compresses one chunk. The memory of a long part is freed with its last chunk.
+        if let Some(part) = self.ahead.front_mut()
+            && self.gzip.is_some()
+            && part.len() > LIST_CHUNK_BYTES
+        {
+            return Ok(Some(part.split_to(LIST_CHUNK_BYTES)));
+        }
+        if let Some(part) = self.ahead.pop_front() {
+            self.reserved.set(self.ahead.iter().map(Bytes::len).sum());
+            return Ok(Some(part));
         }
         self.writer.check_size(self.size)?;
         Ok(self.tail.take())
