@@ -144,8 +144,9 @@ pub(crate) const LIST_BEGINNING_BYTES: usize = 4096;
 pub(crate) const EVENT_BYTES_MAX: usize = 8 * 1024 * 1024;
 /// Watches being opened at once by the built-in mixes.
 pub(crate) const WATCHES_OPENING_MAX: usize = 64;
-/// The TTL of the leases of keep-alive loads: short, in case the run is killed.
-pub(crate) const KEEP_ALIVE_TTL_SECONDS: u64 = 60;
+/// The TTL of the leases of keep-alive loads. In a mix with few keep-alives, a client may send none for
+/// many minutes. The leases have no keys, so those that a killed run leaves do no harm.
+pub(crate) const KEEP_ALIVE_TTL_SECONDS: u64 = 3600;
 /// The assumed lifetime of a token that states none: well below etcd's default of five minutes.
 pub(crate) const TOKEN_LIFETIME: Duration = Duration::from_secs(60);
 /// The shortest time between refreshes of a credential.

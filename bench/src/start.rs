@@ -13,8 +13,10 @@ use crate::compare::machine::MachineInfo;
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
 use crate::kube::api_server::ApiServer;
+use crate::kube::cleanup::SetupClient;
 use crate::kube::objects;
-use crate::load::run::{self, Observer};
+use crate::load::run::{self, Observer, Plan};
+use crate::load::runtime::block_on;
 use crate::proc;
 use crate::report::output;
 
@@ -24,7 +26,7 @@ const SETTLING: Duration = Duration::from_secs(1);
 /// Runs the command.
 ///
 /// # Errors
-/// When the server does not start, refuses the Leases, or lacks the last one after a start.
+/// When the server does not start, refuses the Leases, or lacks any after a start.
 pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
     let (name, path) = ("mainstay".to_owned(), options.mainstay_bin.clone());
     let peer = Peer { name, kind: PeerKind::Mainstay, path, arguments: Vec::new(), store: None }
@@ -52,15 +54,15 @@ pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
         return output::write_json(&options.json, &document).map(|()| ExitCode::SUCCESS);
     }
     let mut api_server = fresh()?;
-    fill(&api_server, options.leases)?;
+    let plan = fill(&api_server, options.leases)?;
     let leases = objects::leases_in(objects::NAMESPACE);
     // The two kinds take turns, so that drift of the machine affects them equally.
     let mut kinds = [(libc::SIGKILL, "kill", Vec::new()), (libc::SIGTERM, "stop", Vec::new())];
     for _ in (0..options.rounds).progress() {
         for (signal, how, starts) in &mut kinds {
             api_server = api_server.restart(&peer, *signal)?;
-            api_server.check(&format!("{leases}/{}", objects::node_name(options.leases - 1)))?;
             starts.push(measure(how, &api_server)?);
+            check_count(&plan, &api_server, &leases)?;
         }
     }
     for (_, how, starts) in &kinds {
@@ -100,8 +102,25 @@ fn report(what: &str, starts: &[Start]) {
     );
 }
 
+/// Fails unless the server has all the Leases of `plan`.
+fn check_count(plan: &Plan, server: &ApiServer, leases: &str) -> Result<(), String> {
+    let target = server.target().clone();
+    let plan =
+        Plan { endpoints: vec![target.endpoint.clone()], target: Some(target), ..plan.clone() };
+    let read = Box::pin(async { SetupClient::of(&plan)?.get(&format!("{leases}?limit=1")).await });
+    let page =
+        block_on(async { read.await.map_err(|error| error.to_string()) })?.unwrap_or_default();
+    let remaining = page["metadata"]["remainingItemCount"].as_u64().unwrap_or(0);
+    match u64::from(page["items"][0].is_object()) + remaining {
+        found if found == plan.key_space => Ok(()),
+        found => {
+            Err(format!("after a restart, the server has {found} of the {} Leases", plan.key_space))
+        }
+    }
+}
+
 /// Creates the Leases by running the setup of the lease mix.
-fn fill(api_server: &ApiServer, leases: u64) -> Result<(), String> {
+fn fill(api_server: &ApiServer, leases: u64) -> Result<Plan, String> {
     struct NoObserver;
     impl Observer for NoObserver {}
     let words =
@@ -111,7 +130,7 @@ fn fill(api_server: &ApiServer, leases: u64) -> Result<(), String> {
     plan.target = Some(api_server.target().clone());
     let spinner = ProgressBar::new_spinner().with_message("making the Leases");
     spinner.enable_steady_tick(Duration::from_millis(200));
-    run::run(&plan, &mut NoObserver).map(drop).map_err(|error| error.to_string())
+    run::run(&plan, &mut NoObserver).map(|_| plan).map_err(|error| error.to_string())
 }
 
 #[doc(hidden)]

@@ -11,6 +11,7 @@ use crate::compare::peer::Peer;
 use crate::compare::testbed::Testbed;
 #[doc(hidden)]
 pub use crate::compat::catchup_measure::*;
+use crate::load::etcd_client::check_key_count;
 use crate::load::grpc::Endpoint;
 use crate::load::job::Job;
 use crate::load::recorder::Metrics;
@@ -108,7 +109,16 @@ pub(crate) fn measure_cluster(
         joined.map(|joined| (joined, finished))
     });
     let (joined, finished) = joined.map_err(|error| format!("{}: {error}", peer.name))?;
-    let members = Members { by_endpoint: watcher.by_endpoint, logs: fleet.logs() };
+    // Counting beside the load would add to its latency.
+    for member in fleet.endpoints()? {
+        check_key_count(&member, &fill.prefix, fill.key_space)
+            .map_err(|error| format!("{}: {error}", peer.name))?;
+    }
+    let members = Members {
+        by_endpoint: watcher.by_endpoint,
+        logs: fleet.logs(),
+        return_gaps_ms: Vec::new(),
+    };
     fleet.stop();
     let begun = watcher.begun.ok_or("the load never began")?;
     let since = |at: Instant| at.saturating_duration_since(begun).as_secs_f64();

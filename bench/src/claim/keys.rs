@@ -80,7 +80,7 @@ fn contains(area: &Area, rest: &[u8]) -> bool {
             })
         }
         Area::Directory(directory) => rest.starts_with(directory.as_bytes()),
-        Area::Collection(_) | Area::Namespaces(_) => false,
+        Area::Collection(_) | Area::Namespaces(_) | Area::Template { .. } => false,
     }
 }
 

@@ -175,6 +175,11 @@ impl<S: Scope> Claim<S> {
         unreachable!("there is at least one scope")
     }
 
+    /// The areas of this run and of those whose data it took over.
+    pub(crate) fn areas(&self) -> &BTreeSet<Area> {
+        &self.record.areas
+    }
+
     /// Removes what an earlier run has left.
     pub(crate) async fn clear(&self) -> Result<(), CallError> {
         match self.is_inherited {

@@ -70,15 +70,24 @@ async fn all_leases(client: &SetupClient) -> Result<Option<Vec<Value>>, CallErro
     Ok(client.get(&path).await?.map(|list| list["items"].as_array().cloned().unwrap_or_default()))
 }
 
-/// The setup objects that active generators or kept data need; `None` if that may not be read.
-pub(crate) async fn setup_in_use(client: &SetupClient) -> Result<Option<Vec<String>>, CallError> {
+/// The UID of a scope's Lease, which lasts as long as the scope's data; null if it has none.
+pub(crate) async fn claim_uid(client: &SetupClient, namespace: &str) -> Result<Value, CallError> {
+    let lease = client.get(&format!("{}/{NAME}", leases_in(namespace))).await?;
+    Ok(lease.unwrap_or_default()["metadata"]["uid"].clone())
+}
+
+/// The UIDs of the active or kept claims that need a setup object; `None` if they may not be read.
+pub(crate) async fn setup_users(
+    client: &SetupClient,
+    name: &str,
+) -> Result<Option<Vec<Value>>, CallError> {
     let Some(mut leases) = all_leases(client).await? else { return Ok(None) };
     leases.retain(|lease| {
         let record = record_of(lease);
-        record.is_kept || record.is_active()
+        let setup = lease["metadata"]["annotations"][SETUP].as_str().unwrap_or_default();
+        (record.is_kept || record.is_active()) && setup.split(',').any(|used| used == name)
     });
-    let lists = leases.iter().filter_map(|lease| lease["metadata"]["annotations"][SETUP].as_str());
-    Ok(Some(lists.flat_map(|list| list.split(',')).map(str::to_owned).collect()))
+    Ok(Some(leases.iter().map(|lease| lease["metadata"]["uid"].clone()).collect()))
 }
 
 fn namespace_count(areas: &BTreeSet<Area>) -> u32 {

@@ -20,6 +20,8 @@ pub(crate) enum Area {
     Collection(String),
     /// The objects with the scope's names in this many of its namespaces.
     Namespaces(u32),
+    /// Those of one kind were made from the template with this hash.
+    Template { kind: String, hash: u64 },
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]

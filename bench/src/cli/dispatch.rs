@@ -11,9 +11,10 @@ use super::simulation::ClusterOptions;
 use super::start::StartArgs;
 use super::{Given, check_peer_flags};
 use crate::report::command::ReportOptions;
+use crate::report::output;
 use crate::scaling::command::ScalingOptions;
 use clap::{ArgMatches, FromArgMatches, Subcommand};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 /// Load and side-by-side measurement of etcd v3 servers and Kubernetes API servers, over public
@@ -93,7 +94,16 @@ pub(crate) fn parse_load(words: &[String]) -> Result<(LoadArgs, Given), String> 
 /// # Errors
 /// The command could not be carried out.
 pub fn run() -> Result<ExitCode, String> {
-    let (command, given) = command_of(&definition().get_matches())?;
+    let matches = definition().get_matches();
+    let (command, given) = command_of(&matches)?;
+    let json = matches.subcommand().and_then(|(_, own)| own.try_get_one::<PathBuf>("json").ok()?);
+    let json = json.filter(|_| !matches!(command, Command::Report(_)));
+    json.iter().for_each(|path| output::mark_unfinished(path));
+    execute(command, &given)
+        .inspect_err(|error| json.iter().for_each(|path| output::add_error(path, error)))
+}
+
+fn execute(command: Command, given: &Given) -> Result<ExitCode, String> {
     crate::interrupt::watch();
     crate::sys::raise_open_file_limit();
     if let Some(parent) = command.scratch_parent() {
@@ -104,35 +114,35 @@ pub fn run() -> Result<ExitCode, String> {
         ));
     }
     match command {
-        Command::Cluster(args) => crate::cluster::command::run(&args, &given),
+        Command::Cluster(args) => crate::cluster::command::run(&args, given),
         Command::Load(args) => crate::load::command::run_jobs(
-            args.connected(&given)?,
+            args.connected(given)?,
             args.run_args(),
             given.has("prefix"),
         ),
         Command::Replay(args) => crate::replay::command::execute(&args),
         Command::Compare(args) => {
-            check_peer_flags(&args.peers.peer, &given)?;
+            check_peer_flags(&args.peers.peer, given)?;
             given.refuse(args.scenario.is_some(), &["idle"], "with --scenario")?;
             crate::compare::command::execute(&args)
         }
         Command::Data(args) => {
-            check_peer_flags(&args.peers.peer, &given)?;
+            check_peer_flags(&args.peers.peer, given)?;
             given.refuse(args.rewrite.is_zero(), &["rewrite_keys"], "with --rewrite 0s")?;
             crate::data::command::execute(&args)
         }
         Command::Failover(args) => {
-            check_peer_flags(&args.peers.peer, &given)?;
+            check_peer_flags(&args.peers.peer, given)?;
             crate::failover::command::execute(&args)
         }
         Command::Catchup(args) => {
-            check_peer_flags(&args.peers.peer, &given)?;
+            check_peer_flags(&args.peers.peer, given)?;
             crate::catchup::command::execute(&args)
         }
         Command::Floor(args) => crate::floor::execute(&args),
         Command::Start(args) => crate::start::execute(&args),
         Command::Report(args) => crate::report::command::run(&args),
-        Command::Scaling(args) => crate::scaling::command::run(&args, &given),
+        Command::Scaling(args) => crate::scaling::command::run(&args, given),
     }
 }
 

@@ -69,7 +69,7 @@ pub(crate) fn run(options: &ClusterOptions, given: &Given) -> Result<ExitCode, S
     if !report.servers.is_empty() {
         print!("{}", text::report(&report));
         output::write(&options.output, || page::page(&report, &[]))?;
-        output::write_json(&options.json, &report)?;
+        output::conclude(&options.json, &report, &finished)?;
         output::write_json(&options.perfdash, &perfdash(&report))?;
     }
     finished?;
@@ -107,15 +107,13 @@ fn prepare_only(options: &ClusterOptions, given: &Given) -> Result<ExitCode, Str
     Ok(ExitCode::SUCCESS)
 }
 
-/// A fault is expected to break the SLOs; it must not cost an event or a watch.
 fn passed(server: &ServerResult, scenario: Scenario) -> bool {
-    let survived = |one: &Measurement| {
-        let counts = one.counts;
-        one.aborted.is_none()
-            && counts.events_lost + counts.events_out_of_order + counts.watches_down == 0
-    };
+    let survived = |one: &Measurement| one.hard_failures().is_empty();
     match scenario {
-        Scenario::Steady => server.largest_holding().is_some(),
+        Scenario::Steady => {
+            server.largest_holding().is_some()
+                && server.measurements.iter().all(|one| one.event_failures().next().is_none())
+        }
         _ => server.measurements.iter().all(survived),
     }
 }
@@ -240,6 +238,7 @@ fn search(
         notes: Vec::new(),
         measurements: Vec::new(),
         search: None,
+        unfinished: None,
     };
     let mut search = Search::new(options.max_nodes, options.precision.into());
     let (mut next, mut cut_short) = (Some(options.nodes), None);
@@ -284,7 +283,7 @@ fn search(
 /// Why the smallest size that did not hold is not known to be beyond the server.
 fn why_no_limit(failing: Option<&Measurement>) -> Option<&'static str> {
     Some(match failing {
-        None => "--max-nodes was reached",
+        None => SearchResult::AT_MAX_NODES,
         Some(one) if one.outcome() == Outcome::NotMeasured => "the next size was not measured",
         Some(one) if one.verdict.loader_was_the_limit => {
             "the load generator was the limit above it"

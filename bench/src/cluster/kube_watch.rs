@@ -181,7 +181,7 @@ impl Source for KubeSource {
         let version = if at_least == 0 { String::new() } else { at_least.to_string() };
         let query = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=";
         let path = self.watch_path(&[query, &version].concat(), false);
-        let (bookmark, events) = self.api().stream_list(&ApiRequest::get(&path)).await?;
+        let (bookmark, events) = self.api().stream_list(&ApiRequest::get(&path), |_| ()).await?;
         Ok((revision_of(&bookmark)?, Some(KubeStream(events))))
     }
 

@@ -16,6 +16,7 @@ use crate::result::figures::Latencies;
 use crate::result::histogram::SavedHistogram;
 use crate::result::identity::{Origin, Settings};
 use crate::result::saved::TimePoint;
+use crate::result::summary::grouped;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -53,6 +54,9 @@ pub(crate) struct ServerResult {
     pub(crate) measurements: Vec<Measurement>,
     /// Present with `--find-max`.
     pub(crate) search: Option<SearchResult>,
+    /// Why its command did not reach its end. Set when the result is read from a file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) unfinished: Option<String>,
 }
 
 /// The outcome of `--find-max`.
@@ -62,6 +66,10 @@ pub(crate) struct SearchResult {
     pub(crate) max_nodes: u64,
     /// Why the search ended before the server's limit was found, if it did.
     pub(crate) lower_bound_because: Option<String>,
+}
+
+impl SearchResult {
+    pub(crate) const AT_MAX_NODES: &str = "--max-nodes was reached";
 }
 
 /// Which objective applies to a row.
@@ -214,7 +222,26 @@ fn smallest_failing(measurements: &[Measurement]) -> Option<&Measurement> {
     failing.min_by_key(|one| (is_cut_short(one), one.nodes))
 }
 
+fn counted(count: u64, what: &str) -> Option<String> {
+    (count > 0).then(|| format!("{} {what}", grouped(count as f64, 0)))
+}
+
 impl Measurement {
+    /// What must not happen at any size.
+    pub(crate) fn event_failures(&self) -> impl Iterator<Item = String> {
+        let lost = counted(self.counts.events_lost, "watch events were lost");
+        let repeated = "watch events were repeated or out of order";
+        lost.into_iter().chain(counted(self.counts.events_out_of_order, repeated))
+    }
+
+    /// What must not happen even if a fault breaks the SLOs.
+    pub(crate) fn hard_failures(&self) -> Vec<String> {
+        let down = self.fault.as_ref().map_or(0, |_| self.counts.watches_down);
+        let aborted = self.aborted.iter().map(|aborted| aborted.reason.clone());
+        let all = aborted.chain(self.event_failures());
+        all.chain(counted(down, "watches did not come back")).collect()
+    }
+
     pub(crate) fn outcome(&self) -> Outcome {
         self.outcome_if(self.verdict.holds)
     }

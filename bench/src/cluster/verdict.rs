@@ -46,22 +46,16 @@ impl Objectives {
     }
 
     pub(crate) fn judge(&self, measurement: &Measurement) -> Verdict {
-        let mut violations: Vec<String> = Vec::new();
-        violations.extend(measurement.aborted.iter().map(|aborted| aborted.reason.clone()));
-        let counts = measurement.counts;
-        for (count, what) in [
-            (counts.events_lost, "watch events were lost"),
-            (counts.events_out_of_order, "watch events were repeated or out of order"),
-        ] {
-            violations.extend((count > 0).then(|| format!("{} {what}", grouped(count as f64, 0))));
-        }
+        let (mut violations, counts) = (measurement.hard_failures(), measurement.counts);
         let excess = |row: &RowResult| p99_us(row) / self.limit_us(row.class);
         let mut slow: Vec<_> = measurement.rows.iter().filter(|row| excess(row) > 1.0).collect();
         slow.sort_by(|one, other| {
             excess(other).total_cmp(&excess(one)).then(other.failed.cmp(&one.failed))
         });
         violations.extend(slow.into_iter().map(|row| self.violation(row)));
-        if counts.watches_down.saturating_mul(100) > measurement.watches {
+        if measurement.fault.is_none()
+            && counts.watches_down.saturating_mul(100) > measurement.watches
+        {
             let down = grouped(counts.watches_down as f64, 0);
             violations.push(format!("{down} watches were not open at the end"));
         }
@@ -136,11 +130,7 @@ fn caveats(measurement: &Measurement) -> impl Iterator<Item = String> {
 
 /// The 99th percentile of everything that was due; infinite if more than 1 % failed.
 pub(crate) fn p99_us(row: &RowResult) -> f64 {
-    let rank = ((row.completed as f64 + row.failed as f64) * 0.99).ceil();
-    if rank > row.completed as f64 {
-        return f64::INFINITY;
-    }
-    row.histogram.0.value_at_quantile(rank / (row.completed as f64).max(1.0)) as f64 / 1e3
+    row.histogram.p99_us_with_failures(row.completed, row.failed)
 }
 
 #[cfg(test)]

@@ -105,7 +105,7 @@ impl<B: Backend> Simulation<B> {
             fault_at = Some(Instant::now());
             match plan.scenario {
                 Scenario::Relist => self.relist(),
-                _ => meter.add_processes(&servers.inject().await?),
+                _ => meter.set_processes(&servers.inject().await?),
             }
         }
         if !sleep_until(end).await {

@@ -136,12 +136,10 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
     });
     if !results.saved.is_empty() {
         results.checkpoint(options, &testbed.record())?;
-        results.write(options, &testbed.record())?;
+        results.write(options, &testbed.record(), &finished)?;
     }
     finished?;
-    let is_sound = |run: &SavedRun| {
-        run.operations > 0 && (run.failed() == 0 || options.allow_errors || run.expects_failures())
-    };
+    let is_sound = |run: &SavedRun| run.is_sound(options.allow_errors);
     Ok(if results.saved.iter().all(is_sound) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 

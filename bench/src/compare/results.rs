@@ -57,7 +57,12 @@ impl Results {
     }
 
     /// Prints the conclusions, and writes all files.
-    pub(super) fn write(&self, options: &CompareArgs, record: &Record) -> Result<(), String> {
+    pub(super) fn write(
+        &self,
+        options: &CompareArgs,
+        record: &Record,
+        outcome: &Result<(), String>,
+    ) -> Result<(), String> {
         let Self { comparison, saved, document } = self;
         eprint!("{}", rates::text(saved));
         for line in [tail::page::lines(saved), differences::lines(saved), record.lines()].concat() {
@@ -68,7 +73,7 @@ impl Results {
             Some(_) => tail::page::page(comparison, saved, record),
         })?;
         println!("{}", options.output.display());
-        output::write_json(&options.json, document)?;
+        output::conclude(&options.json, document, outcome)?;
         output::write_json(&options.perfdash, &perfdash::of_runs(saved))
     }
 }

@@ -58,7 +58,7 @@ pub(crate) mod kube {
         use crate::load::worker::{Shared, Start};
         use std::sync::Arc;
         use std::sync::mpsc::Sender;
-        use tokio::sync::{Barrier, oneshot};
+        use tokio::sync::oneshot;
 
         pub async fn run(
             number: usize,
@@ -68,7 +68,15 @@ pub(crate) mod kube {
             events: &Sender<Event>,
         ) -> Result<(), String> {
             let (load, scope) = (Arc::new(ResourceLoad::of_mix(mix)), Scope::default());
-            generator::run(number, shared, (&load, &scope), &Barrier::new(1), start, events).await
+            generator::run(
+                number,
+                shared,
+                (&load, &scope),
+                &crate::load::worker::Team::alone(&crate::load::job::Job::of(&shared.plan)),
+                start,
+                events,
+            )
+            .await
         }
     }
 

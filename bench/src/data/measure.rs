@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::compare::peer::Peer;
 use crate::compare::server::{ScratchDirectory, Server};
 use crate::limits;
+use crate::load::etcd_client::check_key_count;
 use crate::load::job::Job;
 use crate::load::recorder::Metrics;
 use crate::load::run::{self, Observer, Plan};
@@ -106,8 +107,8 @@ pub(super) fn fill_with_log(
     std::thread::sleep(settle);
     let (quiet, settled) = (sample(&server)?, moment(&server)?);
 
-    let (server, after_stop) = restart(peer, server, libc::SIGTERM)?;
-    let (server, after_kill) = restart(peer, server, libc::SIGKILL)?;
+    let (server, after_stop) = restart(peer, &plan, server, libc::SIGTERM)?;
+    let (server, after_kill) = restart(peer, &plan, server, libc::SIGKILL)?;
     let log = server.log();
     server.stop();
     let keys = plan.key_space as f64;
@@ -126,7 +127,12 @@ pub(super) fn fill_with_log(
     Ok((filled, log))
 }
 
-fn restart(peer: &Peer, server: Server, signal: i32) -> Result<(Server, Restart), String> {
+fn restart(
+    peer: &Peer,
+    plan: &Plan,
+    server: Server,
+    signal: i32,
+) -> Result<(Server, Restart), String> {
     let directory = server.end(signal).ok_or("the data directory is gone")?;
     let server = Server::start(peer, directory)?;
     let restart = Restart {
@@ -134,6 +140,9 @@ fn restart(peer: &Peer, server: Server, signal: i32) -> Result<(Server, Restart)
         cpu_ms: sample(&server)?.cpu.as_secs_f64() * 1e3,
         moment: moment(&server)?,
     };
+    check_key_count(server.endpoint(), &plan.prefix, plan.key_space).map_err(|error| {
+        format!("{}: after a restart, {error}; its log:\n{}", peer.name, server.log_end())
+    })?;
     // Let background work of the start finish before the next measurement.
     std::thread::sleep(limits::SERVER_RESTART_PAUSE);
     Ok((server, restart))

@@ -58,31 +58,36 @@ pub(crate) fn measure_cluster(
         undisturbed_ms: 0.0,
         failures: BTreeMap::new(),
     };
-    let mut undisturbed = Vec::new();
+    let (mut undisturbed, mut return_gaps_ms) = (Vec::new(), Vec::new());
+    let mut record =
+        Record { prober: &prober, end: Instant::now(), failures: &mut outcome.failures };
     for number in 0..options.kills {
-        // Each kill finds the slow disk in the same role.
-        if slow.is_some() {
-            fleet.move_leader(0)?;
-        }
-        std::thread::sleep(options.settle);
-        interrupt::check()?;
-        undisturbed.extend(times_ms(&prober.take()));
-        let (kill, failures) = kill(&mut fleet, &prober, options.victim, slow)
-            .map_err(|error| format!("{}: kill {}: {error}", peer.name, number + 1))?;
+        let mut cycle = || {
+            // Each kill finds the slow disk in the same role.
+            if slow.is_some() {
+                fleet.move_leader(0)?;
+            }
+            if number == 0 || slow.is_some() {
+                undisturbed.extend(times_ms(&record.extend(&fleet, options.settle)?.1));
+            }
+            kill(&mut fleet, &mut record, options, slow)
+        };
+        let (kill, return_gap_ms) = cycle().map_err(|error| {
+            format!("{}: kill {}: {error}; its log:\n{}", peer.name, number + 1, fleet.log_end())
+        })?;
         eprintln!(
-            "{:<10} kill {:>3}/{}: {:>7.0} ms without an answered write, {} failed",
+            "{:<10} kill {:>3}/{}: {:>7.0} ms without an answered write, {} failed, {:.0} ms at the return",
             peer.name,
             number + 1,
             options.kills,
             kill.gap_ms,
-            kill.failed
+            kill.failed,
+            return_gap_ms
         );
         outcome.kills.push(kill);
-        for (kind, count) in failures {
-            *outcome.failures.entry(kind).or_default() += count;
-        }
+        return_gaps_ms.push(return_gap_ms);
     }
-    let members = Members { by_endpoint: prober.finish()?, logs: fleet.logs() };
+    let members = Members { by_endpoint: prober.finish()?, logs: fleet.logs(), return_gaps_ms };
     fleet.stop();
     undisturbed.sort_by(f64::total_cmp);
     outcome.undisturbed_ms = undisturbed.get(undisturbed.len() / 2).copied().unwrap_or_default();
@@ -102,31 +107,53 @@ fn choose(victim: Victim, leader: usize, slow: Option<usize>) -> usize {
     }
 }
 
+/// The prober's results, in periods that each end with an acknowledged write. Every gap therefore
+/// lies within one period.
+struct Record<'a> {
+    prober: &'a Prober,
+    /// The last acknowledgement of the previous period.
+    end: Instant,
+    failures: &'a mut BTreeMap<String, u64>,
+}
+
+impl Record<'_> {
+    /// Ends the period after `wait` and one more write. Returns its longest gap in milliseconds.
+    fn extend(&mut self, fleet: &Fleet, wait: Duration) -> Result<(f64, ProbeResults), String> {
+        std::thread::sleep(wait);
+        interrupt::check()?;
+        wait_for_ack(fleet, self.prober, Instant::now())?;
+        let results = self.prober.take();
+        let responses: Vec<_> = results.answers.iter().map(|ack| ack.answered).collect();
+        let gap = prober::longest_gap(&responses, self.end);
+        self.end = responses.last().copied().unwrap_or(self.end);
+        for (kind, count) in prober::count(&results.failures) {
+            *self.failures.entry(kind).or_default() += count;
+        }
+        Ok((gap.as_secs_f64() * 1e3, results))
+    }
+}
+
+/// Kills and restarts a member. Also returns the longest gap after the restart, in milliseconds.
 fn kill(
     fleet: &mut Fleet,
-    prober: &Prober,
-    victim: Victim,
+    record: &mut Record<'_>,
+    options: &FailoverArgs,
     slow: Option<usize>,
-) -> Result<(Kill, BTreeMap<String, u64>), String> {
-    let member = choose(victim, fleet.leader()?, slow);
+) -> Result<(Kill, f64), String> {
+    let member = choose(options.victim, fleet.leader()?, slow);
     let killed = Instant::now();
     fleet.kill(member);
     // Writes sent while it was dying may still have been acknowledged with its help.
-    let first = wait_for_ack(fleet, prober, Instant::now())?;
+    let first = wait_for_ack(fleet, record.prober, Instant::now())?;
     // Another gap may follow the first acknowledgement.
-    std::thread::sleep(limits::GAP_TAIL);
-    let results = prober.take();
-    let responses: Vec<Instant> = results.answers.iter().map(|ack| ack.answered).collect();
-    let gap = prober::longest_gap(&responses, killed);
+    let (gap_ms, down) = record.extend(fleet, limits::GAP_TAIL)?;
     let restarted = Instant::now();
     fleet.restart(member)?;
-    let kill = Kill {
-        gap_ms: gap.as_secs_f64() * 1e3,
-        first_answer_ms: first.duration_since(killed).as_secs_f64() * 1e3,
-        failed: results.failures.len() as u64,
-        back_ms: restarted.elapsed().as_secs_f64() * 1e3,
-    };
-    Ok((kill, prober::count(&results.failures)))
+    let back_ms = restarted.elapsed().as_secs_f64() * 1e3;
+    let (return_gap_ms, back) = record.extend(fleet, options.settle)?;
+    let first_answer_ms = first.duration_since(killed).as_secs_f64() * 1e3;
+    let failed = (down.failures.len() + back.failures.len()) as u64;
+    Ok((Kill { gap_ms, first_answer_ms, failed, back_ms }, return_gap_ms))
 }
 
 fn wait_for_ack(fleet: &Fleet, prober: &Prober, since: Instant) -> Result<Instant, String> {

@@ -30,6 +30,8 @@ pub struct Report {
 /// A line of the table.
 type Row = (&'static str, fn(&Outcome) -> String);
 
+/// How many of the first rows are about the gap at the kill.
+const GAP_ROWS: usize = 4;
 const ROWS: [Row; 8] = [
     ("Without an answered write, p50", |outcome| ms(at(outcome, |kill| kill.gap_ms, 50.0))),
     ("… p99", |outcome| ms(at(outcome, |kill| kill.gap_ms, 99.0))),
@@ -67,14 +69,27 @@ fn title(report: &Report, victim: Victim) -> String {
     format!("{kills} kills of {} of {}", victim_name(victim), report.members)
 }
 
-fn rows(report: &Report, record: Option<&Record>) -> impl Iterator<Item = Vec<Cell>> {
+fn rows(
+    report: &Report,
+    clusters: &[Members],
+    record: Option<&Record>,
+) -> impl Iterator<Item = Vec<Cell>> {
     let outcomes = || report.outcomes.iter();
     let multiples = record.map(|Record { floor, .. }| {
         let multiples =
             outcomes().map(|outcome| floor.multiple(outcome.undisturbed_ms * 1e3, true));
         html::row("… as a multiple of the floor", multiples)
     });
-    ROWS.iter().map(move |(title, read)| html::row(title, outcomes().map(read))).chain(multiples)
+    let mut rows: Vec<_> =
+        ROWS.iter().map(|(title, read)| html::row(title, outcomes().map(read))).collect();
+    if !clusters.is_empty() {
+        let longest = |one: &Members| ms(one.return_gaps_ms.iter().copied().fold(0.0, f64::max));
+        rows.insert(
+            GAP_ROWS,
+            html::row("… longest at the member's return", clusters.iter().map(longest)),
+        );
+    }
+    rows.into_iter().chain(multiples)
 }
 
 /// The table for a terminal.
@@ -90,7 +105,10 @@ pub(super) fn text_with(
     record: Option<&Record>,
 ) -> String {
     let mut lines = vec![title(report, victim)];
-    lines.extend(html::text_table(&html::server_columns(&report.peers), rows(report, record)));
+    lines.extend(html::text_table(
+        &html::server_columns(&report.peers),
+        rows(report, clusters, record),
+    ));
     for outcome in &report.outcomes {
         for (kind, count) in &outcome.failures {
             lines.push(format!("{}: {} x {kind}", outcome.peer, grouped(*count as f64, 0)));
@@ -134,7 +152,7 @@ pub(super) fn page_with(
     let series = report.outcomes.iter().enumerate().map(gaps).collect();
     let plot = Plot::new(Axis::count("kill"), Axis::latency().linear(), series);
     html::cards(&mut out, &[plot.card("Without an answered write", "lower is better")]);
-    html::table(&mut out, &html::server_columns(&report.peers), rows(report, record));
+    html::table(&mut out, &html::server_columns(&report.peers), rows(report, clusters, record));
     html::definitions(&mut out, members::lines(&report.peers, clusters));
     html::foot(&mut out, &report.facts, &report.peers);
     out

@@ -38,6 +38,10 @@ pub(crate) fn name_of(object: &Value) -> &str {
     text(&object["metadata"]["name"])
 }
 
+fn collection_of(path: &str) -> &str {
+    path.rsplit_once('/').unwrap_or_default().0
+}
+
 fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
@@ -93,12 +97,20 @@ impl SetupClient {
         tolerate(&[403, 409], self.client.fetch(request, self.timeout).await).map(drop)
     }
 
-    /// Deletes objects without a grace period. Missing ones are not an error.
+    /// Deletes objects without a grace period. Missing ones are not an error. Namespaces and
+    /// definitions stay if they hold an object of someone else.
     pub(crate) async fn delete_all(
         &self,
         paths: impl Iterator<Item = String>,
     ) -> Result<(), CallError> {
-        self.delete_with_uids(paths.map(|path| (path, Value::Null))).await
+        let (containers, plain): (Vec<_>, Vec<_>) =
+            paths.partition(|path| [NAMESPACES, DEFINITIONS].contains(&collection_of(path)));
+        let removals = containers.into_iter().map(|path| {
+            let client = self.clone();
+            async move { Box::pin(client.remove_if(&path, |_| true, |_| false)).await }
+        });
+        concurrently(limits::CLEANUP_NAMESPACES_IN_FLIGHT, removals).await?;
+        self.delete_with_uids(plain.into_iter().map(|path| (path, Value::Null))).await
     }
 
     /// Deletes each object if it has the UID beside its path, or that is null.
@@ -131,9 +143,8 @@ impl SetupClient {
         let mut token = Some(String::new());
         while token.is_some() {
             let items = self.metadata_page(collection, "", &mut token).await?;
-            let names = items.iter().filter_map(|item| item["metadata"]["name"].as_str());
-            let names = names.filter(|name| selected(name));
-            self.delete_all(names.map(|name| format!("{collection}/{name}"))).await?;
+            let items = items.iter().filter(|item| selected(name_of(item)));
+            self.delete_all(items.map(|item| format!("{collection}/{}", name_of(item)))).await?;
         }
         Ok(())
     }
@@ -204,8 +215,18 @@ impl SetupClient {
         path: &str,
         is_own: impl Fn(&Value) -> bool,
     ) -> Result<bool, CallError> {
-        let Some(object) = self.get(path).await?.filter(is_ours) else { return Ok(false) };
-        let collection = path.rsplit_once('/').unwrap_or_default().0;
+        self.remove_if(path, is_ours, is_own).await
+    }
+
+    /// Like [`SetupClient::remove`], for an object that satisfies `selected`.
+    pub(crate) async fn remove_if(
+        &self,
+        path: &str,
+        selected: impl Fn(&Value) -> bool,
+        is_own: impl Fn(&Value) -> bool,
+    ) -> Result<bool, CallError> {
+        let Some(object) = self.get(path).await?.filter(selected) else { return Ok(false) };
+        let collection = collection_of(path);
         let foreign = match collection {
             NAMESPACES => Box::pin(self.foreign_content(name_of(&object), is_own)).await,
             DEFINITIONS => Box::pin(self.instance(&object["spec"])).await,

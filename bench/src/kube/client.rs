@@ -243,7 +243,7 @@ impl Client {
         let retry_after = seconds.and_then(|text| text.parse().ok());
         let media_type = head.headers.get(CONTENT_TYPE).map_or(&[][..], HeaderValue::as_bytes);
         let is_protobuf = media_type.starts_with(b"application/vnd.kubernetes.protobuf");
-        let decompresses = self.program.is_some() && head.headers.contains_key(CONTENT_ENCODING);
+        let decompresses = head.headers.contains_key(CONTENT_ENCODING);
         let decompressor = decompresses.then(|| Box::new(Decompressor::new()));
         Ok(Response { status: head.status, is_protobuf, retry_after, body, decompressor })
     }

@@ -50,6 +50,16 @@ impl EventStream {
         Err(refused(status.unwrap_or(500), message.as_bytes()))
     }
 
+    /// The resource version of the object in one of its events.
+    pub(crate) fn revision(&self, event: &[u8]) -> Option<u64> {
+        if self.response.is_protobuf {
+            return protobuf::resource_version(protobuf::watch_event(event)?.1);
+        }
+        let metadata = &event[memchr::memmem::find(event, br#""metadata":"#)?..];
+        let version = super::objects::string_member(metadata, "resourceVersion")?;
+        std::str::from_utf8(&metadata[version]).ok()?.parse().ok()
+    }
+
     /// The next event without its delimiter, or `None` when the server ended the watch.
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>, CallError> {
         loop {

@@ -9,6 +9,8 @@ use std::fmt::Write;
 pub(crate) struct Scope {
     pub(crate) namespace: String,
     prefix: String,
+    /// The kinds of which an earlier run may have left objects from another template.
+    pub(crate) outdated_kinds: Vec<String>,
 }
 
 impl Default for Scope {
@@ -21,12 +23,21 @@ impl Scope {
     /// The scope of generator `number`, from 1.
     pub(crate) fn numbered(number: u32) -> Self {
         let suffix = if number == 1 { String::new() } else { format!("-{number}") };
-        Self { namespace: format!("{NAMESPACE}{suffix}"), prefix: format!("bench{suffix}-") }
+        Self {
+            namespace: format!("{NAMESPACE}{suffix}"),
+            prefix: format!("bench{suffix}-"),
+            outdated_kinds: Vec::new(),
+        }
     }
 
     /// Appends the name of object `number`. `infix` is empty or ends with a hyphen.
     pub(crate) fn write_name(&self, out: &mut String, infix: &str, number: u64) {
         let _ = write!(out, "{}{infix}{number:07}", self.prefix);
+    }
+
+    /// The text before the number in each name.
+    pub(crate) fn name_prefix(&self, infix: &str) -> String {
+        [&self.prefix, infix].concat()
     }
 
     pub(crate) fn name(&self, infix: &str, number: u64) -> String {

@@ -107,6 +107,7 @@ impl<'a> Session<'a> {
     pub(crate) async fn stream_list(
         self,
         request: &ApiRequest<'_>,
+        mut on_event: impl FnMut(&[u8]),
     ) -> Result<(Bytes, EventStream), CallError> {
         let mut events = self.watch(request).await?;
         let end = Finder::new("k8s.io/initial-events-end");
@@ -114,6 +115,7 @@ impl<'a> Session<'a> {
             if events.checked_type(&event)? == b"BOOKMARK" && end.find(&event).is_some() {
                 return Ok((event, events));
             }
+            on_event(&event);
         }
         Err(CallError::Transport("the watch ended before its initial events did".to_owned()))
     }

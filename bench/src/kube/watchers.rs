@@ -7,13 +7,16 @@ use super::objects;
 use super::scope::Scope;
 use super::session::Session;
 use crate::claim::objects as claim;
+use crate::limits;
 use crate::load::grpc::{CallError, Endpoint};
+use crate::load::recorder::{ENDED, MISSING};
 use crate::load::runtime::within;
-use crate::load::watch::MISSING;
+use crate::load::watch::Sequence;
 use crate::load::worker::Context;
 use http::HeaderValue;
 use std::cell::Cell;
 use std::rc::Rc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 /// The text before the timestamp in the events of the built-in mixes.
@@ -59,7 +62,23 @@ pub struct Watch {
     endpoint: Endpoint,
     /// The text before the timestamp in each measured event.
     stamp_marker: &'static [u8],
+    /// The stamp of the start of the run.
+    origin_ns: u64,
+    /// How the names of the load's objects begin, if the watch has others too.
+    name_prefix: Option<String>,
     received: Rc<Cell<u64>>,
+    sequence: Sequence,
+}
+
+/// Why a load holds a watch.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Purpose {
+    /// Its events are the operations.
+    Measured,
+    /// It must receive every write of a Lease.
+    Leases,
+    /// It only loads the server.
+    Idle,
 }
 
 impl Watch {
@@ -77,14 +96,22 @@ impl Watch {
         accept: Option<HeaderValue>,
         timeout: Duration,
     ) -> Result<Self, CallError> {
-        let request = ApiRequest { accept, ..ApiRequest::get(path) };
+        // The server's own timeout could end it during a long run.
+        let path = match path.contains("timeoutSeconds=") {
+            true => path.to_owned(),
+            false => format!("{path}&timeoutSeconds={}", 3 * limits::DURATION_MAX.as_secs()),
+        };
+        let request = ApiRequest { accept, ..ApiRequest::get(&path) };
         let events = within(timeout, Session::retrying(client, &|| ()).watch(&request)).await?;
         let endpoint = client.link().endpoint().clone();
         Ok(Self {
             events,
             endpoint,
             stamp_marker: STAMP_MARKER.as_bytes(),
+            origin_ns: 0,
+            name_prefix: None,
             received: Rc::default(),
+            sequence: Sequence::default(),
         })
     }
 
@@ -104,9 +131,14 @@ impl Watch {
         Self::open_as(client, &path, Some(accept), timeout).await
     }
 
-    /// Sets the text that precedes the timestamp in each event.
-    pub(crate) fn with_stamp_marker(self, stamp_marker: &'static [u8]) -> Self {
-        Self { stamp_marker, ..self }
+    /// Sets the text that precedes the timestamp in each event, and the timestamp of the run's start.
+    pub(crate) fn with_stamps(self, stamp_marker: &'static [u8], origin_ns: u64) -> Self {
+        Self { stamp_marker, origin_ns, ..self }
+    }
+
+    /// Ignores the objects whose names do not have this prefix.
+    pub(crate) fn of_names(self, name_prefix: Option<String>) -> Self {
+        Self { name_prefix, ..self }
     }
 
     /// Makes it one of several watches that together receive each event once.
@@ -117,74 +149,112 @@ impl Watch {
     /// Reads and discards events; the watch exists to load the server. Its end counts as a failure,
     /// because the server would then have less work than the mix specifies.
     pub async fn idle(mut self, context: Rc<Context>) {
-        while let Ok(Some(_)) = self.events.next().await {}
-        context.failure(&self.endpoint, "a watch ended");
+        let failure = self.read(&context, Purpose::Idle).await;
+        context.failure(&self.endpoint, &failure);
     }
 
     /// Records how long each event took from when its write was due, until the run ends.
     pub async fn measure(mut self, context: Rc<Context>) {
-        let marker = memchr::memmem::Finder::new(self.stamp_marker);
-        let failure = loop {
+        let failure = self.read(&context, Purpose::Measured).await;
+        context.failure(&self.endpoint, &failure);
+    }
+
+    /// Checks and counts events until the watch ends, and returns why it did.
+    async fn read(&mut self, context: &Context, purpose: Purpose) -> String {
+        let [marker, own_lease] =
+            [self.stamp_marker, claim::NAME.as_bytes()].map(memchr::memmem::Finder::new);
+        let own_name = self.name_prefix.as_ref().map(memchr::memmem::Finder::new);
+        loop {
             let event = match self.events.next().await {
                 Ok(Some(event)) => event,
-                Ok(None) => break "a watch ended".to_owned(),
-                Err(error) => break error.to_string(),
+                Ok(None) => return ENDED.to_owned(),
+                Err(error) => return format!("{ENDED}: {error}"),
             };
             let now = Instant::now();
+            match self.events.checked_type(&event) {
+                Err(error) => return format!("{ENDED}: {error}"),
+                // The other watches begin with the existing objects, in any order.
+                Ok(kind) if purpose != Purpose::Measured && kind != b"MODIFIED" => continue,
+                Ok(_) if own_name.as_ref().is_some_and(|name| name.find(&event).is_none()) => {
+                    continue;
+                }
+                Ok(_) => {}
+            }
             let stamp = marker.find(&event).and_then(|at| {
                 let digits =
                     event.get(at + self.stamp_marker.len()..)?.get(..objects::STAMP_DIGITS)?;
-                std::str::from_utf8(digits).ok()?.parse().ok()
+                std::str::from_utf8(digits).ok()?.parse::<u64>().ok()
             });
-            if stamp.is_none() && memchr::memmem::find(&event, claim::NAME.as_bytes()).is_some() {
+            if stamp.is_none() && own_lease.find(&event).is_some() {
                 continue; // the generator's own Lease, among those of the load
+            }
+            let revision =
+                self.events.revision(&event).ok_or("an event without a resource version");
+            if let Err(kind) = revision.and_then(|revision| self.sequence.accept(revision)) {
+                context.failure(&self.endpoint, kind);
+                continue;
             }
             self.received.set(self.received.get() + 1);
             match stamp {
+                _ if purpose != Purpose::Measured => {}
                 Some(stamp) => {
-                    let due = context.start() + Duration::from_nanos(stamp);
+                    let due = context.start()
+                        + Duration::from_nanos(stamp.saturating_sub(self.origin_ns));
                     context.success(&self.endpoint, now.saturating_duration_since(due));
                 }
                 None => context.failure(&self.endpoint, "an event without a stamp"),
             }
-        };
-        context.failure(&self.endpoint, &failure);
+        }
     }
 }
 
-/// Runs `clients` while `watches` measure the events of their writes. Then waits for the event of
+/// Runs `clients` while `watches` receive the events of their writes. Then waits for the event of
 /// every acknowledged write, and counts those that do not arrive as failures.
 pub(crate) async fn run_measured(
     context: &Rc<Context>,
-    watches: Vec<Watch>,
+    watches: Vec<(Purpose, Watch)>,
+    lease_writes: &AtomicU64,
     clients: impl Iterator<Item = impl Future<Output = ()> + 'static>,
 ) {
-    let groups = watches.chunk_by(|one, other| Rc::ptr_eq(&one.received, &other.received));
+    let groups =
+        watches.chunk_by(|(_, one), (_, other)| Rc::ptr_eq(&one.received, &other.received));
     // Of several watches with one count, it is not known which one lacks an event.
-    let count = |group: &[Watch]| {
-        (group[0].received.clone(), (group.len() == 1).then(|| group[0].endpoint.clone()))
+    let count = |group: &[(Purpose, Watch)]| {
+        let (purpose, first) = &group[0];
+        (*purpose != Purpose::Idle).then(|| {
+            (*purpose, first.received.clone(), (group.len() == 1).then(|| first.endpoint.clone()))
+        })
     };
-    let counts: Vec<_> = groups.map(count).collect();
-    let mut measuring = tokio::task::JoinSet::new();
-    for watch in watches {
-        measuring.spawn_local(watch.measure(context.clone()));
+    let counts: Vec<_> = groups.filter_map(count).collect();
+    let mut reading = tokio::task::JoinSet::new();
+    for (purpose, mut watch) in watches {
+        let context = context.clone();
+        reading.spawn_local(async move { (watch.read(&context, purpose).await, watch.endpoint) });
     }
     context.run_clients(clients).await;
-    let missing = |received: &Cell<u64>| {
-        context.shared().puts_expected.borrow().unwrap_or(0).saturating_sub(received.get())
-    };
     let deadline = Instant::now() + context.shared().plan.request_timeout;
-    while counts.iter().any(|(received, _)| missing(received) > 0)
-        && Instant::now() < deadline
-        && !measuring.is_empty()
-    {
-        tokio::time::sleep(Duration::from_millis(5)).await;
-        while let Some(joined) = measuring.try_join_next() {
-            joined.expect("a measurement does not panic");
+    loop {
+        while let Some(joined) = reading.try_join_next() {
+            let (failure, endpoint) = joined.expect("a watch does not panic");
+            context.failure(&endpoint, &failure);
         }
-    }
-    for (received, endpoint) in &counts {
-        context.failures(endpoint.as_ref(), MISSING, missing(received));
+        // Each count is read once, because other threads may still write.
+        let (leases, puts) = (
+            lease_writes.load(Ordering::Relaxed),
+            context.shared().puts_expected.borrow().unwrap_or(0),
+        );
+        let missing = counts.iter().map(|(purpose, received, endpoint)| {
+            let expected = if *purpose == Purpose::Leases { leases } else { puts };
+            (endpoint.as_ref(), expected.saturating_sub(received.get()))
+        });
+        if missing.clone().all(|(_, count)| count == 0)
+            || Instant::now() >= deadline
+            || reading.is_empty()
+        {
+            return missing
+                .for_each(|(endpoint, count)| context.failures(endpoint, MISSING, count));
+        }
+        tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
 
@@ -199,11 +269,10 @@ pub(crate) fn record(
 ) {
     let latency = intended.elapsed();
     let measures_events = context.shared().plan.kind.measures_events();
-    context.recorder().with(|metrics| {
-        metrics.part(part, latency);
-        metrics.puts += u64::from(measures_events);
-    });
-    if !measures_events {
+    if measures_events {
+        context.beside_watchers(endpoint, part, latency);
+    } else {
+        context.recorder().with(|metrics| metrics.part(part, latency));
         context.success(endpoint, latency);
     }
     if measures_events && causes_event {

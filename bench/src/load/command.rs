@@ -59,7 +59,8 @@ fn run_all(jobs: &[Job], options: &RunArgs, costs: &CostSource) -> Result<ExitCo
         output::checkpoint(&options.json, &document(&results))
     });
     if !results.is_empty() {
-        write_results(&results, options)?;
+        write_views(&results, options)?;
+        output::conclude(&options.json, &document(&results), &finished)?;
     }
     finished.map(|()| exit_code(&results, options))
 }
@@ -76,9 +77,7 @@ pub(crate) fn check_outputs(options: &RunArgs) -> Result<(), String> {
 }
 
 pub(crate) fn exit_code(results: &[RunResult], options: &RunArgs) -> ExitCode {
-    let is_sound = |RunResult { figures, .. }: &RunResult| {
-        (figures.error_count() == 0 || options.allow_errors) && figures.operations > 0
-    };
+    let is_sound = |result: &RunResult| result.saved().is_sound(options.allow_errors);
     match results.iter().all(is_sound) && !interrupt::requested() {
         true => ExitCode::SUCCESS,
         false => ExitCode::FAILURE,
@@ -117,14 +116,14 @@ pub(crate) fn run_job(
     Ok(result)
 }
 
-pub(crate) fn write_results(results: &[RunResult], options: &RunArgs) -> Result<(), String> {
+/// Writes the outputs other than the JSON.
+pub(crate) fn write_views(results: &[RunResult], options: &RunArgs) -> Result<(), String> {
     let name = |result: &RunResult| result.figures.parameters().endpoints.join(", ");
     let runs: Vec<_> =
         results.iter().map(|result| result.saved().or_labelled(&name(result))).collect();
     print!("{}", report::rates::text(&runs));
     output::write(&options.page, || report::page::page(&runs, &[]))?;
-    output::write_json(&options.perfdash, &perfdash::of_runs(&runs))?;
-    output::write_json(&options.json, &document(results))
+    output::write_json(&options.perfdash, &perfdash::of_runs(&runs))
 }
 
 fn document(results: &[RunResult]) -> impl serde::Serialize {

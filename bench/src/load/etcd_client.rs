@@ -98,6 +98,29 @@ pub(crate) fn header_revision(response: &[u8]) -> Result<u64, CallError> {
     Ok(wire::number(wire::message(response, 1)?.unwrap_or_default(), 3)?)
 }
 
+/// Fails unless a member has as many keys under `prefix` as were written. One that has lost them
+/// would start faster and need less memory.
+pub(crate) fn check_key_count(member: &Endpoint, prefix: &str, written: u64) -> Result<(), String> {
+    const COUNT_ONLY: u64 = 9;
+    const COUNT: u64 = 4;
+    let mut request = Vec::new();
+    put_bytes(&mut request, 1, prefix.as_bytes());
+    put_bytes(&mut request, 2, &prefix_end(prefix));
+    put_number(&mut request, COUNT_ONLY, 1);
+    let client = EtcdClient::new(std::slice::from_ref(member), limits::PHASE_REQUEST_TIMEOUT);
+    let count =
+        async { Ok::<_, CallError>(wire::number(&client.call(RANGE, &request).await?, COUNT)?) };
+    match block_on(async {
+        count.await.map_err(|error| format!("cannot count the keys: {error}"))
+    })? {
+        found if found == written => Ok(()),
+        found => Err(format!(
+            "{} has {found} of the {written} keys that were written",
+            member.authority()
+        )),
+    }
+}
+
 impl EtcdClient {
     pub(crate) fn new(endpoints: &[Endpoint], timeout: Duration) -> Self {
         assert!(!endpoints.is_empty(), "a client has an endpoint");

@@ -5,8 +5,9 @@ use super::mixed::{EtcdMix, RequestKind};
 use super::run::{Kind, Plan};
 use super::worker::{Context, key_shape};
 use crate::claim::keys::KeyScope;
-use crate::claim::objects::ObjectScope;
+use crate::claim::objects::{ObjectScope, claim_uid};
 use crate::claim::{Area, Claim, Intent, announce};
+use crate::kube::cleanup::SetupClient;
 use crate::kube::resource_load::ResourceLoad;
 use crate::kube::scope::Scope;
 use crate::limits;
@@ -41,6 +42,9 @@ pub(crate) trait ThreadLoad: std::fmt::Debug + Send + Sync {
 pub(crate) trait Listener: std::fmt::Debug + Send + Sync {
     /// `outcome` is the latency, or the kind of failure.
     fn operation(&self, endpoint: &Endpoint, due: Instant, outcome: Result<Duration, &str>);
+
+    /// A completed operation was of this kind within a mix.
+    fn part(&self, name: &'static str, due: Instant, latency: Duration);
 }
 
 /// The options of etcd workloads that a [`Plan`] has no fields for, named like their flags.
@@ -205,8 +209,10 @@ impl Job {
             (Held::Nothing, _) => Ok(()),
             (Held::Keys(claim), _) => claim.finish(keep_data || !self.plan.prepare).await,
             (Held::Objects(claim), Driver::Kube(load, scope)) if !keep_data => {
+                let uid =
+                    Box::pin(claim_uid(&SetupClient::of(&self.plan)?, &scope.namespace)).await?;
                 claim.finish(false).await?;
-                Box::pin(load.remove_setup(&self.plan, scope)).await
+                Box::pin(load.remove_setup(&self.plan, scope, &uid)).await
             }
             (Held::Objects(claim), _) => claim.finish(keep_data).await,
         }

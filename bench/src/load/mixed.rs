@@ -3,10 +3,12 @@
 use super::etcd_client::{EtcdClient, LEASE_REVOKE, number_message};
 use super::grpc::{CallError, Channel, Endpoint, FrameReader, frame};
 use super::random::Random;
-use super::runtime::within;
+use super::run::Plan;
+use super::runtime::{concurrently, within};
+use super::shares::Shares;
 use super::template::{self, Template, UpdateTemplates};
 use super::wire;
-use super::worker::{self, Context};
+use super::worker::{self, Context, Team};
 use super::workload::{Puts, Ranges, Workload, stamped_value};
 use crate::limits;
 use bytes::Bytes;
@@ -80,8 +82,40 @@ struct Templates {
     update: Arc<UpdateTemplates>,
 }
 
+/// Grants the leases of a thread's clients, each at the client's own endpoint.
+pub(super) async fn prepare(
+    thread: usize,
+    plan: &Plan,
+    team: &Team,
+    mix: &EtcdMix,
+) -> Result<Vec<(usize, LeaseKeeper)>, CallError> {
+    // A lease must not expire while other threads prepare, or before `--start-at`.
+    team.prepared.wait().await;
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+    let wait = team.start_at.unwrap_or(0).saturating_sub(now).min(limits::DURATION_MAX.as_secs());
+    let (clients, shares) =
+        (EtcdClient::for_each(&plan.endpoints, plan.request_timeout), Shares::of(plan));
+    let needs_lease = mix.has(&[RequestKind::KeepAlive]);
+    let keepers = (thread..plan.clients).step_by(plan.threads).map(|number| {
+        let client = clients[shares.endpoint_of(number)].clone();
+        async move {
+            let lease = match needs_lease {
+                true => Some(client.grant(limits::KEEP_ALIVE_TTL_SECONDS + wait).await?),
+                false => None,
+            };
+            Ok((number, LeaseKeeper { client, lease, stream: None, connection: None }))
+        }
+    });
+    concurrently(limits::PREPARE_IN_FLIGHT, keepers).await
+}
+
 /// Runs this thread's clients.
-pub(super) async fn run_clients(context: &Rc<Context>, channels: &[Rc<Channel>], mix: &EtcdMix) {
+pub(super) async fn run_clients(
+    context: &Rc<Context>,
+    channels: &[Rc<Channel>],
+    mix: &EtcdMix,
+    keepers: Vec<(usize, LeaseKeeper)>,
+) {
     let plan = &context.shared().plan;
     let shape = worker::key_shape(plan);
     let value = stamped_value(plan.value_size_bytes, &mut Random::new(plan.seed));
@@ -91,11 +125,8 @@ pub(super) async fn run_clients(context: &Rc<Context>, channels: &[Rc<Channel>],
         list: Arc::new(template::list(&shape, limits::LIST_PAGE, mix.serializable)),
         update: Arc::new(UpdateTemplates::new(&shape, &value)),
     });
-    let leases = Rc::new(EtcdClient::new(&plan.endpoints, plan.request_timeout));
     let channels: Rc<[_]> = channels.into();
-    let clients = context.clients().map(|number| {
-        let keeper =
-            LeaseKeeper { client: leases.clone(), lease: None, stream: None, connection: None };
+    let clients = keepers.into_iter().map(|(number, keeper)| {
         run_client(
             context.clone(),
             channels.clone(),
@@ -151,7 +182,7 @@ async fn run_client(
 }
 
 /// One client's lease and its keep-alive stream, as an etcd session has them.
-struct LeaseKeeper {
+pub(super) struct LeaseKeeper {
     client: Rc<EtcdClient>,
     lease: Option<u64>,
     stream: Option<(SendStream<Bytes>, FrameReader)>,
@@ -160,7 +191,7 @@ struct LeaseKeeper {
 }
 
 impl LeaseKeeper {
-    /// The first call also grants the lease and opens the stream.
+    /// The first call opens the stream. A lease that has expired is replaced.
     async fn keep_alive(&mut self, channel: &Channel) -> Result<(), CallError> {
         let lease = match self.lease {
             Some(lease) => lease,

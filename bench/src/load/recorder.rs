@@ -14,6 +14,17 @@ use crate::limits::{ERROR_KINDS_MAX, LATENCY_DIGITS, LATENCY_NS_MAX};
 /// The kind of failure of an open-loop request that was due in the window and never sent.
 pub(crate) const UNSENT: &str = "unsent: all clients were still waiting after the window's end";
 
+/// The kind of failure of an acknowledged write that a watcher did not receive.
+pub(crate) const MISSING: &str = "watch events missing";
+/// The reason may follow it.
+pub(crate) const ENDED: &str = "a watch ended";
+pub(crate) const OUT_OF_ORDER: &str = "watch events repeated or out of order";
+
+/// Which guarantee of watches a kind of failure breaks, if any. No warm-up or threshold excuses it.
+pub(crate) fn watch_fault(kind: &str) -> Option<&'static str> {
+    [MISSING, ENDED, OUT_OF_ORDER].into_iter().find(|fault| kind.starts_with(fault))
+}
+
 /// The part of a run with the reads that found fewer keys than they asked for.
 pub(crate) const KEYS_MISSING: &str = "keys missing";
 
@@ -75,7 +86,7 @@ impl Metrics {
     pub fn failures(&mut self, kind: &str, count: u64) {
         let known =
             self.errors.contains_key(kind) || self.errors.len() < ERROR_KINDS_MAX || kind == UNSENT;
-        let kind = if known { kind } else { "other" };
+        let kind = if known { kind } else { watch_fault(kind).unwrap_or("other") };
         match self.errors.get_mut(kind) {
             Some(total) => *total += count,
             None => drop(self.errors.insert(kind.to_owned(), count)),
@@ -143,9 +154,14 @@ impl Recorder {
         self.locked().interval.failure(kind);
     }
 
-    /// Discards everything, at the end of the warm-up.
+    /// Discards everything but the faults of watches, at the end of the warm-up.
     pub(super) fn reset(&self) {
-        *self.locked() = Slot::default();
+        let Slot { interval, by_endpoint } = &mut *self.locked();
+        for metrics in by_endpoint.values_mut().chain([interval]) {
+            let mut errors = std::mem::take(metrics).errors;
+            errors.retain(|kind, _| watch_fault(kind).is_some());
+            metrics.errors = errors;
+        }
     }
 
     pub(super) fn take_by_endpoint(&self) -> BTreeMap<usize, Metrics> {
@@ -194,6 +210,17 @@ mod tests {
         assert!(within(merged.latencies.min(), 100_000), "{}", merged.latencies.min());
         assert!(within(merged.latencies.max(), 300_000), "{}", merged.latencies.max());
         assert_eq!(collect(&recorders).operations(), 0);
+    }
+
+    #[test]
+    fn the_faults_of_watches_outlast_the_warm_up_and_any_number_of_other_kinds() {
+        let recorder = Recorder::default();
+        (0..1000).for_each(|number| recorder.failure(&format!("kind {number}")));
+        recorder.failure(OUT_OF_ORDER);
+        recorder.failure(&format!("{ENDED}: 410"));
+        recorder.reset();
+        let kinds = Vec::from_iter(recorder.take(Metrics::default()).errors.into_keys());
+        assert_eq!(kinds, [ENDED, OUT_OF_ORDER]);
     }
 
     #[test]

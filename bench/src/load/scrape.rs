@@ -14,10 +14,42 @@ use std::time::Duration;
 pub(crate) struct ProcessMetrics {
     pub(crate) cpu: Duration,
     pub(crate) resident_bytes: u64,
+    pub(crate) start_unix_seconds: Option<f64>,
+}
+
+/// The page at one of several addresses.
+pub(crate) struct Scrape {
+    pub(crate) process: ProcessMetrics,
+    /// The indices of the earlier addresses that appear to lead to the same process.
+    pub(crate) matches: Vec<usize>,
+}
+
+/// A page has no process ID, and members can start in the same tick. So a page matches another
+/// address only if its figures also lie between two readings of that address.
+pub(crate) fn scrape_all(endpoints: &[Endpoint]) -> Result<Vec<Scrape>, String> {
+    let mut all: Vec<Scrape> = Vec::new();
+    for endpoint in endpoints {
+        let (process, mut matches) = (scrape(endpoint)?, Vec::new());
+        for (index, Scrape { process: before, .. }) in all.iter().enumerate() {
+            if process.start_unix_seconds.is_some()
+                && process.start_unix_seconds == before.start_unix_seconds
+            {
+                let after = scrape(&endpoints[index])?;
+                let resident = [before, &process, &after].map(|one| one.resident_bytes);
+                let is_between = resident.is_sorted() || resident.iter().rev().is_sorted();
+                matches.extend(
+                    (is_between && (before.cpu..=after.cpu).contains(&process.cpu))
+                        .then_some(index),
+                );
+            }
+        }
+        all.push(Scrape { process, matches });
+    }
+    Ok(all)
 }
 
 /// Fetches the page of `endpoint`, with its TLS settings and credentials.
-pub(crate) fn scrape(endpoint: &Endpoint) -> Result<ProcessMetrics, String> {
+fn scrape(endpoint: &Endpoint) -> Result<ProcessMetrics, String> {
     let result = fetch(endpoint, "/metrics")
         .map_err(|error| error.to_string())
         .and_then(|page| parse(&page));
@@ -73,16 +105,29 @@ fn parse(response: &str) -> Result<ProcessMetrics, String> {
     Ok(ProcessMetrics {
         cpu: cpu.map_err(|error| format!("process_cpu_seconds_total: {error}"))?,
         resident_bytes: value("process_resident_memory_bytes")? as u64,
+        start_unix_seconds: value("process_start_time_seconds").ok(),
     })
 }
 
-/// The versions that running servers give at `/version`, if any does.
+/// The versions that running servers give at `/version`, if any does, each with its build.
 pub(crate) fn version(endpoints: &[Endpoint]) -> Option<String> {
     let version = |endpoint| {
         let response = fetch(endpoint, "/version").ok()?;
         let body: serde_json::Value =
             serde_json::from_str(response.split_once("\r\n\r\n")?.1).ok()?;
-        Some(body.get("etcdserver").or(body.get("gitVersion"))?.as_str()?.to_owned())
+        let version = body.get("etcdserver").or(body.get("gitVersion"))?.as_str()?;
+        // That is the version of the API, which several products implement.
+        let page = fetch(endpoint, "/metrics").unwrap_or_default();
+        let build = |line: &str| {
+            let (product, labels) = line.split_once("_build_info{")?;
+            let labels = labels.split_once('}')?.0.replace('"', "");
+            (!["go", "kubernetes"].contains(&product)).then(|| format!("{product} {labels}"))
+        };
+        let commit = body["gitCommit"].as_str().filter(|commit| !commit.is_empty());
+        Some(match page.lines().find_map(build).as_deref().or(commit) {
+            Some(build) => format!("{version} ({build})"),
+            None => version.to_owned(),
+        })
     };
     let versions = crate::compare::comparison::distinct(endpoints.iter().filter_map(version));
     (!versions.is_empty()).then(|| versions.join(", "))
@@ -96,8 +141,11 @@ mod tests {
     fn process_metrics_are_read_or_their_absence_is_named() {
         let page = "HTTP/1.0 200 OK\r\n\r\n# HELP process_cpu_seconds_total x\n\
                     process_cpu_seconds_total 1.5\nprocess_resident_memory_bytes 2.5e+07\n";
-        let expected =
-            ProcessMetrics { cpu: Duration::from_millis(1500), resident_bytes: 25_000_000 };
+        let expected = ProcessMetrics {
+            cpu: Duration::from_millis(1500),
+            resident_bytes: 25_000_000,
+            start_unix_seconds: None,
+        };
         assert_eq!(parse(page), Ok(expected));
         assert_eq!(parse("HTTP/1.0 403 Forbidden\r\n\r\n"), Err("HTTP 403".to_owned()));
         assert!(parse("HTTP/1.0 200 OK\r\n\r\n").unwrap_err().contains("process_cpu"));

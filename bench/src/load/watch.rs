@@ -17,6 +17,7 @@ use super::etcd_client::EtcdClient;
 use super::grpc::{CallError, Channel, FrameReader, Method, frame};
 use super::job::Job;
 use super::random::Random;
+use super::recorder::{MISSING, OUT_OF_ORDER};
 use super::run::{Event, Kind, Plan};
 use super::runtime::{concurrently, within};
 use super::shares::Shares;
@@ -26,9 +27,6 @@ use super::worker::{Context, Shared, Start, Team, key_shape};
 use super::workload::stamped_value;
 use crate::limits;
 
-/// The kind of failure of an acknowledged write that a watcher did not receive.
-pub(crate) const MISSING: &str = "watch events missing";
-const OUT_OF_ORDER: &str = "watch events repeated or out of order";
 const NO_PREVIOUS: &str = "watch events without the previous value";
 
 /// What the watchers of all threads must receive.
@@ -78,8 +76,25 @@ struct Watchers {
 
 struct Watcher {
     number: u64,
+    sequence: Sequence,
+}
+
+/// The events of one watch, of either API. A repeated event does not make up for a lost one.
+#[derive(Default)]
+pub(crate) struct Sequence {
     received: u64,
     revision: u64,
+}
+
+impl Sequence {
+    /// Counts an event if it is newer than all before it.
+    pub(crate) fn accept(&mut self, revision: u64) -> Result<(), &'static str> {
+        if revision <= self.revision {
+            return Err(OUT_OF_ORDER);
+        }
+        (self.revision, self.received) = (revision, self.received + 1);
+        Ok(())
+    }
 }
 
 /// Runs the watchers of thread `number`; the first thread writes too.
@@ -246,7 +261,7 @@ impl Stream {
             false => all,
         };
         let created =
-            self.watchers.by_id.values().map(|watcher| (watcher.number, watcher.received));
+            self.watchers.by_id.values().map(|watcher| (watcher.number, watcher.sequence.received));
         let watchers = created.chain(self.watchers.requested.iter().map(|number| (*number, 0)));
         watchers.map(move |(number, received)| expected(number).saturating_sub(received))
     }
@@ -314,7 +329,7 @@ impl Watchers {
             match field? {
                 (CREATED, Field::Varint(1)) => {
                     let number = self.requested.pop_front().ok_or(UNKNOWN)?;
-                    self.by_id.insert(id, Watcher { number, received: 0, revision: 0 });
+                    self.by_id.insert(id, Watcher { number, sequence: Sequence::default() });
                 }
                 (CANCELED, Field::Varint(1)) => {
                     return Err(CallError::Protocol("the watch was compacted or cancelled"));
@@ -323,12 +338,10 @@ impl Watchers {
                     let pair = wire::message(event, 2)?.ok_or(WireError)?;
                     let Some(stamp) = stamp(pair)? else { continue };
                     let watcher = self.by_id.get_mut(&id).ok_or(UNKNOWN)?;
-                    let revision = wire::number(pair, 3)?;
-                    if revision <= watcher.revision {
-                        record(Err(OUT_OF_ORDER));
+                    if let Err(kind) = watcher.sequence.accept(wire::number(pair, 3)?) {
+                        record(Err(kind));
                         continue;
                     }
-                    (watcher.revision, watcher.received) = (revision, watcher.received + 1);
                     let lacks_previous = self.wants_previous && wire::message(event, 3)?.is_none();
                     record(if lacks_previous { Err(NO_PREVIOUS) } else { Ok(stamp) });
                 }
@@ -381,11 +394,7 @@ async fn write(
         match channel.unary(Method::Put, frame, timeout).await {
             Ok(_) => {
                 team.written.puts(index).fetch_add(1, Ordering::Relaxed);
-                let latency = intended.elapsed();
-                context.recorder().at(context.index_of(channel.link().endpoint()), |metrics| {
-                    metrics.puts += 1;
-                    metrics.part("put", latency);
-                });
+                context.beside_watchers(channel.link().endpoint(), "put", intended.elapsed());
             }
             Err(error) => {
                 context.failure(channel.link().endpoint(), &error.to_string());

@@ -55,8 +55,14 @@ pub(crate) struct Team {
     listener: Option<Arc<dyn Listener>>,
     fails_over: bool,
     pub(super) written: watch::Written,
+    /// The acknowledged writes of Leases in a load of `kube`.
+    pub(crate) lease_writes: AtomicU64,
+    /// Unix time in nanoseconds. Stamps, values and names derive from it, so that no run repeats those of
+    /// an earlier one: a write of the stored value is not made, and has no event.
+    pub(crate) origin_ns: u64,
+    pub(super) start_at: Option<u64>,
     /// Passed when all threads have created their objects.
-    pub(super) prepared: Barrier,
+    pub(crate) prepared: Barrier,
     /// Whether the warm-up is over.
     pub(super) is_measuring: tokio::sync::watch::Sender<bool>,
     cancelled: tokio::sync::watch::Sender<bool>,
@@ -71,6 +77,9 @@ impl Team {
             listener: job.listener.clone(),
             fails_over: job.fails_over,
             written: watch::Written::new(job),
+            lease_writes: AtomicU64::new(0),
+            origin_ns: std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos() as u64,
+            start_at: job.start_at,
             is_measuring: tokio::sync::watch::Sender::new(false),
             prepared: Barrier::new(job.plan.threads),
             cancelled: tokio::sync::watch::Sender::new(false),
@@ -78,7 +87,7 @@ impl Team {
     }
 
     /// The team of a thread that waits for no other.
-    pub(super) fn alone(job: &Job) -> Arc<Self> {
+    pub(crate) fn alone(job: &Job) -> Arc<Self> {
         Arc::new(Self { prepared: Barrier::new(1), ..Self::new(job) })
     }
 
@@ -143,7 +152,7 @@ async fn work(
     events: &Sender<Event>,
 ) -> Result<(), String> {
     if let Driver::Kube(load, scope) = &team.driver {
-        return generator::run(number, shared, (load, scope), &team.prepared, start, events).await;
+        return generator::run(number, shared, (load, scope), team, start, events).await;
     }
     if let Driver::Custom(load) = &team.driver {
         drop(events.send(Event::Ready));
@@ -157,11 +166,17 @@ async fn work(
     if shared.plan.prepare {
         prepare(number, shared, &channels).await.map_err(|error| error.to_string())?;
     }
+    let keepers = match &team.driver {
+        Driver::EtcdMix(mix) => mixed::prepare(number, &shared.plan, team, mix)
+            .await
+            .map_err(|error| format!("cannot grant a lease: {error}"))?,
+        _ => Vec::new(),
+    };
     drop(events.send(Event::Ready));
     let Ok(start) = start.await else { return Ok(()) }; // another thread failed
     let context = Context::in_team(number, shared, Some(team), start)?;
     match &team.driver {
-        Driver::EtcdMix(mix) => mixed::run_clients(&context, &channels, mix).await,
+        Driver::EtcdMix(mix) => mixed::run_clients(&context, &channels, mix, keepers).await,
         _ => run_clients(&context, &channels).await,
     }
     Ok(())
@@ -333,7 +348,7 @@ impl Context {
     }
 
     /// The position of an endpoint in the plan, if that has several.
-    pub(super) fn index_of(&self, endpoint: &Endpoint) -> Option<usize> {
+    fn index_of(&self, endpoint: &Endpoint) -> Option<usize> {
         match &self.shared.plan.endpoints[..] {
             [_] => None,
             several => several.iter().position(|one| one == endpoint),
@@ -343,6 +358,19 @@ impl Context {
     /// Counts an operation that succeeded on a connection to `endpoint`.
     pub(crate) fn success(&self, endpoint: &Endpoint, latency: Duration) {
         self.recorder.at(self.index_of(endpoint), |metrics| metrics.success(latency));
+    }
+
+    /// Counts a request of a load whose operations are watch events.
+    pub(crate) fn beside_watchers(
+        &self,
+        endpoint: &Endpoint,
+        part: &'static str,
+        latency: Duration,
+    ) {
+        self.recorder.at(self.index_of(endpoint), |metrics| {
+            metrics.puts += 1;
+            metrics.part(part, latency);
+        });
     }
 
     /// Counts an operation that failed on a connection to `endpoint`.
@@ -564,6 +592,9 @@ pub(super) async fn measure(
             let latency = intended.elapsed();
             context.success(endpoint, latency);
             tell(Ok(latency));
+            if let Some((listener, part)) = context.listener().zip(part) {
+                listener.part(part, intended, latency);
+            }
             context.recorder.with(|metrics| {
                 metrics.conflicts += u64::from(conflicts);
                 if let Some(part) = part {

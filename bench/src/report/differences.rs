@@ -19,7 +19,7 @@ pub(crate) struct Figure {
     reading: Option<fn(&SavedRun) -> Option<Reading>>,
 }
 
-const fn time(name: &'static str, read: fn(&SavedRun) -> Option<f64>) -> Figure {
+pub(super) const fn time(name: &'static str, read: fn(&SavedRun) -> Option<f64>) -> Figure {
     Figure { name, unit: Unit::Microseconds, more_is_better: false, read, reading: None }
 }
 

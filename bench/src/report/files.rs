@@ -38,8 +38,14 @@ pub(super) fn read(paths: &[PathBuf], is_gate: bool) -> Result<Saved, String> {
         let failed = |error: String| format!("{}: {error}", path.display());
         let document = load(path).map_err(failed)?;
         if document["servers"].is_array() {
-            let report =
+            let mut report =
                 ClusterReport::deserialize(&document).map_err(|error| failed(error.to_string()))?;
+            if let Some(reason) = document["unfinished"].as_str() {
+                for server in &mut report.servers {
+                    server.unfinished = Some(reason.to_owned());
+                    server.notes.push(format!("the command did not finish: {reason}"));
+                }
+            }
             clusters.push((name, report));
         } else {
             let runs = runs_of(&document, &name).map_err(failed)?;
@@ -81,13 +87,24 @@ fn with_origins(files: Vec<RunFile>, is_gate: bool) -> Vec<SavedRun> {
             if has_siblings || run.details.origin.is_unset() {
                 run.details.origin = Origin { source, server };
             }
-            all.push(run);
+            // A copy is no further round, and would narrow the intervals.
+            let is_copy = |other: &SavedRun| {
+                other.details.origin == run.details.origin && other.is_copy_of(&run)
+            };
+            if is_source || !is_gate || !all.iter().any(is_copy) {
+                all.push(run);
+            }
         }
     }
     all
 }
 
-fn load(path: &Path) -> Result<Value, String> {
+/// Whether `report` reads this document.
+pub(super) fn is_result(document: &Value) -> bool {
+    document.is_object() && (document["servers"].is_array() || runs_of(document, "").is_ok())
+}
+
+pub(super) fn load(path: &Path) -> Result<Value, String> {
     let mut bytes = Vec::new();
     let file = std::fs::File::open(path).map_err(|error| error.to_string())?;
     file.take(limits::RESULT_FILE_BYTES_MAX)
@@ -106,6 +123,9 @@ fn runs_of(document: &Value, name: &str) -> Result<Vec<SavedRun>, String> {
             SavedRun::deserialize(entry.get("figures").unwrap_or(entry)).map_err(|error| {
                 format!("not a result of mainstay-bench etcd, kube, compare or cluster: {error}")
             })?;
+        if let Some(reason) = document["unfinished"].as_str() {
+            run.details.unfinished = Some(reason.to_owned());
+        }
         if let Some(peer) = entry["peer"].as_str() {
             run.details.label = peer.to_owned();
             run.details.machine = Deserialize::deserialize(&document["facts"]).ok();
@@ -205,6 +225,11 @@ fn endpoints_of(run: &SavedRun) -> ByEndpoint {
 
 /// Adds up runs that several load generators made at the same time against one server.
 pub(super) fn merge(runs: Vec<SavedRun>) -> Result<SavedRun, String> {
+    if let Some(twice) =
+        (1..runs.len()).find(|at| runs[..*at].iter().any(|run| run.is_copy_of(&runs[*at])))
+    {
+        return Err(format!("--merge: the run of {} occurs twice", runs[twice].name()));
+    }
     let mut runs = runs.into_iter();
     let mut all = runs.next().expect("there is a run");
     let first = all.clone();
@@ -243,6 +268,7 @@ pub(super) fn merge(runs: Vec<SavedRun>) -> Result<SavedRun, String> {
         all.operations_per_second += run.operations_per_second;
         all.unsent += run.unsent;
         all.interrupted |= run.interrupted;
+        all.details.unfinished = all.details.unfinished.or(run.details.unfinished);
         for (kind, count) in run.errors {
             *all.errors.entry(kind).or_default() += count;
         }

@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 pub(crate) struct Members {
     pub(crate) by_endpoint: ByEndpoint,
     pub(crate) logs: Logs,
+    /// For each kill, the longest time without an acknowledged write after the member's restart.
+    pub(crate) return_gaps_ms: Vec<f64>,
 }
 
 /// One line for each endpoint, with the name of its server.
@@ -27,5 +29,8 @@ pub(crate) fn add_to(document: &mut Value, clusters: &[Members]) {
         let outcome = &mut document["outcomes"][number];
         (outcome["by_endpoint"], outcome["logs"]) =
             (json!(members.by_endpoint), json!(members.logs));
+        for (kill, gap) in members.return_gaps_ms.iter().enumerate() {
+            outcome["kills"][kill]["return_gap_ms"] = json!(gap);
+        }
     }
 }

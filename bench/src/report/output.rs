@@ -39,9 +39,56 @@ pub(crate) fn write_json(path: &Option<PathBuf>, value: &impl Serialize) -> Resu
     write(path, || json)
 }
 
-/// Saves the results so far, so that they outlast a failure or a kill. A pipe or a device is left
-/// for the final write, because it cannot be rewritten.
-pub(crate) fn checkpoint(path: &Option<PathBuf>, value: &impl Serialize) -> Result<(), String> {
+/// Results, with the reason why they are not all that the command was to measure.
+#[derive(Serialize)]
+struct Marked<T> {
+    #[serde(flatten)]
+    results: T,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unfinished: Option<String>,
+}
+
+fn in_progress() -> String {
+    format!("process {} was killed or is still running", std::process::id())
+}
+
+/// Writes the results of a command, which are unfinished after an error or a signal.
+pub(crate) fn conclude(
+    path: &Option<PathBuf>,
+    results: &impl Serialize,
+    outcome: &Result<(), String>,
+) -> Result<(), String> {
+    let unfinished = outcome.clone().and(crate::interrupt::check()).err();
+    write_json(path, &Marked { results, unfinished })
+}
+
+/// Marks an earlier result that a command is about to replace, so that it cannot pass for the new one.
+pub(crate) fn mark_unfinished(path: &Path) {
+    set_unfinished(path, &in_progress(), super::files::is_result);
+}
+
+/// Adds the error that ended a command to its last checkpoint, if the file is one.
+pub(crate) fn add_error(path: &Path, error: &str) {
+    set_unfinished(path, error, |document| document["unfinished"] == in_progress());
+}
+
+fn set_unfinished(path: &Path, reason: &str, applies: fn(&serde_json::Value) -> bool) {
+    if path.is_file()
+        && let Ok(mut document) = super::files::load(path)
+        && applies(&document)
+    {
+        document["unfinished"] = reason.into();
+        drop(replace(&Some(path.to_owned()), &document)); // the command reports its own errors
+    }
+}
+
+/// Saves the results so far as unfinished, so that they outlast a failure or a kill.
+pub(crate) fn checkpoint(path: &Option<PathBuf>, results: &impl Serialize) -> Result<(), String> {
+    replace(path, &Marked { results, unfinished: Some(in_progress()) })
+}
+
+/// A pipe or a device is left for the final write, because it cannot be rewritten.
+fn replace(path: &Option<PathBuf>, value: &impl Serialize) -> Result<(), String> {
     let is_plain = |path: &&Path| path.symlink_metadata().map_or(true, |found| found.is_file());
     let Some(target) = path.as_deref().filter(is_plain) else { return Ok(()) };
     let replace = || -> std::io::Result<()> {

@@ -150,6 +150,8 @@ pub(crate) fn warnings(run: &SavedRun) -> Vec<String> {
     if warnings.is_empty() && run.failed() > 0 {
         warnings.push(failure_warning(run.operations, run.failed(), run.unsent));
     }
+    let unfinished = run.details.unfinished.iter().filter_map(|reason| reason.lines().next());
+    warnings.extend(unfinished.map(|reason| format!("its command did not finish: {reason}")));
     let errors =
         run.errors.iter().map(|(kind, count)| format!("{} x {kind}", grouped(*count as f64, 0)));
     warnings.into_iter().chain(errors).map(|text| format!("{}: {text}", run.name())).collect()

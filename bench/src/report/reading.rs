@@ -45,17 +45,25 @@ impl Reading {
         failed: u64,
         histogram: Option<&SavedHistogram>,
     ) -> Option<Self> {
-        let quantile = 0.99 * (1.0 + failed as f64 / completed.max(1) as f64);
-        let value = match histogram {
-            _ if failed == 0 => latency.p99_us,
-            Some(histogram) if quantile < 1.0 => {
-                histogram.0.value_at_quantile(quantile) as f64 / 1e3
-            }
-            _ => latency.max_us,
+        let value = match failed {
+            0 => latency.p99_us,
+            _ => histogram
+                .map_or(f64::INFINITY, |all| all.p99_us_with_failures(completed, failed))
+                .min(latency.max_us),
         };
         // The p99 of a short run rests on a few requests, which one pause of the host delays.
         let low = if completed < 1000 { latency.p50_us } else { latency.p90_us };
         (completed > 0).then(|| Self::between(low, value, latency.p999_us))
+    }
+
+    /// The jitter of the clients' backoff alone can double the time of a recovery.
+    pub(super) fn recovery(seconds: f64) -> Self {
+        let value = seconds.max(1e-3) * 1e6;
+        Self::between(value / 2.0, value, value)
+    }
+
+    pub(super) fn largest(all: impl Iterator<Item = Self>) -> Option<Self> {
+        all.max_by(|one, other| one.value.total_cmp(&other.value))
     }
 
     /// In percent, and at least 1: the p99 accounts for fewer failures.

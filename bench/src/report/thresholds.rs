@@ -4,8 +4,11 @@ use super::differences::{self, CPU, Figure, P99, Pair, THROUGHPUT};
 use super::page::by_load;
 use super::reading::{Difference, Reading};
 use crate::cli::parse_duration;
-use crate::cluster::result::{ClusterReport, Measurement, Outcome, RowResult, ServerResult};
+use crate::cluster::result::{
+    ClusterReport, Measurement, Outcome, RowResult, SearchResult, ServerResult,
+};
 use crate::compare::comparison::distinct;
+use crate::result::endpoints::{ByEndpoint, EndpointResult};
 use crate::result::identity;
 use crate::result::saved::SavedRun;
 use clap::Args;
@@ -36,6 +39,7 @@ pub(crate) struct Thresholds {
 }
 
 const FIGURES: [Figure; 3] = [P99, THROUGHPUT, CPU];
+const RECOVERY: Figure = differences::time("the time", |_| None);
 /// A kind of request that the baseline sent less often is not compared: a few latencies differ by
 /// any factor between equal servers.
 const REQUESTS_TO_JUDGE: u64 = 10;
@@ -83,6 +87,38 @@ impl Findings {
     }
     }
 
+    /// Addresses and roles change between runs, so the worst endpoints are compared.
+    fn compare_endpoints(&mut self, subject: &str, rounds: &[Vec<&ByEndpoint>; 2]) {
+        let base = || rounds[1].iter().flat_map(|round| &round.0);
+        if !base().any(|one| one.operations >= REQUESTS_TO_JUDGE) {
+            return;
+        }
+        let worst = |read: &dyn Fn(&EndpointResult) -> Option<Reading>| {
+            let of_round = |round: &&ByEndpoint| Reading::largest(round.0.iter().filter_map(read));
+            rounds.each_ref().map(|rounds| rounds.iter().filter_map(of_round).collect())
+        };
+        let p99 = |one: &EndpointResult| {
+            Reading::p99(&one.latency, one.operations, one.failed, Some(&one.histogram))
+        };
+        let subject = format!("{subject}, the worst endpoint");
+        self.compare(&subject, Some(&P99), &worst(&p99));
+        self.compare(
+            &subject,
+            None,
+            &worst(&|one| Some(Reading::failures(one.operations, one.failed))),
+        );
+        let parts = base()
+            .flat_map(|one| &one.parts)
+            .filter(|(_, part)| part.operations >= REQUESTS_TO_JUDGE);
+        for name in distinct(parts.map(|(name, _)| name)) {
+            self.compare(
+                &format!("{subject}, {name}"),
+                Some(&P99),
+                &worst(&|one| p99(one.parts.get(name)?)),
+            );
+        }
+    }
+
     fn compare_runs(&mut self, pair: &Pair<'_>) {
         let subject = format!("{}, {}", pair.runs[0].details.label, pair.load);
         for figure in &FIGURES {
@@ -93,6 +129,9 @@ impl Findings {
             None,
             &pair.readings(|run| Some(Reading::failures(run.operations, run.failed()))),
         );
+        let endpoints = [&pair.runs, &pair.base]
+            .map(|runs| runs.iter().map(|run| &run.details.by_endpoint).collect());
+        self.compare_endpoints(&subject, &endpoints);
         // The total hides a rare kind of request, and the writes beside watchers.
         let parts = pair.base.iter().flat_map(|run| {
             run.parts.iter().filter(|(name, part)| {
@@ -108,8 +147,17 @@ impl Findings {
         }
     }
 
+    /// Too large a cluster may miss the SLOs, and must still get its events.
+    fn check_events(&mut self, server: &ServerResult) {
+        for one in &server.measurements {
+            let subject = format!("{}, {} nodes", server.peer.name, one.nodes);
+            self.violations.extend(one.event_failures().map(|text| format!("{subject}: {text}")));
+        }
+    }
+
     fn compare_clusters(&mut self, own: &ServerResult, base: &ServerResult) {
         let name = &own.peer.name;
+        self.check_events(own);
         let is_measured = |one: &&Measurement| one.outcome() != Outcome::NotMeasured;
         let common = base.measurements.iter().filter(is_measured).filter_map(|base| {
             Some([own.measurements.iter().find(|own| own.nodes == base.nodes)?, base])
@@ -129,6 +177,12 @@ impl Findings {
         let Some((own, base)) = searches else { return };
         // The largest sizes give the verdict where the latencies do not.
         self.unchecked.truncate(earlier);
+        let cut_short =
+            base.lower_bound_because.iter().filter(|reason| *reason != SearchResult::AT_MAX_NODES);
+        self.unchecked.extend(
+            cut_short
+                .map(|reason| format!("the baseline of {name} is only a lower bound: {reason}")),
+        );
         let short = shortfall(name, own.max_nodes, base.max_nodes as f64 * (1.0 - self.allowed));
         match &own.lower_bound_because {
             None => self.violations.extend(short),
@@ -142,6 +196,15 @@ impl Findings {
         let subject = format!("{server}, {} nodes", own.nodes);
         if let Some(aborted) = own.aborted.as_ref().filter(|aborted| !aborted.by_server) {
             return self.unchecked.push(format!("{subject}: {}", aborted.reason));
+        }
+        self.violations.extend(own.hard_failures().iter().map(|text| format!("{subject}: {text}")));
+        self.compare_endpoints(&subject, &both.map(|one| vec![&one.by_endpoint]));
+        for ((name, own), (_, base)) in recovery(own).into_iter().zip(recovery(base)) {
+            if base.is_some() {
+                let readings =
+                    [own, base].map(|seconds| Vec::from_iter(seconds.map(Reading::recovery)));
+                self.compare(&format!("{subject}, {name}"), Some(&RECOVERY), &readings);
+            }
         }
         if base.verdict.holds && !own.verdict.holds {
             self.violations.push(format!("{subject}: only the baseline held the SLOs"));
@@ -179,6 +242,30 @@ impl Findings {
     }
 }
 
+/// The figures of a recovery, in seconds.
+fn recovery(one: &Measurement) -> Vec<(&'static str, Option<f64>)> {
+    let Some(fault) = &one.fault else { return Vec::new() };
+    vec![
+        ("until watches were open", fault.recovered_seconds.map(|at| at - fault.at_seconds)),
+        ("until watches were in sync", fault.in_sync_seconds.map(|at| at - fault.at_seconds)),
+        ("without a Lease renewal", one.longest_lease_gap_seconds),
+    ]
+}
+
+/// The largest p99 of a run and of its endpoints, with failures as the slowest requests.
+fn worst_p99_us(run: &SavedRun) -> Option<f64> {
+    let total = match run.failed() {
+        0 => (P99.read)(run)?,
+        failed => run.details.histogram.as_ref()?.p99_us_with_failures(run.operations, failed),
+    };
+    let endpoints = run.details.by_endpoint.0.iter();
+    Some(
+        endpoints
+            .map(|one| one.histogram.p99_us_with_failures(one.operations, one.failed))
+            .fold(total, f64::max),
+    )
+}
+
 /// Whether a part of a run is a kind of request that its load consists of.
 fn is_load(part: &str) -> bool {
     !["compact", crate::load::recorder::KEYS_MISSING].contains(&part)
@@ -193,6 +280,9 @@ fn shortfall(server: &str, nodes: u64, least: f64) -> Option<String> {
 impl Figure {
     fn violation(&self, value: Option<f64>, limit: f64) -> Option<String> {
         let Some(value) = value else { return Some(format!("{} is unknown", self.name)) };
+        if value.is_infinite() {
+            return Some(format!("{} is beyond any limit: over 1 % of requests failed", self.name));
+        }
         let is_worse = if self.more_is_better { value < limit } else { value > limit };
         let (value, limit) = (self.unit.format(value), self.unit.format(limit));
         is_worse.then(|| format!("{} is {value}, and the threshold is {limit}", self.name))
@@ -207,10 +297,23 @@ impl Thresholds {
         }
     }
 
+    /// Refuses a verdict if there are reasons why commands did not finish.
+    fn unfinished<'a>(&self, reasons: impl Iterator<Item = &'a String>) -> Option<Findings> {
+        let reasons = distinct(reasons.filter_map(|reason| reason.lines().next()));
+        let unchecked: Vec<_> =
+            reasons.iter().map(|reason| format!("a command did not finish: {reason}")).collect();
+        (*self != Self::default() && !unchecked.is_empty())
+            .then(|| Findings { unchecked, ..self.findings() })
+    }
+
     /// Fails if a threshold does not apply to these runs.
     pub(super) fn check_runs(&self, runs: &[SavedRun]) -> Result<Findings, String> {
         if self.min_nodes.is_some() {
             return Err("--min-nodes applies only to results of `cluster`".to_owned());
+        }
+        if let Some(findings) = self.unfinished(runs.iter().flat_map(|run| &run.details.unfinished))
+        {
+            return Ok(findings);
         }
         let microseconds = |time: Duration| time.as_secs_f64() * 1e6;
         let limits = [
@@ -224,15 +327,21 @@ impl Thresholds {
             let mut violated =
                 |label: &str, text: String| violations.push(format!("{label}, {load}: {text}"));
             for run in &runs {
+                let values = [worst_p99_us(run), (THROUGHPUT.read)(run), (CPU.read)(run)];
                 let limited = FIGURES
                     .iter()
+                    .zip(values)
                     .zip(limits)
-                    .filter_map(|(figure, limit)| figure.violation((figure.read)(run), limit?));
+                    .filter_map(|((figure, value), limit)| figure.violation(value, limit?));
+                let hard = run.hard_failures().into_iter().filter(|_| max_errors.is_some());
                 let failed = max_errors.filter(|most| run.failed() > *most);
                 let failed = failed.map(|most| {
                     format!("{} requests failed, and the threshold is {most}", run.failed())
                 });
-                limited.chain(failed).for_each(|text| violated(&run.details.label, text));
+                limited
+                    .chain(failed)
+                    .chain(hard.map(str::to_owned))
+                    .for_each(|text| violated(&run.details.label, text));
             }
         }
         let mut findings = Findings { violations, ..self.findings() };
@@ -265,6 +374,11 @@ impl Thresholds {
             );
         }
         let (servers, mut findings) = (&report.servers, self.findings());
+        if let Some(findings) =
+            self.unfinished(servers.iter().flat_map(|server| &server.unfinished))
+        {
+            return Ok(findings);
+        }
         if self.max_regression.is_some() {
             if servers.len() < 2 {
                 return Err("--max-regression needs two servers or files".to_owned());
@@ -278,6 +392,9 @@ impl Thresholds {
             }
         }
         for server in servers {
+            if self.min_nodes.is_some() {
+                findings.check_events(server);
+            }
             let held = server.largest_holding().map_or(0, |one| one.nodes);
             findings.violations.extend(shortfall(
                 &server.peer.name,
@@ -285,6 +402,7 @@ impl Thresholds {
                 self.min_nodes.unwrap_or(0) as f64,
             ));
         }
+        findings.violations = distinct(findings.violations.into_iter());
         Ok(findings)
     }
 }

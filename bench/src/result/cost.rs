@@ -2,7 +2,7 @@
 
 use crate::conditions::delay;
 use crate::load::grpc::Endpoint;
-use crate::load::scrape::{ProcessMetrics, scrape};
+use crate::load::scrape::{Scrape, scrape_all};
 use crate::proc;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -49,7 +49,7 @@ pub(crate) struct Costs {
     pub(crate) machine_cores: usize,
 }
 
-type Scraped = Result<Vec<ProcessMetrics>, String>;
+type Scraped = Result<Vec<Scrape>, String>;
 
 /// Measures a window. `/metrics` is fetched on other threads, so that a slow server cannot move the
 /// ends of the window.
@@ -72,6 +72,8 @@ pub(crate) struct EndedWindow {
     delays: Duration,
     machine: Duration,
     local: (Duration, u64),
+    /// A process that should have lasted until the end.
+    exited: Option<u32>,
     written_bytes: u64,
     scrapes: Option<[JoinHandle<Scraped>; 2]>,
 }
@@ -111,8 +113,9 @@ impl CostMeter {
         self.processes.values().map(|[first, last]| last.cpu.saturating_sub(first.cpu)).sum()
     }
 
-    /// Adds processes that were started within the window.
-    pub(crate) fn add_processes(&mut self, pids: &[u32]) {
+    /// Names the processes that run after a planned fault. Those that it ended keep their cost.
+    pub(crate) fn set_processes(&mut self, pids: &[u32]) {
+        self.source = CostSource::Processes(pids.to_vec());
         for pid in pids {
             self.processes.entry(*pid).or_default();
         }
@@ -131,6 +134,12 @@ impl CostMeter {
             delays,
             machine: proc::machine_busy_time().unwrap_or_default().saturating_sub(self.machine),
             local: (cpu, resident),
+            exited: match &self.source {
+                CostSource::Processes(pids) => {
+                    pids.iter().copied().find(|pid| proc::sample(*pid).is_err())
+                }
+                CostSource::Metrics(_) => None,
+            },
             written_bytes: self.processes.values().map(written).sum(),
             scrapes: self.first_scrape.zip(start_scrape(&self.source)).map(Into::into),
         }
@@ -140,15 +149,16 @@ impl CostMeter {
 fn start_scrape(source: &CostSource) -> Option<JoinHandle<Scraped>> {
     let CostSource::Metrics(endpoints) = source else { return None };
     let endpoints = endpoints.clone();
-    Some(std::thread::spawn(move || endpoints.iter().map(scrape).collect()))
+    Some(std::thread::spawn(move || scrape_all(&endpoints)))
 }
 
 impl EndedWindow {
     /// The costs of a window in which `operations` completed.
     pub(crate) fn costs(self, operations: u64) -> Costs {
-        let (source, spent, other) = match self.scrapes {
-            Some(scrapes) => ("/metrics", difference(scrapes), None),
-            None => (
+        let (source, spent, other) = match (self.scrapes, self.exited) {
+            (Some(scrapes), _) => ("/metrics", difference(scrapes), None),
+            (None, Some(pid)) => ("/proc", Err(format!("process {pid} has exited")), None),
+            (None, None) => (
                 "/proc",
                 Ok(self.local),
                 Some(self.machine.saturating_sub(self.own + self.delays + self.local.0)),
@@ -179,6 +189,14 @@ fn difference(scrapes: [JoinHandle<Scraped>; 2]) -> Result<(Duration, u64), Stri
         scrapes.map(|scrape| scrape.join().unwrap_or_else(|_| Err("a scrape panicked".to_owned())));
     let (mut cpu, mut resident) = (Duration::ZERO, 0);
     for (first, last) in first?.iter().zip(&last?) {
+        if first.matches.iter().any(|earlier| last.matches.contains(earlier)) {
+            continue; // a further address of a process that has been counted
+        }
+        let (first, last) = (&first.process, &last.process);
+        // A start time is derived from the time of the boot, which can move by a second.
+        if last.start_unix_seconds > first.start_unix_seconds.map(|start| start + 1.0) {
+            return Err("the start time in /metrics changed: the server restarted".to_owned());
+        }
         cpu += last.cpu.checked_sub(first.cpu).ok_or(
             "the CPU time in /metrics went back: the server restarted, or the address leads to \
              several servers",

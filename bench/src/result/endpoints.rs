@@ -23,7 +23,7 @@ pub(crate) struct EndpointResult {
     pub(crate) histogram: SavedHistogram,
     /// The requests that are not operations, by kind. Their failures are among `failed`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    parts: BTreeMap<String, Self>,
+    pub(crate) parts: BTreeMap<String, Self>,
 }
 
 impl EndpointResult {

@@ -22,6 +22,15 @@ impl Default for SavedHistogram {
 }
 
 impl SavedHistogram {
+    /// The p99 if failures rank as the slowest requests; infinite if more than 1 % failed.
+    pub(crate) fn p99_us_with_failures(&self, completed: u64, failed: u64) -> f64 {
+        let rank = ((completed as f64 + failed as f64) * 0.99).ceil();
+        if rank > completed as f64 {
+            return f64::INFINITY;
+        }
+        self.0.value_at_quantile(rank / (completed as f64).max(1.0)) as f64 / 1e3
+    }
+
     pub(crate) fn add(&mut self, other: &Self) {
         self.0.add(&other.0).expect("all histograms have the same bounds");
     }

@@ -13,7 +13,7 @@ use crate::compare::server::Logs;
 use crate::conditions::Record;
 use crate::load::grpc::Endpoint;
 use crate::load::job::Job;
-use crate::load::recorder::Metrics;
+use crate::load::recorder::{Metrics, watch_fault};
 use crate::load::run::{Finished, Observer};
 use crate::tail::trace::PhaseDetails;
 use serde::{Deserialize, Serialize};
@@ -54,6 +54,9 @@ pub(crate) struct Details {
     /// Set by whoever reads or combines results.
     #[serde(default, skip_serializing_if = "Origin::is_unset")]
     pub(crate) origin: Origin,
+    /// Why its command did not reach its end. Set when the result is read from a file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) unfinished: Option<String>,
     /// From `--version` of a started server, or `/version` of a running one.
     pub(crate) server_version: Option<String>,
     /// Known if the benchmark started the server.
@@ -134,6 +137,26 @@ impl SavedRun {
             label.clone_into(&mut self.details.label);
         }
         self
+    }
+
+    /// What fails the gate, however many failed requests it allows.
+    pub(crate) fn hard_failures(&self) -> Vec<&'static str> {
+        let recovered = self.details.phase.as_ref().and_then(|phase| phase.recovered);
+        let mut all = Vec::from_iter(self.errors.keys().filter_map(|kind| watch_fault(kind)));
+        all.dedup();
+        all.extend((self.operations == 0).then_some("no operation completed"));
+        all.extend((recovered == Some(false)).then_some("requests still failed after the restart"));
+        all
+    }
+
+    /// Whether the command that made this run may exit with 0.
+    pub(crate) fn is_sound(&self, allows_errors: bool) -> bool {
+        self.operations > 0 && (allows_errors || self.failed() == 0 || self.expects_failures())
+    }
+
+    /// Whether both are records of one measurement.
+    pub(crate) fn is_copy_of(&self, other: &Self) -> bool {
+        (self.began_unix_seconds, self.latency) == (other.began_unix_seconds, other.latency)
     }
 
     /// Whether all failures are those of a restart, which breaks the requests in flight.

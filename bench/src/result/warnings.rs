@@ -33,9 +33,12 @@ pub(crate) fn warnings(figures: &Figures) -> Vec<String> {
         ));
     } else if figures.unsent > 0 {
         warnings.push(format!(
-            "all {} clients were waiting for responses: the server cannot sustain this rate, or it \
-             needs more --clients",
-            figures.parameters().clients
+            "{} were waiting for responses: the server cannot sustain this rate, or it needs more \
+             --clients",
+            match figures.parameters().endpoints.len() {
+                0 | 1 => format!("all {} clients", figures.parameters().clients),
+                _ => "all clients of an endpoint".to_owned(),
+            }
         ));
     }
     let slowest = figures.latency.max_us;

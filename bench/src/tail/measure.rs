@@ -10,9 +10,9 @@ use crate::compare::measure::has_writes;
 use crate::compare::peer::Peer;
 use crate::compare::settle::settle;
 use crate::compare::testbed::{Testbed, probed_directory};
-use crate::load::etcd_client::EtcdClient;
+use crate::load::etcd_client::{EtcdClient, check_key_count};
 use crate::load::job::{Driver, Job};
-use crate::load::recorder::{Metrics, UNSENT};
+use crate::load::recorder::UNSENT;
 use crate::load::run::{self, End, Finished, Observer};
 use crate::load::runtime::block_on;
 use crate::result::cost::EndedWindow;
@@ -154,6 +154,9 @@ impl Scenario {
             supervised(fleet, phase::fill(&members, self.fill_keys))?
                 .map_err(|error| format!("cannot fill it: {error}"))?;
             self.under_load(fleet, job, probed, after, results)?;
+            for member in fleet.endpoints()? {
+                check_key_count(&member, phase::FILL_PREFIX, self.fill_keys)?;
+            }
         }
         Ok(())
     }
@@ -281,14 +284,14 @@ fn restart(
 ) -> Result<String, String> {
     let (member, start) = ((fleet.leader()? + places_after_leader) % fleet.size(), Instant::now());
     fleet.respawn(member, libc::SIGTERM)?;
-    probes.meter().costs.add_processes(&fleet.processes());
+    probes.meter().costs.set_processes(&fleet.processes());
     fleet.wait_ready(member)?;
     Ok(format!("back after {:.2} s", start.elapsed().as_secs_f64()))
 }
 
 impl Ended {
     fn result(self, job: &Job, span: Span) -> RunResult {
-        let (by_endpoint, mut measures) = (ByEndpoint::of(&span.by_endpoint), Metrics::default());
+        let (by_endpoint, mut measures) = (ByEndpoint::of(&span.by_endpoint), span.kinds.clone());
         span.by_endpoint.values().for_each(|metrics| measures.add(metrics));
         let work = self.work.unwrap_or_else(|error| {
             measures.failure(&format!("{}: {error}", self.phase));

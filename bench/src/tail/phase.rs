@@ -15,7 +15,7 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 const SNAPSHOT: &str = "/etcdserverpb.Maintenance/Snapshot";
-const FILL_PREFIX: &str = "/mainstay-bench-fill/";
+pub(super) const FILL_PREFIX: &str = "/mainstay-bench-fill/";
 const FILL_VALUE_BYTES: usize = 2048;
 const FILL_KEYS_PER_TXN: u64 = 32;
 const BULK_PREFIX: &str = "/mainstay-bench-bulk/";

@@ -61,6 +61,8 @@ pub(super) struct Span {
     slice_length: Duration,
     slices: Vec<Slice>,
     pub(super) by_endpoint: BTreeMap<String, Metrics>,
+    /// Has only the latencies by kind of request.
+    pub(super) kinds: Metrics,
     /// When the last failed request was due.
     pub(super) last_failure: Option<Instant>,
 }
@@ -136,6 +138,7 @@ impl Trace {
             slice_length: self.slice_length,
             slices: Vec::new(),
             by_endpoint: BTreeMap::new(),
+            kinds: Metrics::default(),
             last_failure: None,
         });
         start
@@ -160,6 +163,10 @@ impl Trace {
 }
 
 impl Listener for Trace {
+    fn part(&self, name: &'static str, due: Instant, latency: Duration) {
+        self.in_span(due, |span| span.kinds.part(name, latency));
+    }
+
     fn operation(&self, endpoint: &Endpoint, due: Instant, outcome: Result<Duration, &str>) {
         self.in_span(due, |span| {
             let metrics = span.by_endpoint.entry(endpoint.authority().to_owned()).or_default();

@@ -356,3 +356,42 @@ fn the_history_of_other_keys_is_not_compacted_without_consent() {
     }
     server.shell("etcdctl get any --rev 2");
 }
+
+#[test]
+fn a_load_of_namespaces_leaves_one_that_someone_else_uses() {
+    let Some(server) = Server::start("test-namespace-load") else { return };
+    let load = "object: {apiVersion: v1, kind: Namespace}\nrequests: [{verb: get}]";
+    std::fs::write(server.files.path().join("load.yaml"), load).unwrap();
+    let mut run = server.background(&format!("{KUBE} --mix load.yaml --duration 5m"));
+    run.until(|| server.keys("/registry/namespaces/bench-") == 2);
+    server.shell("kubectl -n bench-0000001 create configmap mine");
+    run.stop();
+    assert!(server.shell("kubectl get namespace bench-0000001").contains("Active"));
+    assert_eq!(server.keys("/registry/namespaces/bench-"), 1);
+}
+
+#[test]
+fn a_setup_object_is_deleted_only_through_a_claim_that_holds_it() {
+    let Some(server) = Server::start("test-setup-holder") else { return };
+    let load = "
+setup: [{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: a}, provisioner: a}]
+object: {apiVersion: v1, kind: Secret}
+requests: [{verb: get}]";
+    std::fs::write(server.files.path().join("load.yaml"), load).unwrap();
+    let load = format!("{KUBE} --mix load.yaml --duration");
+    let runs = [2, 4].map(|objects| {
+        let mut run = server.background(&format!("{load} 5m"));
+        run.until(|| server.keys("/registry/secrets/mainstay-bench") == objects);
+        run
+    });
+    let left = runs.map(|run| {
+        run.stop();
+        server.keys("/registry/storageclasses/")
+    });
+    assert_eq!(left, [1, 0]);
+    server.bench(0, &format!("{load} 200ms --keep-data"));
+    server.shell("kubectl delete namespace mainstay-bench");
+    server.bench(0, &format!("{load} 200ms --json run"));
+    assert_eq!(server.keys("/registry/storageclasses/"), 1);
+    assert!(server.shell("grep server_version run").contains("(mainstay version="));
+}

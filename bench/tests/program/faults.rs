@@ -29,6 +29,14 @@ pub(crate) enum Fault {
     Errors,
     /// After the first write, every other message of a watch is dropped.
     LostEvents,
+    /// Like `LostEvents`, and the other events are sent twice.
+    ReplacedEvents,
+    /// Every watch ends at once.
+    EndedWatches,
+    /// Lists of pods have no objects.
+    EmptyLists,
+    /// Each grant of a lease takes [`STALL`].
+    SlowGrants,
 }
 
 pub(crate) struct Proxy {
@@ -187,11 +195,22 @@ impl Proxy {
         mut respond: SendResponse<Bytes>,
         mut server: h2::client::SendRequest<Bytes>,
     ) -> Outcome {
-        let ((head, mut incoming), mut body) = (request.into_parts(), Vec::new());
-        // A gRPC watch stays open after its one request.
-        let stays_open = head.uri.path().ends_with("/Watch");
-        let is_watch =
-            stays_open || head.uri.query().is_some_and(|query| query.contains("watch=true"));
+        let ((mut head, mut incoming), mut body) = (request.into_parts(), Vec::new());
+        let uri = head.uri.to_string();
+        if self.fault == Fault::EmptyLists
+            && head.method == Method::GET
+            && head.uri.path().ends_with("/pods")
+            && !uri.contains("continue=")
+        {
+            head.uri = uri.replace("/mainstay-bench/pods", "/default/pods").parse()?;
+        }
+        if self.fault == Fault::SlowGrants && uri.ends_with("/LeaseGrant") {
+            tokio::time::sleep(STALL).await;
+        }
+        // A gRPC stream stays open after its one request.
+        let stays_open = uri.ends_with("/Watch") || uri.ends_with("/LeaseKeepAlive");
+        let is_watch = uri.ends_with("/Watch")
+            || head.uri.query().is_some_and(|query| query.contains("watch=true"));
         while (!stays_open || body.is_empty())
             && let Some(chunk) = incoming.data().await.transpose()?
         {
@@ -208,10 +227,15 @@ impl Proxy {
             outgoing.send_data(body.into(), !stays_open)?;
         }
         let (head, mut from_server) = response.await?.into_parts();
-        let is_lossy = is_watch && self.fault == Fault::LostEvents && head.status.is_success();
+        let is_lossy = is_watch
+            && matches!(self.fault, Fault::LostEvents | Fault::ReplacedEvents)
+            && head.status.is_success();
         let content_type = format!("{:?}", head.headers.get("content-type"));
         let mut to_client =
             respond.send_response(Response::from_parts(head, ()), from_server.is_end_stream())?;
+        if is_watch && self.fault == Fault::EndedWatches {
+            return Ok(to_client.send_data(Bytes::new(), true)?);
+        }
         let (mut buffer, mut drops) = (BytesMut::new(), false);
         while let Some(chunk) = from_server.data().await.transpose()? {
             from_server.flow_control().release_capacity(chunk.len())?;
@@ -221,7 +245,12 @@ impl Proxy {
             }
             buffer.extend(chunk);
             while let Some((message, events)) = take_message(&mut buffer, &content_type) {
-                drops = !drops && events > 0 && self.writes() > 0;
+                let replaces = self.fault == Fault::ReplacedEvents
+                    && !contains(&message, "mainstay-bench-generator");
+                drops = !drops && events > 0 && (self.writes() > 0 || replaces);
+                if replaces && events > 0 && !drops {
+                    to_client.send_data(message.clone(), false)?;
+                }
                 match drops {
                     true => _ = self.planted.fetch_add(events, Ordering::Relaxed),
                     false => to_client.send_data(message, false)?,

@@ -135,6 +135,8 @@ fn single_runs_pass_or_fail_only_on_evidence() {
     let cases = [
         (0, json!({})),
         (1, json!({"/interrupted": true})),
+        (1, json!({"/unfinished": "killed"})),
+        (3, json!({"/errors": {"watch events missing": 1}})),
         (1, json!({"/latency/p99_us": 9e3, "/timeline": []})),
         (1, json!({"/server/cpu_us_per_operation": 200})),
         (3, json!({"/server/cpu_us_per_operation": 900})),
@@ -179,14 +181,28 @@ fn clusters_are_compared_at_one_size_or_by_their_searches() {
     let report = write_edited(&files, "a", &report, &size("rows/0/completed", json!(10)));
     let report = write_edited(&files, "a", &report, &size("rows/1/completed", json!(1)));
     let search = |nodes: u64, cut: Option<&str>| json!({"/servers/0/search": {"max_nodes": nodes, "lower_bound_because": cut}});
+    let recovery =
+        |seconds: f64| size("fault", json!({"at_seconds": 0, "recovered_seconds": seconds}));
+    let mut lossy_search = search(100, None);
+    let mut larger = report["servers"][0]["measurements"][0].clone();
+    (larger["nodes"], larger["verdict"]["holds"]) = (json!(200), json!(false));
+    larger["counts"]["events_lost"] = json!(1);
+    lossy_search["/servers/0/measurements"] =
+        json!([report["servers"][0]["measurements"][0], larger]);
     let cases = [
         (0, json!({}), json!({})),
+        (1, json!({"/unfinished": "killed"}), json!({})),
+        (3, json!({}), size("counts/events_lost", json!(50))),
+        (0, recovery(1.6), recovery(1.6)),
+        (3, recovery(1.6), recovery(295.0)),
+        (1, search(4, Some("stopped by a signal")), search(4, None)),
         (0, size("rows/1/latency", latency(1.0)), size("rows/1/latency", latency(9.0))),
         (3, size("rows/0/latency", latency(6.0)), size("rows/0/latency", latency(300.0))),
         (3, json!({}), size("verdict/holds", json!(false))),
         (1, json!({}), size("nodes", json!(1))),
         (0, search(100, None), search(95, None)),
         (3, search(100, None), search(50, None)),
+        (3, search(100, None), lossy_search),
         (1, search(100, None), search(50, Some("--time-limit was reached"))),
     ];
     let codes = cases.each_ref().map(|(_, before, after)| {
@@ -195,4 +211,42 @@ fn clusters_are_compared_at_one_size_or_by_their_searches() {
         verdict(&files, "")
     });
     assert_eq!(codes, cases.map(|(code, ..)| code));
+}
+
+#[test]
+fn totals_hide_neither_an_endpoint_nor_failures_nor_a_copy() {
+    let files = scratch("test-hidden");
+    let [one, other] = [(); 2].map(|()| mock::start(|_| Reply::After(Duration::ZERO)));
+    bench_in(&files, 0, &format!("etcd --endpoints {one},{other} --rate 99 --total 20 --json a"));
+    let edits =
+        json!({"/by_endpoint/0/latency": latency(9.0), "/by_endpoint/1/latency": latency(9.0)});
+    let base = write_edited(&files, "a", &read_json(&files.path().join("a")), &edits);
+    write_edited(&files, "b", &base, &json!({"/by_endpoint/1/latency": latency(600.0)}));
+    assert_eq!(verdict(&files, ""), 3);
+    write_edited(&files, "b", &base, &json!({"/errors": {"timeout": 9}}));
+    bench_in(&files, 0, "report a --max-p99 1m --max-errors 99");
+    bench_in(&files, 3, "report b --max-p99 1m --max-errors 99");
+    assert!(bench_in(&files, 1, "report --merge a a").contains("occurs twice"));
+}
+
+#[test]
+fn an_earlier_result_does_not_pass_for_that_of_a_command_that_failed() {
+    let (files, address) = (scratch("test-earlier"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let load = format!("etcd --endpoints {address} --total 5 --json a");
+    bench_in(&files, 0, &load);
+    let mut result = read_json(&files.path().join("a"));
+    bench_in(&files, 0, "report a --max-errors 0");
+    bench_in(&files, 1, &format!("{load} --output absent/page.html"));
+    assert!(bench_in(&files, 1, "report a --max-errors 0").contains("absent/page.html"));
+    let marked = read_json(&files.path().join("a"));
+    result["unfinished"] = marked["unfinished"].clone();
+    assert_eq!(marked["latency"], result["latency"]);
+
+    write_edited(
+        &files,
+        "b",
+        &result,
+        &json!({"/unfinished": null, "/errors": {"a watch ended: 410": 1}}),
+    );
+    bench_in(&files, 3, "report b --max-errors 99");
 }

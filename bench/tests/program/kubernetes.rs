@@ -93,3 +93,17 @@ fn a_restart_is_timed_until_all_are_in_sync() {
     assert!(at < open && open <= in_sync, "{run}");
     assert!(run["longest_lease_gap_seconds"].as_f64() > Some(0.9), "{run}");
 }
+
+#[test]
+fn writes_beside_watchers_are_reported_by_endpoint() {
+    let load = "compare --kube watch --members 3 --clients 3 --rounds 1 --duration 300ms \
+        --warmup 0s --idle 0s --json result.json";
+    let (files, Some(mainstay)) = (scratch("test-kube-writes"), mainstay()) else { return };
+    crate::bench_in(
+        &files,
+        0,
+        &format!("{load} --peer a=mainstay:{} -- --rate 10 --objects 3", mainstay.display()),
+    );
+    let result = read_json(&files.path().join("result.json"));
+    assert!(result["runs"][0]["figures"]["by_endpoint"][0]["parts"].is_object());
+}

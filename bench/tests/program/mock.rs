@@ -84,7 +84,7 @@ async fn serve(mut socket: TcpStream, state: Rc<State>) -> Result<(), Box<dyn Er
         let cpu = state.started.elapsed().as_secs_f64() * CORES;
         let page = format!(
             "HTTP/1.0 200 OK\r\n\r\nprocess_cpu_seconds_total {cpu}\n\
-             process_resident_memory_bytes {RESIDENT_BYTES}\n"
+             process_resident_memory_bytes {RESIDENT_BYTES}\nprocess_start_time_seconds 1\n"
         );
         return Ok(socket.write_all(page.as_bytes()).await?);
     }

@@ -204,6 +204,20 @@ pub(crate) fn audit_log() -> String {
     (0..10).map(line).collect()
 }
 
+/// Starts a proxy, and writes the kubeconfig `config` for it.
+fn kube_proxy(server: &ApiServer, files: &ScratchDirectory, fault: Fault) -> Arc<Proxy> {
+    let proxy = Proxy::start(&server.target().endpoint, Some(&server.target().tls), fault);
+    let url = format!("https://{}", proxy.address);
+    let cluster = json!({"server": url, "insecure-skip-tls-verify": true});
+    let config = json!({
+        "current-context": "c", "clusters": [{"name": "c", "cluster": cluster}],
+        "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}],
+        "users": [{"name": "c", "user": {}}],
+    });
+    std::fs::write(files.path().join("config"), config.to_string()).unwrap();
+    proxy
+}
+
 #[test]
 fn the_commands_for_api_servers_report_each_fault() {
     let Some(mainstay) = kubernetes::mainstay() else { return };
@@ -213,15 +227,7 @@ fn the_commands_for_api_servers_report_each_fault() {
         let server = ApiServer::start(&peer, files.path(), "server").unwrap();
         let write = |name, text: String| std::fs::write(files.path().join(name), text).unwrap();
         let run = |fails: bool, arguments: &str| {
-            let proxy = Proxy::start(&server.target().endpoint, Some(&server.target().tls), fault);
-            let url = format!("https://{}", proxy.address);
-            let cluster = json!({"server": url, "insecure-skip-tls-verify": true});
-            let config = json!({
-                "current-context": "c", "clusters": [{"name": "c", "cluster": cluster}],
-                "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}],
-                "users": [{"name": "c", "user": {}}],
-            });
-            write("config", config.to_string());
+            let proxy = kube_proxy(&server, &files, fault);
             bench_in(&files, fails.into(), &format!("{arguments} --kubeconfig config"));
             (read_json(&files.path().join("run.json")), proxy.planted())
         };
@@ -366,4 +372,83 @@ fn a_restart_excuses_no_failures_that_go_on() {
         --workloads put --duration 1s --warmup 0s -- --rate 30";
     let (saved, _) = behind_proxies(&mainstay, (command, Fault::Errors, 1), 2);
     assert_eq!(saved["runs"][0]["figures"]["phase"]["recovered"], false);
+}
+
+#[test]
+fn an_api_server_that_skips_work_fails() {
+    let Some(mainstay) = kubernetes::mainstay() else { return };
+    let peer = Peer::parse(&format!("one=mainstay:{}", mainstay.display())).unwrap();
+    let check = |(fault, flags, mixes, kinds): (Fault, &str, &str, &[&str])| {
+        let files = scratch(&format!("test-skipped-{fault:?}-{}", mixes.len()));
+        let server = ApiServer::start(&peer, files.path(), "server").unwrap();
+        kube_proxy(&server, &files, fault);
+        for mix in mixes.split(' ') {
+            let load = "kube --kubeconfig config --clients 2 --objects 2 --rate 10 --keep-data";
+            let printed =
+                bench_in(&files, 1, &format!("{load} --request-timeout 10s --mix {mix} {flags}"));
+            assert!(kinds.iter().all(|kind| printed.contains(kind)), "{mix}: {printed}");
+        }
+    };
+    let lists = "pods-json pods-protobuf pods-table pods-metadata pods-by-label list page table \
+        list-gzip list-stream";
+    let replaced = &["events missing", "repeated or out of order"][..];
+    std::thread::scope(|scope| {
+        for case in [
+            (Fault::ReplacedEvents, "--warmup 0s --duration 1s", "watch", replaced),
+            (Fault::ReplacedEvents, "--warmup 0s --duration 1s", "lease-watched", replaced),
+            (Fault::EndedWatches, "--warmup 1s --duration 3s", "nodes", &["a watch ended"]),
+            (
+                Fault::EmptyLists,
+                "--warmup 0s --duration 200ms",
+                lists,
+                &["lacks the expected text"],
+            ),
+        ] {
+            scope.spawn(move || check(case));
+        }
+    });
+}
+
+#[test]
+fn a_correct_api_server_passes_whatever_earlier_runs_have_left() {
+    let Some(mainstay) = kubernetes::mainstay() else { return };
+    let peer = format!("one=mainstay:{} --min-request-timeout=1", mainstay.display());
+    let files = scratch("test-kept-objects");
+    let server = ApiServer::start(&Peer::parse(&peer).unwrap(), files.path(), "server").unwrap();
+    kube_proxy(&server, &files, Fault::None);
+    let others = "object: {apiVersion: v1, kind: Pod, metadata: {name: a, annotations: {a: TEXT}}, \
+        spec: {containers: [{name: a, image: a}]}}";
+    let others = others.replace("TEXT", &"x".repeat(5000)).replace("object:", "setup:\n-");
+    let load = "\nobject: {apiVersion: v1, kind: ConfigMap}\nrequests: [{verb: get}]";
+    std::fs::write(files.path().join("others.yaml"), others + load).unwrap();
+    for run in [
+        // Each object is written once in each run.
+        "watch --rates 4,5 --duration 200ms",
+        "pod-create --rates 4,5 --duration 200ms",
+        "pod-status",
+        "list-node",
+        "pod-events",
+        "others.yaml",
+        "list",
+        "list-gzip",
+        "list-stream",
+        "table",
+        "lease-watched --rate 4 --duration 3s",
+    ] {
+        let pace = if run.contains("--duration") { "" } else { "--rate 10 --duration 300ms" };
+        let load = "kube --kubeconfig config --clients 2 --objects 60 --warmup 0s --keep-data";
+        bench_in(&files, 0, &format!("{load} --request-timeout 20s --mix {run} {pace}"));
+    }
+}
+
+#[test]
+fn the_grant_of_a_lease_is_not_timed() {
+    let Some(server) = etcd("test-grants") else { return };
+    each_case(&server, "grants", &[Fault::SlowGrants], |case| {
+        let endpoints = case.target.split_once("/ ").unwrap().1;
+        let load = "etcd --mix keep-alive --clients 3 --rate 30 --total 3 --json run";
+        bench_in(&case.files, 0, &format!("{load} {endpoints}"));
+        let run = read_json(&case.files.path().join("run"));
+        assert!(run["latency"]["min_us"].as_f64().unwrap() < STALL.as_secs_f64() * 0.99e6, "{run}");
+    });
 }

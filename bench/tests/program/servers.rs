@@ -1,9 +1,11 @@
 //! Started servers that exit or freeze.
 
 use crate::cluster::SMALL;
+use crate::mock::{self, Reply};
 use crate::{bench_in, has, read_json, scratch};
 use mainstay_bench::compare::server::ScratchDirectory;
 use std::process::Command;
+use std::time::Duration;
 
 /// Writes `./server`, which becomes etcd and runs `beside` in the background. `$4` is its URL.
 pub(crate) fn write_server(files: &ScratchDirectory, beside: &str) {
@@ -60,12 +62,14 @@ fn finished_runs_are_saved_when_a_later_server_does_not_start() {
         ("data --keys 10 --settle 0s --rewrite 0s", "/filled/0/logs/m0"),
     ] {
         let files = scratch("test-saved");
-        bench_in(
+        let printed = bench_in(
             &files,
             1,
             &format!("{command} --peer a=etcd:etcd --peer b=etcd:false --json saved"),
         );
-        assert!(read_json(&files.path().join("saved")).pointer(saved).is_some(), "{command}");
+        let document = read_json(&files.path().join("saved"));
+        assert!(document.pointer(saved).is_some(), "{command}");
+        assert!(printed.contains(document["unfinished"].as_str().unwrap()), "{printed}");
     }
 }
 
@@ -116,7 +120,7 @@ fn start_and_scaling_save_the_version_and_the_log() {
             "scaling --cores 1 --loads put --clients 1 --duration 100ms --warmup 0s",
             "/loads/0/logs/--cores 1, round 1/m0",
         ),
-        ("start --leases 0", "/starts/0/logs/m0"),
+        ("start --leases 3", "/starts/0/logs/m0"),
     ] {
         let files = scratch("test-logs");
         bench_in(
@@ -129,4 +133,71 @@ fn start_and_scaling_save_the_version_and_the_log() {
             assert_ne!(saved.pointer(pointer).unwrap().as_str().unwrap(), "");
         }
     }
+}
+
+#[test]
+fn an_outage_at_the_return_of_a_member_is_reported() {
+    if !has("etcd") {
+        return;
+    }
+    let files = scratch("test-return");
+    // The fourth start is the restart.
+    let freeze = "kill -STOP $(cat pids); sleep 3; kill -CONT $(cat pids)";
+    write_script(
+        &files,
+        &format!(
+            "[ $1 = --version ] && exec echo 1
+             [ $(wc -l <pids) = 3 ] && {{ {freeze}; }}; echo $$ >>pids; exec etcd \"$@\""
+        ),
+    );
+    let options = "--kills 1 --victim follower --settle 100ms --every 30ms --request-timeout 2s";
+    bench_in(&files, 0, &format!("failover --peer a=etcd:./server {options} --json saved"));
+    let kill = &read_json(&files.path().join("saved"))["outcomes"][0]["kills"][0];
+    assert!(kill["return_gap_ms"].as_f64() > Some(2000.0), "{kill}");
+}
+
+#[test]
+fn a_server_that_restarts_empty_is_not_measured() {
+    if !has("etcd") {
+        return;
+    }
+    let files = scratch("test-forgets");
+    write_script(&files, r#"[ $1 = --version ] || mv "$2" "$2.$$"; exec etcd "$@""#);
+    let printed =
+        bench_in(&files, 1, "data --peer a=etcd:./server --keys 10 --settle 0s --rewrite 0s");
+    assert!(printed.contains("has 0 of the 10 keys"), "{printed}");
+}
+
+#[test]
+fn the_cost_of_a_process_that_exits_is_unknown() {
+    let (files, address) =
+        (scratch("test-cost-exit"), mock::start(|_| Reply::After(Duration::ZERO)));
+    // The benchmark opens this file after it has checked the process, and before its load.
+    assert!(Command::new("mkfifo").arg(files.path().join("log")).status().unwrap().success());
+    let mut process = Command::new("sleep").arg("120").spawn().unwrap();
+    let mut load = crate::command(&format!(
+        "etcd --endpoints {address} --total 5 --hdr-log log --json run --server-pids {}",
+        process.id()
+    ));
+    let mut load =
+        load.current_dir(files.path()).stderr(std::process::Stdio::piped()).spawn().unwrap();
+    // It names its target in between.
+    std::io::Read::read_exact(load.stderr.as_mut().unwrap(), &mut [0]).unwrap();
+    process.kill().unwrap();
+    process.wait().unwrap();
+    let _reader =
+        std::fs::File::options().read(true).write(true).open(files.path().join("log")).unwrap();
+    assert!(load.wait().unwrap().success());
+    assert!(bench_in(&files, 3, "report run --max-cpu-per-operation 1s").contains("is unknown"));
+}
+
+#[test]
+fn a_process_with_two_addresses_counts_once() {
+    let (files, address) = (scratch("test-aliases"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let alias = address.replace("127.0.0.1", "localhost");
+    bench_in(&files, 0, &format!("etcd --endpoints {address},{alias} --total 5 --json run"));
+    assert_eq!(
+        read_json(&files.path().join("run"))["server"]["resident_bytes"],
+        mock::RESIDENT_BYTES as f64
+    );
 }

@@ -43,7 +43,12 @@ fn every_phase_does_its_work_and_accounts_for_every_request() {
     }
     let logs = runs[8]["logs"].to_string();
     assert!(logs.contains("compact tree index") && logs.contains("received signal"), "{logs}");
-    bench_in(&files, 0, "report tail.json tail.json --max-regression 0 --max-errors 999");
+    let has_recovered = runs.iter().all(|run| run["phase"]["recovered"] != false);
+    bench_in(
+        &files,
+        if has_recovered { 0 } else { 3 },
+        "report tail.json tail.json --max-regression 0 --max-errors 999",
+    );
 }
 
 #[test]
@@ -85,6 +90,8 @@ fn finished_phases_outlast_a_crash() {
     bench_in(&files, 1, &format!("{TAIL} {options} --duration 3s -- --rate 30"));
     let result = read_json(&files.path().join("tail.json"));
     assert_eq!(result["runs"][0]["figures"]["phase"]["name"], "quiet");
+    assert!(result["runs"][0]["figures"]["parts"]["keep-alive"]["requests"].as_u64() > Some(0));
+    bench_in(&files, 1, "report tail.json --max-p99 1m");
     let last = &result["runs"].as_array().unwrap().last().unwrap()["figures"];
     assert!(last["logs"]["m0"].as_str().unwrap().contains("compact tree index"));
 }

@@ -14,42 +14,52 @@ pub(crate) const EVERYDAY: [(&str, [&str; 2]); 12] = [
     ("pod-status", [POD, include_str!("built_in/pod-status.yaml")]),
     ("apply-deployment", [include_str!("built_in/apply-deployment.yaml"), ""]),
     ("apply-custom", [include_str!("built_in/apply-custom.yaml"), ""]),
-    ("pods-by-label", [POD, "requests: [{verb: list, labelSelector: 'app=app-{{group}}'}]"]),
-    ("pods-table", [POD, "requests: [{verb: list, accept: table}]"]),
-    ("pods-metadata", [POD, "requests: [{verb: list, accept: metadata}]"]),
-    ("pods-protobuf", [POD, "requests: [{verb: list, accept: protobuf}]"]),
-    ("pods-json", [POD, "requests: [{verb: list}]"]),
+    (
+        "pods-by-label",
+        [POD, "requests: [{verb: list, labelSelector: 'app=app-{{group}}', expect: '[{'}]"],
+    ),
+    ("pods-table", [POD, "requests: [{verb: list, accept: table, expect: cells}]"]),
+    ("pods-metadata", [POD, "requests: [{verb: list, accept: metadata, expect: '{{namespace}}'}]"]),
+    ("pods-protobuf", [POD, "requests: [{verb: list, accept: protobuf, expect: '{{namespace}}'}]"]),
+    ("pods-json", [POD, "requests: [{verb: list, expect: '[{'}]"]),
     ("pod-watch", [POD, include_str!("built_in/pod-watch.yaml")]),
     ("pod-events", [POD, include_str!("built_in/pod-events.yaml")]),
     ("lease-rebuilt", [include_str!("built_in/lease-rebuilt.yaml"), ""]),
 ];
 
 /// The load file of an action of a mix. It has one set of objects and one operation.
-fn file_of(action: Action) -> [&'static str; 2] {
+fn file_of(action: Action, is_protobuf: bool) -> String {
     let pods = |requests| [SMALL_POD, requests];
-    match action {
+    // A list that is not empty has this near its start, whoever's pod is the first.
+    let item = if is_protobuf { "{{namespace}}" } else { "[{" };
+    let list =
+        |options| format!("{SMALL_POD}requests: [{{verb: list, {options}expect: '{item}'}}]");
+    let parts = match action {
         Action::Lease => [include_str!("built_in/lease.yaml"), ""],
         Action::NodeStatus => [include_str!("built_in/node-status.yaml"), ""],
         Action::ConfigMap => [include_str!("built_in/config-map.yaml"), ""],
         Action::GetPod => pods("requests: [{verb: get, pick: any}]"),
-        Action::ListPods => pods("requests: [{verb: list}]"),
-        Action::CompressedPods => pods("requests: [{verb: list, gzip: true}]"),
-        Action::PageOfPods => pods("requests: [{verb: list, name: page, limit: 500}]"),
+        Action::ListPods => return list(""),
+        Action::CompressedPods => return list("gzip: true, "),
+        Action::PageOfPods => return list("name: page, limit: 500, "),
         Action::PodsOfNode => pods(include_str!("built_in/pods-of-node.yaml")),
         Action::PodsWithLabel => pods(include_str!("built_in/pods-with-label.yaml")),
         Action::TableOfPods => {
-            pods("requests: [{verb: list, accept: table, limit: 500, expect: columnDefinitions}]")
+            pods("requests: [{verb: list, accept: table, limit: 500, expect: cells}]")
         }
         Action::MetadataOfPods => pods(
             "requests: [{verb: list, accept: metadata, resourceVersion: '0', expect: '{{namespace}}'}]",
         ),
-        Action::StreamPods => pods("requests: [{verb: stream, name: list}]"),
+        Action::StreamPods => {
+            pods("requests: [{verb: stream, name: list, expect: '{{namespace}}'}]")
+        }
         Action::Event => {
             [EVENT, "naming: serial\nrequests: [{verb: create, name: event, pick: any}]"]
         }
         Action::EventRepeat => [EVENT, include_str!("built_in/event-repeat.yaml")],
         Action::Pod => [include_str!("built_in/pod-life.yaml"), ""],
-    }
+    };
+    parts.concat()
 }
 
 impl ResourceLoad {
@@ -73,7 +83,8 @@ impl ResourceLoad {
         }
         let (mut sets, mut operations) = (Vec::new(), Vec::new());
         for (action, weight) in actions {
-            let mut part = Self::parse("", &file_of(action).concat()).expect("tested to be valid");
+            let mut part =
+                Self::parse("", &file_of(action, mix.protobuf)).expect("tested to be valid");
             let (set, mut operation) = (part.sets.remove(0), part.operations.remove(0));
             operation.weight = weight;
             operation.set = sets.iter().position(|known| *known == set).unwrap_or_else(|| {

@@ -93,6 +93,11 @@ impl ResourceLoad {
             if !prerequisite["metadata"]["name"].is_string() {
                 return Err("setup: metadata.name is missing".to_owned());
             }
+            for key in ["labels", "annotations"] {
+                if !matches!(prerequisite["metadata"][key], Value::Null | Value::Object(_)) {
+                    return Err(format!("setup: metadata.{key} is not a map"));
+                }
+            }
             prerequisite["metadata"]["labels"][OWNER_LABEL.0] = json!(OWNER_LABEL.1);
         }
         let operations = file.requests.into_iter().map(|entry| {
@@ -273,12 +278,10 @@ impl RequestEntry {
             "a create with a subresource, and no other request, takes body"
         } else if self.set.as_ref().is_some_and(|set| !sets_one(set)) {
             "set applies only to update, and takes one member"
-        } else if verb != Verb::List
-            && (self.accept == Some(Accept::Metadata) || self.gzip || self.expect.is_some())
-        {
-            "accept: metadata, gzip and expect apply only to list"
-        } else if self.gzip && self.expect.is_some() {
-            "expect cannot search a compressed list"
+        } else if verb != Verb::List && (self.accept == Some(Accept::Metadata) || self.gzip) {
+            "accept: metadata and gzip apply only to list"
+        } else if self.expect.is_some() && !verb.reads_collection() {
+            "expect applies only to list and stream"
         } else if self.all_namespaces && !verb.reads_collection() {
             "allNamespaces applies only to list and stream"
         } else {

@@ -9,30 +9,29 @@ use crate::kube::client::{Client, JSON, PROTOBUF};
 use crate::kube::config::Target;
 use crate::kube::nodes::Authority;
 use crate::kube::objects::{self, LEASES};
-use crate::kube::scope::Scope;
-use crate::kube::watchers::{self, Watch};
+use crate::kube::scope::{NODE, Scope};
+use crate::kube::watchers::{self, Purpose, Watch};
 use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::random::Random;
 use crate::load::run::{Event, Plan};
 use crate::load::runtime::concurrently;
-use crate::load::worker::{Context, Shared, Start};
+use crate::load::worker::{Context, Shared, Start, Team};
 use std::error::Error;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
-use tokio::sync::{Barrier, oneshot};
-use tokio::task::JoinSet;
+use tokio::sync::oneshot;
 
 /// Connections per thread on which the objects of nodes are created, before the nodes connect.
 const PREPARING_CONNECTIONS: usize = 16;
 
-/// Runs the clients of `thread`. All threads pass `prepared` before any opens a watch.
+/// Runs the clients of `thread`. All threads have prepared before any opens a watch.
 pub(crate) async fn run(
     thread: usize,
     shared: &Arc<Shared>,
     (load, scope): (&Arc<ResourceLoad>, &Scope),
-    prepared: &Barrier,
+    team: &Arc<Team>,
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
@@ -43,27 +42,26 @@ pub(crate) async fn run(
     let numbers = (thread..plan.clients).step_by(plan.threads).enumerate();
     let workers = numbers.map(|(position, number)| {
         let client = connections[position % connections.len()].clone();
-        Worker::new(shared, load, &locations, client, number as u64).prepare()
+        Worker::new(shared, load, &locations, client, number as u64, team.origin_ns).prepare()
     });
     let mut workers = concurrently(usize::MAX, workers).await.map_err(failed)?;
     if load.mix.as_nodes {
         become_nodes(plan, load, scope, &mut workers).await.map_err(|error| error.to_string())?;
     }
     // Watches must not see the objects that other threads are still creating.
-    prepared.wait().await;
+    team.prepared.wait().await;
     let failed = |error| format!("cannot watch: {error}");
-    let measuring = measuring_watches(thread, plan, load, &locations, &connections);
+    let measuring = measuring_watches(thread, plan, load, &locations, &connections, team.origin_ns);
     let measuring = measuring.await.map_err(failed)?;
     let idle = idle_watches(thread, plan, load, scope, &connections).await.map_err(failed)?;
     drop(events.send(Event::Ready));
     let Ok(start) = start.await else { return Ok(()) }; // another thread failed
     let context = Context::new(thread, shared, start)?;
 
-    // Background tasks end when this function returns.
-    let mut background = JoinSet::new();
-    idle.into_iter().for_each(|watch| drop(background.spawn_local(watch.idle(context.clone()))));
-    let clients = workers.into_iter().map(|worker| worker.run(context.clone()));
-    watchers::run_measured(&context, measuring, clients).await;
+    let watches =
+        measuring.into_iter().map(|watch| (Purpose::Measured, watch)).chain(idle).collect();
+    let clients = workers.into_iter().map(|worker| worker.run(context.clone(), team.clone()));
+    watchers::run_measured(&context, watches, &team.lease_writes, clients).await;
     Ok(())
 }
 
@@ -116,6 +114,7 @@ async fn measuring_watches(
     load: &ResourceLoad,
     locations: &Locations,
     connections: &[Rc<Client>],
+    origin_ns: u64,
 ) -> Result<Vec<Watch>, CallError> {
     let watched = &load.watched;
     let open = async |number: usize, selector: &str| {
@@ -123,7 +122,7 @@ async fn measuring_watches(
         let (collection, accept) =
             (&locations.sets[watched.set].collection, watched.accept.header());
         let watch = Watch::from_now(client, collection, selector, accept, plan.request_timeout);
-        Ok::<_, CallError>(watch.await?.with_stamp_marker(watched.stamp_marker.as_bytes()))
+        Ok::<_, CallError>(watch.await?.with_stamps(watched.stamp_marker.as_bytes(), origin_ns))
     };
     let mut watches = Vec::new();
     for watcher in (thread..load.mix.watchers).step_by(plan.threads) {
@@ -149,21 +148,24 @@ async fn idle_watches(
     load: &ResourceLoad,
     scope: &Scope,
     connections: &[Rc<Client>],
-) -> Result<Vec<Watch>, CallError> {
+) -> Result<Vec<(Purpose, Watch)>, CallError> {
     let mix = &load.mix;
     let leases =
         if mix.as_nodes { LEASES.to_owned() } else { objects::leases_in(&scope.namespace) };
     let of_leases = (thread..mix.lease_watchers).step_by(plan.threads);
-    let of_leases = of_leases.map(|watcher| (watcher, format!("{leases}?watch=true")));
+    let of_leases =
+        of_leases.map(|watcher| (Purpose::Leases, watcher, format!("{leases}?watch=true")));
     let nodes = if mix.watches_per_node > 0 { plan.key_space as usize } else { 0 };
     let of_nodes = (thread..nodes).step_by(plan.threads).flat_map(|node| {
         let path = move |slot| watchers::node_watch_path(scope, node as u64, slot);
-        (0..mix.watches_per_node).map(move |slot| (node, path(slot)))
+        (0..mix.watches_per_node).map(move |slot| (Purpose::Idle, node, path(slot)))
     });
-    let watches = of_leases.chain(of_nodes).map(|(number, path)| {
+    let watches = of_leases.chain(of_nodes).map(|(purpose, number, path)| {
         let client = connections[number / plan.threads % connections.len()].clone();
         let timeout = plan.request_timeout;
-        async move { Watch::open(&client, &path, timeout).await }
+        // The Leases of all nodes share one namespace.
+        let names = (purpose == Purpose::Leases && mix.as_nodes).then(|| scope.name_prefix(NODE));
+        async move { Ok((purpose, Watch::open(&client, &path, timeout).await?.of_names(names))) }
     });
     concurrently(limits::WATCHES_OPENING_MAX, watches).await
 }

@@ -2,10 +2,10 @@
 
 use super::file::type_of;
 use super::load::{Naming, ObjectSet, ResourceLoad};
-use crate::claim::objects::{ObjectScope, setup_in_use};
+use crate::claim::objects::{ObjectScope, claim_uid, setup_users};
 use crate::claim::{Area, Claim, Intent};
 use crate::kube::cleanup::SetupClient;
-use crate::kube::client::tolerate;
+use crate::kube::client::{ApiRequest, MERGE, tolerate};
 use crate::kube::discovery::{self, Resource};
 use crate::kube::objects::{self, LEASE_NAMESPACE, LEASES};
 use crate::kube::scope::Scope;
@@ -13,12 +13,16 @@ use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::run::Plan;
 use crate::load::runtime::within;
-use serde_json::Value;
+use serde_json::{Value, json};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// The pause before discovery is read again, while a new resource is not yet served.
 const DISCOVERY_PAUSE: Duration = Duration::from_millis(100);
+
+/// The annotation of a setup object with the UID of the only claim whose run may delete it.
+const HELD_BY: &str = "mainstay-bench/held-by";
 
 /// Where the objects of a load are on the server.
 pub(super) struct Locations {
@@ -36,6 +40,14 @@ pub(super) struct Location {
     pub(super) everywhere: String,
 }
 
+impl ObjectSet {
+    fn template(&self) -> Area {
+        let text = format!("{:?}", (&self.object, &self.status));
+        let hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(text);
+        Area::Template { kind: self.kind.clone(), hash }
+    }
+}
+
 impl ResourceLoad {
     /// Creates the namespaces and the setup objects, unless they exist.
     pub(super) async fn set_up(&self, plan: &Plan, scope: &Scope) -> Result<Locations, CallError> {
@@ -49,7 +61,11 @@ impl ResourceLoad {
         for object in &self.setup {
             let (api_version, kind) = type_of(object).expect("setup objects were validated");
             let resource = await_resource(&setup_client, &api_version, &kind).await?;
-            setup_client.create(&resource.collection(&scope.namespace), object).await?;
+            let mut object = object.clone();
+            if let uid @ Value::String(_) = claim_uid(&setup_client, &scope.namespace).await? {
+                object["metadata"]["annotations"][HELD_BY] = uid;
+            }
+            setup_client.create(&resource.collection(&scope.namespace), &object).await?;
         }
         let mut sets = Vec::new();
         for set in &self.sets {
@@ -87,6 +103,7 @@ impl ResourceLoad {
         for set in &self.sets {
             let shared = self.shared_collection(&setup_client, set).await;
             intent.areas.extend(shared.map_err(|error| error.to_string())?.map(Area::Collection));
+            intent.areas.insert(set.template());
         }
         let numbered = |number| {
             let scope = Scope::numbered(number);
@@ -107,7 +124,13 @@ impl ResourceLoad {
             }
         };
         let (number, claim) = Claim::first_free(limits::GENERATORS_MAX, &intent, numbered).await?;
-        Ok((Scope::numbered(number), claim))
+        let mut scope = Scope::numbered(number);
+        let earlier = claim.areas().difference(&intent.areas);
+        scope.outdated_kinds.extend(earlier.filter_map(|area| match area {
+            Area::Template { kind, .. } => Some(kind.clone()),
+            _ => None,
+        }));
+        Ok((scope, claim))
     }
 
     /// The collection of a set whose objects lie outside the load's namespace.
@@ -130,24 +153,24 @@ impl ResourceLoad {
         Ok(plural.map(|plural| format!("{}/{plural}", discovery::root(&set.api_version))))
     }
 
-    /// Removes the setup objects that a load created and no other generator uses.
-    pub(crate) async fn remove_setup(&self, plan: &Plan, scope: &Scope) -> Result<(), CallError> {
-        if self.setup.is_empty() {
+    /// Removes the setup objects that an ended claim held, or passes them to one that uses them.
+    pub(crate) async fn remove_setup(
+        &self,
+        plan: &Plan,
+        scope: &Scope,
+        claim: &Value,
+    ) -> Result<(), CallError> {
+        if self.setup.is_empty() || claim.is_null() {
             return Ok(());
         }
         let setup_client = SetupClient::of(plan)?;
-        let in_use = setup_in_use(&setup_client).await?;
         for object in self.setup.iter().rev() {
             let (api_version, kind) = type_of(object).expect("setup objects were validated");
             let resource = find_resource(&setup_client, &api_version, &kind).await?;
-            let is_unused = |found: &Resource| match &in_use {
-                Some(in_use) => !in_use.contains(&setup_name(object)),
-                None => found.namespaced,
-            };
-            let Some(resource) = resource.filter(is_unused) else { continue };
+            let Some(resource) = resource else { continue };
             let name = object["metadata"]["name"].as_str().unwrap_or_default();
             let path = format!("{}/{name}", resource.collection(&scope.namespace));
-            if setup_client.remove(&path, |_| false).await? {
+            if release(&setup_client, &path, resource.namespaced, claim.clone()).await? {
                 // A definition that is still terminating would fail the next run.
                 within(setup_client.timeout, async {
                     while setup_client.get(&path).await?.is_some() {
@@ -160,6 +183,35 @@ impl ResourceLoad {
         }
         Ok(())
     }
+}
+
+/// Deletes or passes on a setup object if `holder` holds it. Returns whether it deleted.
+async fn release(
+    client: &SetupClient,
+    path: &str,
+    is_namespaced: bool,
+    mut holder: Value,
+) -> Result<bool, CallError> {
+    // A new holder may have ended before it could see the annotation, so the users are read again.
+    for _ in 0..limits::GENERATORS_MAX {
+        let is_held = |object: &Value| object["metadata"]["annotations"][HELD_BY] == holder;
+        let Some(object) = client.get(path).await?.filter(is_held) else { break };
+        let users = match is_namespaced {
+            true => Some(Vec::new()),
+            false => setup_users(client, &setup_name(&object)).await?,
+        };
+        let Some(mut users) = users.filter(|users| !users.contains(&holder)) else { break };
+        let Some(next) = users.pop() else {
+            return client.remove_if(path, is_held, |_| false).await;
+        };
+        let patch =
+            json!({"metadata": {"uid": object["metadata"]["uid"], "annotations": {HELD_BY: next}}});
+        let request =
+            ApiRequest { content_type: MERGE, ..ApiRequest::patch(path, patch.to_string()) };
+        tolerate(&[404], client.client.fetch(request, client.timeout).await)?;
+        holder = next;
+    }
+    Ok(false)
 }
 
 fn setup_name(object: &Value) -> String {

@@ -78,6 +78,8 @@ pub(super) struct Values<'a> {
     pub(super) count: u64,
     /// Nanoseconds from the start of the run until the request was due.
     pub(super) due: u64,
+    /// What a stamp adds to `due`; 0 while preparing.
+    pub(super) origin_ns: u64,
     pub(super) resource_version: &'a str,
 }
 
@@ -93,6 +95,7 @@ impl<'a> Values<'a> {
             owner: "",
             count: 1,
             due: 0,
+            origin_ns: 0,
             resource_version: "",
         }
     }
@@ -124,7 +127,8 @@ impl Template {
     }
 
     pub(super) fn render(&self, values: &Values<'_>, random: &mut Random) -> String {
-        let Values { scope, number, due, .. } = *values;
+        let Values { scope, number, due, origin_ns, .. } = *values;
+        let stamp = origin_ns + due;
         let (mut text, mut of_object) = (String::with_capacity(self.capacity), Random::new(number));
         let (out, mut time, mut fast_time) = (&mut text, None, None);
         let write = |out: &mut String, value: std::fmt::Arguments<'_>| {
@@ -151,8 +155,8 @@ impl Template {
                 Part::FastTime => {
                     *out += fast_time.get_or_insert_with(|| time_after(due / 1_000_000));
                 }
-                Part::Due => write(out, format_args!("{DUE_MARKER}{due:0STAMP_DIGITS$}")),
-                Part::Stamp => write(out, format_args!("{due:0STAMP_DIGITS$}")),
+                Part::Due => write(out, format_args!("{DUE_MARKER}{stamp:0STAMP_DIGITS$}")),
+                Part::Stamp => write(out, format_args!("{stamp:0STAMP_DIGITS$}")),
                 Part::ResourceVersion => *out += values.resource_version,
             }
         }

@@ -5,7 +5,7 @@ use super::load::{
 };
 use super::setup::{Location, Locations};
 use super::template::{Template, Values};
-use crate::kube::client::{APPLY, ApiRequest, Client, JSON, MERGE, PROTOBUF};
+use crate::kube::client::{APPLY, ApiRequest, Client, JSON, MERGE, PROTOBUF, tolerate};
 use crate::kube::objects::{self, string_member};
 use crate::kube::session::Session;
 use crate::kube::{protobuf, watchers};
@@ -13,10 +13,11 @@ use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::random::Random;
 use crate::load::runtime::within;
-use crate::load::worker::{Context, Shared};
+use crate::load::worker::{Context, Shared, Team};
 use http::Method;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Instant;
 use time::OffsetDateTime;
 
@@ -37,6 +38,8 @@ pub(super) struct Worker {
     owned: Vec<Owned>,
     /// 1, and one more with each operation.
     count: u64,
+    /// That of the [`Team`].
+    origin_ns: u64,
 }
 
 /// A client's share of a set: the objects whose number is the client's, modulo the clients.
@@ -61,11 +64,21 @@ impl Worker {
         locations: &Rc<Locations>,
         client: Rc<Client>,
         number: u64,
+        origin_ns: u64,
     ) -> Self {
-        // Not repeatable: the values of an earlier run with --keep-data would change nothing.
-        let values = Random::new(u64::from(std::process::id()) << 32 | number);
+        let values = Random::new(origin_ns.wrapping_add(number));
         let (shared, load, locations) = (shared.clone(), load.clone(), locations.clone());
-        Self { client, number, shared, load, locations, values, owned: Vec::new(), count: 1 }
+        Self {
+            client,
+            number,
+            shared,
+            load,
+            locations,
+            values,
+            owned: Vec::new(),
+            count: 1,
+            origin_ns,
+        }
     }
 
     /// Creates this client's share of the objects.
@@ -91,10 +104,14 @@ impl Worker {
         Ok(self)
     }
 
-    /// Creates an object unless it exists, and returns it.
+    /// Creates an object unless it exists as its template makes it, and returns it.
     async fn create(&mut self, subject: &Subject<'_>) -> Result<bytes::Bytes, CallError> {
         let (set, path) = (subject.set, subject.path(""));
         let session = Session::retrying(&self.client, &|| ());
+        if self.locations.scope.outdated_kinds.contains(&set.kind) {
+            let delete = ApiRequest::json(Method::DELETE, &path, objects::DELETE_NOW.to_owned());
+            tolerate(&[404], session.call(&delete).await)?;
+        }
         let object = set.object.render(&subject.values, &mut self.values);
         let apply = [&path, APPLY_QUERY].concat();
         let create = match set.is_applied {
@@ -108,7 +125,7 @@ impl Worker {
         session.call(&ApiRequest { content_type: MERGE, ..ApiRequest::patch(&path, body) }).await
     }
 
-    pub(super) async fn run(mut self, context: Rc<Context>) {
+    pub(super) async fn run(mut self, context: Rc<Context>, team: Arc<Team>) {
         let (load, locations) = (self.load.clone(), self.locations.clone());
         let weights: Vec<u32> = load.operations.iter().map(|operation| operation.weight).collect();
         let mut choices = context.random(self.number as usize);
@@ -121,11 +138,17 @@ impl Worker {
                 .scope
                 .name(infix, if operation.creates() { self.new_number() } else { number });
             let mut subject = Subject::new(&load, &locations, operation.set, (number, &name));
-            subject.values.count = self.count;
+            (subject.values.count, subject.values.origin_ns) = (self.count, self.origin_ns);
             let mut retained = Vec::new();
             self.swap_retained(operation, turn, &mut retained);
             let result = self.operate(&context, operation, subject, &mut retained, intended).await;
             self.swap_retained(operation, turn, &mut retained);
+            if result.is_ok()
+                && load.mix.lease_watchers > 0
+                && load.sets[operation.set].kind == "Lease"
+            {
+                team.lease_writes.fetch_add(1, Ordering::Relaxed);
+            }
             if let Err(error) = result {
                 context.failure(self.client.link().endpoint(), &error.to_string());
                 if error.breaks_connection() {
@@ -161,7 +184,7 @@ impl Worker {
     /// A number for this operation that no other object has, also not one of an earlier run.
     fn new_number(&self) -> u64 {
         let own = self.count * self.shared.plan.clients as u64 + self.number;
-        u64::from(std::process::id()) * 1_000_000_000 + own
+        self.origin_ns / 1000 + own
     }
 
     async fn operate(
@@ -176,9 +199,8 @@ impl Worker {
         for request in &operation.requests {
             // Later requests are due when their predecessor has completed.
             let due = intended.take().unwrap_or_else(Instant::now);
-            // Prepared objects have 0, and a write that changes nothing would cause no event.
             let passed = due.saturating_duration_since(context.start());
-            subject.values.due = (passed.as_nanos() as u64).max(1);
+            subject.values.due = passed.as_nanos() as u64;
             let timeout = self.shared.plan.request_timeout;
             within(timeout, self.send(context, request, &subject, retained)).await?;
             let causes_event = request.verb.writes() && operation.set == self.load.watched.set;
@@ -229,11 +251,16 @@ impl Worker {
             ..ApiRequest::json(method, &path, body)
         };
         let session = Session::once(&self.client);
-        if request.verb == Verb::Stream {
-            return Box::pin(session.stream_list(&sent)).await.map(drop);
-        }
-        if retains == Retained::Nothing || request.verb == Verb::List {
-            let beginning = session.drain(&sent).await?;
+        if retains == Retained::Nothing || request.verb.reads_collection() {
+            let beginning = match request.verb {
+                Verb::Stream => {
+                    let mut first = None;
+                    let keep = |event: &[u8]| _ = first.get_or_insert_with(|| event.to_vec());
+                    Box::pin(session.stream_list(&sent, keep)).await?;
+                    first.unwrap_or_default()
+                }
+                _ => session.drain(&sent).await?,
+            };
             // An empty list would be misleadingly fast.
             let lacks = |text: String| memchr::memmem::find(&beginning, text.as_bytes()).is_none();
             if expected.is_some_and(lacks) {
