@@ -75,7 +75,7 @@ pub(crate) struct EndedWindow {
     /// A process that should have lasted until the end.
     exited: Option<u32>,
     written_bytes: u64,
-    scrapes: Option<[JoinHandle<Scraped>; 2]>,
+    scrapes: Option<JoinHandle<Result<(Duration, u64), String>>>,
 }
 
 impl CostMeter {
@@ -86,7 +86,7 @@ impl CostMeter {
             processes.extend(pids.iter().filter_map(sample));
         }
         Self {
-            first_scrape: start_scrape(&source),
+            first_scrape: spawn_scrape(&source, scrape_all),
             source,
             began: Instant::now(),
             own: proc::own_cpu_time(),
@@ -141,22 +141,34 @@ impl CostMeter {
                 CostSource::Metrics(_) => None,
             },
             written_bytes: self.processes.values().map(written).sum(),
-            scrapes: self.first_scrape.zip(start_scrape(&self.source)).map(Into::into),
+            // In a short window, the last scrape would otherwise overtake the first.
+            scrapes: self.first_scrape.and_then(|first| {
+                spawn_scrape(&self.source, |endpoints| {
+                    difference(&join_scrape(first)?, &scrape_all(endpoints)?)
+                })
+            }),
         }
     }
 }
 
-fn start_scrape(source: &CostSource) -> Option<JoinHandle<Scraped>> {
+fn spawn_scrape<T: Send + 'static>(
+    source: &CostSource,
+    scrape: impl FnOnce(&[Endpoint]) -> T + Send + 'static,
+) -> Option<JoinHandle<T>> {
     let CostSource::Metrics(endpoints) = source else { return None };
     let endpoints = endpoints.clone();
-    Some(std::thread::spawn(move || scrape_all(&endpoints)))
+    Some(std::thread::spawn(move || scrape(&endpoints)))
+}
+
+fn join_scrape<T>(scrape: JoinHandle<Result<T, String>>) -> Result<T, String> {
+    scrape.join().unwrap_or_else(|_| Err("a scrape panicked".to_owned()))
 }
 
 impl EndedWindow {
     /// The costs of a window in which `operations` completed.
     pub(crate) fn costs(self, operations: u64) -> Costs {
         let (source, spent, other) = match (self.scrapes, self.exited) {
-            (Some(scrapes), _) => ("/metrics", difference(scrapes), None),
+            (Some(scrapes), _) => ("/metrics", join_scrape(scrapes), None),
             (None, Some(pid)) => ("/proc", Err(format!("process {pid} has exited")), None),
             (None, None) => (
                 "/proc",
@@ -184,11 +196,9 @@ impl EndedWindow {
     }
 }
 
-fn difference(scrapes: [JoinHandle<Scraped>; 2]) -> Result<(Duration, u64), String> {
-    let [first, last] =
-        scrapes.map(|scrape| scrape.join().unwrap_or_else(|_| Err("a scrape panicked".to_owned())));
+fn difference(first: &[Scrape], last: &[Scrape]) -> Result<(Duration, u64), String> {
     let (mut cpu, mut resident) = (Duration::ZERO, 0);
-    for (first, last) in first?.iter().zip(&last?) {
+    for (first, last) in first.iter().zip(last) {
         if first.matches.iter().any(|earlier| last.matches.contains(earlier)) {
             continue; // a further address of a process that has been counted
         }
@@ -252,5 +262,35 @@ impl Costs {
             ));
         }
         warnings
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead, BufReader, Write};
+    use std::net::{TcpListener, TcpStream};
+
+    use super::*;
+
+    #[test]
+    fn a_slow_first_scrape_is_not_overtaken() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let endpoint = Endpoint::parse(&listener.local_addr().unwrap().to_string()).unwrap();
+        let meter = CostMeter::begin(CostSource::Metrics(vec![endpoint]));
+        let started = Instant::now();
+        let respond = move |mut socket: TcpStream| {
+            BufReader::new(&socket).lines().find(|line| line.as_ref().unwrap().is_empty());
+            let cpu = started.elapsed().as_secs_f64();
+            let page = format!("process_cpu_seconds_total {cpu}\nprocess_resident_memory_bytes 7");
+            write!(socket, "HTTP/1.0 200 OK\r\n\r\n{page}").unwrap();
+        };
+        let (first, _) = listener.accept().unwrap();
+        std::thread::spawn(move || respond(listener.accept().unwrap().0));
+        let window = meter.end();
+        std::thread::sleep(Duration::from_millis(200));
+        respond(first);
+        let costs = window.costs(1);
+        assert_eq!(costs.server_unknown, None);
+        assert_eq!(costs.server.unwrap().resident_bytes, 7.0);
     }
 }
