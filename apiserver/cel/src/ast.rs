@@ -182,6 +182,7 @@ impl Expression {
 
     /// The direct children, mutably.
     pub(crate) fn children_mut(&mut self) -> Vec<&mut Expression> {
+        mainstay_request::step();
         match &mut self.kind {
             Kind::Literal(_) | Kind::Identifier(_) => Vec::new(),
             Kind::Select(select) => vec![&mut select.operand],
@@ -203,8 +204,26 @@ impl Expression {
         }
     }
 
+    /// How many levels the values of this subtree can nest around those of its variables. It can exceed
+    /// the depth, since a loop wraps the elements that the loop before it has wrapped.
+    pub(crate) fn value_nesting(&self) -> u32 {
+        let own = match &self.kind {
+            Kind::Comprehension(fold) => {
+                let body = [&fold.condition, &fold.step].map(Expression::value_nesting);
+                let input = [&fold.range, &fold.initial].map(Expression::value_nesting);
+                return input[0].max(input[1]) + body[0].max(body[1]) + fold.result.value_nesting();
+            }
+            Kind::List(_) | Kind::Map(_) | Kind::Structure(_) => 1,
+            // An operator wraps nothing.
+            Kind::Call(call) => u32::from(!call.function.starts_with('_')),
+            Kind::Literal(_) | Kind::Identifier(_) | Kind::Select(_) => 0,
+        };
+        own + self.children().into_iter().map(Expression::value_nesting).max().unwrap_or(0)
+    }
+
     /// The direct children.
     pub(crate) fn children(&self) -> Vec<&Expression> {
+        mainstay_request::step();
         match &self.kind {
             Kind::Literal(_) | Kind::Identifier(_) => Vec::new(),
             Kind::Select(select) => vec![&select.operand],

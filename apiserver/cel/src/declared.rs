@@ -63,6 +63,20 @@ pub struct Structure {
     fields: Vec<Field>,
     /// Any field name is allowed.
     is_open: bool,
+    earlier: Earlier,
+}
+
+/// The structure that [`Structure::with_field`] has extended.
+#[derive(Debug)]
+struct Earlier(Option<Arc<Structure>>);
+
+/// Frees the chain in a loop, because it can be longer than the stack allows.
+impl Drop for Earlier {
+    fn drop(&mut self) {
+        while let Some(mut last) = self.0.take().and_then(Arc::into_inner) {
+            self.0 = last.earlier.0.take();
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -90,17 +104,33 @@ impl Structure {
             declared: Declared::simple(of, Reading::Map, 0, 1),
         };
         let fields = fields.into_iter().map(field).collect();
-        Structure { name: name.to_owned(), fields, is_open: false }
+        Structure { name: name.to_owned(), fields, is_open: false, earlier: Earlier(None) }
+    }
+
+    /// This type with one more field, for type checking. It shares the other fields, because each variable
+    /// of a policy sees all those before it.
+    #[doc(hidden)]
+    pub fn with_field(self: Arc<Self>, name: &str, of: Type) -> Arc<Structure> {
+        let last = Structure::new(&self.name, [(name.to_owned(), of)]);
+        Arc::new(Structure { earlier: Earlier(Some(self)), ..last })
     }
 
     /// An object with any fields.
     pub(crate) fn open(name: &str) -> Structure {
-        Structure { name: name.to_owned(), fields: Vec::new(), is_open: true }
+        Structure {
+            name: name.to_owned(),
+            fields: Vec::new(),
+            is_open: true,
+            earlier: Earlier(None),
+        }
     }
 
     /// The type of a field.
     pub(crate) fn type_of(&self, name: &str) -> Option<Type> {
-        let declared = self.field(name).map(|field| field.declared.of.clone());
+        let parts = std::iter::successors(Some(self), |part| part.earlier.0.as_deref());
+        let fields =
+            parts.inspect(|_| mainstay_request::step()).filter_map(|part| part.field(name));
+        let declared = fields.last().map(|field| field.declared.of.clone());
         declared.or(self.is_open.then_some(Type::Dyn))
     }
 
@@ -112,8 +142,7 @@ impl Structure {
     pub(crate) fn field(&self, name: &str) -> Option<&Field> {
         let found = self.fields.iter().find(|field| field.name == name);
         found.or_else(|| {
-            let is_reserved = names::is_reserved(name);
-            self.fields.iter().find(|field| is_reserved && field.key == name)
+            self.fields.iter().find(|field| field.key == name && names::is_reserved(name))
         })
     }
 
@@ -288,7 +317,8 @@ fn object(schema: &Json, name: &str, is_resource: bool, names: Names) -> Option<
     if is_resource {
         fields.extend(resource_fields(schema, name, names));
     }
-    let structure = Structure { name: name.to_owned(), fields, is_open: false };
+    let structure =
+        Structure { name: name.to_owned(), fields, is_open: false, earlier: Earlier(None) };
     let of = Type::Structure(Arc::new(structure));
     Some(Declared::simple(of, Reading::Object, 0, min_bytes))
 }
@@ -328,6 +358,7 @@ fn resource_fields(schema: &Json, name: &str, names: Names) -> [Field; 3] {
             name_field("generateName", NAME_CHARACTERS - 1),
         ],
         is_open: false,
+        earlier: Earlier(None),
     };
     let metadata = Type::Structure(Arc::new(metadata));
     [

@@ -19,6 +19,10 @@ pub(crate) const NESTING: u32 = 100;
 /// The depth of the syntax tree, including operator chains and macros. The checker and evaluator
 /// recurse on a 2 MiB stack. Kubernetes allows a chain of 250 operands such as `self.a`.
 pub(crate) const DEPTH: u16 = 251;
+/// The [depth](crate::Program::depth) of a program, together with the policy variables that it reads
+/// through each other. Evaluating and freeing recurse on a 2 MiB stack.
+#[doc(hidden)]
+pub const PROGRAM_DEPTH: u32 = 500;
 /// The nodes of an expression. Chained macros can double the tree at each step.
 pub(crate) const NODES: u32 = 200_000;
 /// The errors reported for one expression.

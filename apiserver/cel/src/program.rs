@@ -3,7 +3,7 @@
 use crate::ast::{Call, Expression, Kind, Literal};
 use crate::cost::call::CallCost;
 use crate::environment::Environment;
-use crate::error::{CompileErrors, EvaluationError};
+use crate::error::{CompileErrors, EvaluationError, Issue};
 use crate::evaluate::{Budget, Evaluation, Operation, Tools, Variables};
 use crate::types::Type;
 use crate::value::Outcome;
@@ -14,16 +14,23 @@ use crate::{check, cost, library, limits, parse, pattern, types};
 pub struct Program {
     tree: Expression,
     max_cost: u64,
+    depth: u32,
 }
 
 /// Reads and checks an expression.
 pub fn compile(source: &str, environment: &Environment) -> Result<Program, CompileErrors> {
+    mainstay_request::steps(source.len());
     let wrong = |issues| CompileErrors::new(source, issues);
     let mut tree = parse::parse(source, environment.has_bind).map_err(wrong)?;
     check::check(&mut tree, environment).map_err(wrong)?;
+    let depth = tree.value_nesting().max(tree.depth.into());
+    if depth > limits::PROGRAM_DEPTH {
+        let message = format!("values may nest at most {} deep", limits::PROGRAM_DEPTH);
+        return Err(wrong(vec![Issue { position: None, message }]));
+    }
     let max_cost = cost::estimate(&tree, environment);
     prepare(&mut tree).map_err(|detail| CompileErrors::of_constant(source, detail))?;
-    let program = Program { tree, max_cost };
+    let program = Program { tree, max_cost, depth };
     program.check_constants().map_err(|detail| CompileErrors::of_constant(source, detail))?;
     Ok(program)
 }
@@ -37,6 +44,12 @@ impl Program {
     /// The most that an evaluation can cost, as far as the sizes of values are known.
     pub fn max_cost(&self) -> u64 {
         self.max_cost
+    }
+
+    /// How deeply it recurses when it is evaluated, or when its value is freed.
+    #[doc(hidden)]
+    pub fn depth(&self) -> u32 {
+        self.depth
     }
 
     /// Whether a variable is used.

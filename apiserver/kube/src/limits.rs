@@ -200,9 +200,8 @@ pub(crate) const ORDERED_DELETIONS: usize = 64;
 /// a deletion in between, unless it is a webhook that keeps responding with AlreadyExists.
 pub(crate) const CREATE_RACES: usize = 16;
 
-/// Bytes of CEL in the admission policies or webhooks of one kind that an executor compiles itself,
-/// in a few milliseconds. More is compiled on another thread.
-pub(crate) const INLINE_EXPRESSION_BYTES: usize = 8 << 10;
+/// How long an executor may keep replaced policies and webhooks, which take room in the cache of programs.
+pub(crate) const OUTDATED_ADMISSION_INTERVAL: Duration = Duration::from_secs(5);
 
 /// A core hands more of its writes to others after each window in which it was busier than the first
 /// percentage, and fewer below the second. A handover adds two wake-ups, so it is not worth it earlier.

@@ -41,6 +41,10 @@ impl Kube {
                 .await;
         });
         self.admission.extensions.expect_sync(!first);
+        let (extensions, shutdown) = (self.admission.extensions.share(), self.shutdown.clone());
+        spawn_local(async move {
+            select(pin!(extensions.release_outdated()), pin!(shutdown.requested())).await;
+        });
         if first {
             self.start_shared_informers();
             for cache in [&crd::schema::CACHE, &crate::discovery::openapi::CACHE] {

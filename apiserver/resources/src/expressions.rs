@@ -1,10 +1,16 @@
 //! CEL expressions of webhooks and policies: their variables and their required result types.
 
+mod compiled;
+
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use mainstay_cel::types::Named;
 use mainstay_cel::{Declared, Environment, Program, Structure, Type};
+
+pub use self::compiled::Expression;
+#[doc(hidden)]
+pub use self::compiled::ProgramGroup;
 
 /// The variable that holds an authorization check for the requested resource.
 pub const REQUEST_RESOURCE: &str = "authorizer.requestResource";
@@ -35,18 +41,13 @@ pub struct CelEnvironment {
     has_params: bool,
     has_authorizer: bool,
     has_patches: bool,
-    /// The fields of `variables`; `None` where that variable does not exist.
-    variables: Option<Vec<(String, Type)>>,
+    /// The type of `variables`; `None` where that variable does not exist.
+    variables: Option<Arc<Structure>>,
     /// The schema of the objects, when expressions are type-checked against it.
     object: Option<Arc<Declared>>,
     params: Option<Arc<Declared>>,
-}
-
-/// An expression, compiled once.
-#[derive(Debug, Clone)]
-pub struct Expression {
-    text: Arc<str>,
-    program: Result<Arc<Program>, String>,
+    /// Holds the programs of a stored object.
+    group: Option<Arc<ProgramGroup>>,
 }
 
 /// Why an expression could not be evaluated.
@@ -68,21 +69,6 @@ impl fmt::Display for ExpressionError {
     }
 }
 
-impl Expression {
-    pub fn text(&self) -> &str {
-        &self.text
-    }
-
-    /// The compilation error, worded as by kube-apiserver.
-    pub fn problem(&self) -> Option<&str> {
-        self.program.as_ref().err().map(String::as_str)
-    }
-
-    pub fn program(&self) -> Result<&Program, &str> {
-        self.program.as_deref().map_err(String::as_str)
-    }
-}
-
 impl CelEnvironment {
     /// The environment of a webhook's `matchConditions`.
     pub fn of_webhook() -> CelEnvironment {
@@ -94,6 +80,7 @@ impl CelEnvironment {
             variables: None,
             object: None,
             params: None,
+            group: None,
         }
     }
 
@@ -109,14 +96,23 @@ impl CelEnvironment {
 
     /// The environment of a policy.
     pub fn of_policy(has_params: bool) -> CelEnvironment {
-        CelEnvironment { has_params, variables: Some(Vec::new()), ..CelEnvironment::of_webhook() }
+        CelEnvironment {
+            has_params,
+            variables: Some(no_variables()),
+            ..CelEnvironment::of_webhook()
+        }
     }
 
-    /// See [`Environment::for_stored`].
+    /// See [`Environment::for_stored`]. The programs form one group in the cache.
     #[doc(hidden)]
     #[must_use]
     pub fn for_stored(self) -> CelEnvironment {
-        CelEnvironment { base: self.base.for_stored(), ..self }
+        CelEnvironment { base: self.base.for_stored(), group: Some(ProgramGroup::new()), ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn program_group(&self) -> Option<Arc<ProgramGroup>> {
+        self.group.clone()
     }
 
     /// This environment without `variables`, for match conditions.
@@ -136,8 +132,8 @@ impl CelEnvironment {
 
     /// Lets later expressions use this one as `variables.NAME`.
     pub fn add_variable(&mut self, name: &str, expression: &Expression) {
-        let of = expression.program().map_or(Type::Dyn, |program| program.of().clone());
-        self.variables.get_or_insert_default().push((name.to_owned(), of));
+        let earlier = self.variables.take().unwrap_or_else(no_variables);
+        self.variables = Some(earlier.with_field(name, expression.result_type().clone()));
     }
 
     fn environment(&self) -> Environment {
@@ -161,21 +157,25 @@ impl CelEnvironment {
                 .variable("authorizer", Type::Named(Named::Authorizer))
                 .variable(REQUEST_RESOURCE, Type::Named(Named::ResourceCheck));
         }
-        if let Some(fields) = &self.variables {
-            let of = Structure::new("kubernetes.variables", fields.iter().cloned());
-            environment = environment.variable("variables", Type::Structure(Arc::new(of)));
+        if let Some(of) = &self.variables {
+            environment = environment.variable("variables", Type::Structure(of.clone()));
         }
         if self.has_patches { environment.with_patches() } else { environment }
     }
 
     pub fn compile(&self, text: &str, expected_type: ResultType) -> Expression {
-        let compiled = mainstay_cel::compile(text, &self.environment());
-        let program = match compiled {
-            Err(errors) => Err(format!("compilation failed: {errors}")),
-            Ok(program) => expected_type.check(program.of()).map(|()| Arc::new(program)),
-        };
-        Expression { text: text.into(), program }
+        Expression::new(text, self.clone(), expected_type)
     }
+
+    fn program(&self, text: &str, expected_type: ResultType) -> Result<Program, String> {
+        let program = mainstay_cel::compile(text, &self.environment())
+            .map_err(|errors| format!("compilation failed: {errors}"))?;
+        expected_type.check(program.of()).map(|()| program)
+    }
+}
+
+fn no_variables() -> Arc<Structure> {
+    Arc::new(Structure::new("kubernetes.variables", []))
 }
 
 impl ResultType {

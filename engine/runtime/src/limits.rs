@@ -89,6 +89,9 @@ pub(crate) const MAPPED_UNUSED_BYTES: u64 = 256 << 20;
 /// While memory is short, a cache has this fraction of its size.
 pub(crate) const SHRUNK_CACHE_DIVISOR: usize = 4;
 
+/// Freeing a tree of this size takes a few milliseconds.
+pub(crate) const FREED_IN_PLACE_BYTES: usize = 2 << 20;
+
 /// How often the owner of a cache looks whether it has to shrink.
 pub(crate) const LEVEL_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 

@@ -31,6 +31,11 @@ impl Substitutions {
         self.work > WORK || self.made > MADE
     }
 
+    fn step(&mut self) {
+        self.work += 1;
+        mainstay_request::step();
+    }
+
     fn find(&self, of: &Type) -> Option<&Type> {
         match of {
             Type::Variable(number) => self.types.get(*number as usize)?.as_ref(),
@@ -63,7 +68,7 @@ impl Substitutions {
     }
 
     fn assignable(&mut self, left: &Type, right: &Type) -> bool {
-        self.work += 1;
+        self.step();
         if self.is_exhausted() {
             return true;
         }
@@ -120,7 +125,7 @@ impl Substitutions {
 
     /// Whether a variable occurs in a type.
     fn mentions(&mut self, of: &Type, variable: &Type) -> bool {
-        self.work += 1;
+        self.step();
         if self.is_exhausted() || of == variable {
             return true;
         }
@@ -134,6 +139,7 @@ impl Substitutions {
     /// Substitutes bound variables. `is_final` turns unbound ones into `dyn`.
     pub(super) fn resolve(&mut self, of: &Type, is_final: bool) -> Type {
         self.made += 1;
+        mainstay_request::step();
         if self.is_exhausted() {
             return Type::Error;
         }

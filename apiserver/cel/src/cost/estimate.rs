@@ -83,6 +83,7 @@ fn plain(expression: &Expression, cost: Range) -> Part<'_> {
 impl<'a> Estimation<'a> {
     // Each kind has its own function to keep this recursive frame small.
     fn part(&mut self, expression: &'a Expression) -> Part<'a> {
+        mainstay_request::step();
         let mut found = match &expression.kind {
             Kind::Literal(literal) => {
                 let size = Some(literal_size(literal));

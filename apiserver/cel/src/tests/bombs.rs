@@ -150,6 +150,13 @@ fn values_that_are_nested_deeply() {
 }
 
 #[test]
+fn loops_that_wrap_each_others_values() {
+    let wrap = format!(".map(a, dyn({}a{}))", "{1:".repeat(90), "}".repeat(90));
+    expect("value", &format!("[1]{}.size()", wrap.repeat(5)));
+    expect("invalid", &format!("[1]{}.size()", wrap.repeat(140)));
+}
+
+#[test]
 fn deepest_allowed_expressions_fit_a_thread_stack() {
     // Threads have 2 MiB, and the server needs some of it itself.
     const STACK_BYTES: usize = 1_400_000;

@@ -91,6 +91,7 @@ impl Background {
             let kube = Kube::with_api(Rc::new(storage), None, shutdown, options, api, deployment);
             let _first = kube.reader.role.set(Role::Background(core));
             kube.admission.extensions.expect_sync(true);
+            spawn_local(kube.admission.extensions.share().release_outdated());
             select(pin!(jobs.serve(&kube.parts())), core_has_stopped).await;
         });
         Background { executor, user: 0, catalog: Mirror::default(), authorizers: Rc::from([]) }

@@ -17,8 +17,9 @@ pub use map::Cache;
 pub use slot::{Slot, SlotCache};
 
 use crate::context::ServerLocal;
-use crate::limits::{LEVEL_CHECK_INTERVAL, SHRUNK_CACHE_DIVISOR};
+use crate::limits::{FREED_IN_PLACE_BYTES, LEVEL_CHECK_INTERVAL, SHRUNK_CACHE_DIVISOR};
 use crate::memory::{self, Level};
+use crate::thread::Pool;
 
 static ALLOWANCES: ServerLocal<Mutex<Vec<Weak<Allowance>>>> = ServerLocal::new(Mutex::default);
 
@@ -109,6 +110,19 @@ impl Allowance {
 
     pub fn count_evictions(&self, count: usize) {
         self.evictions.fetch_add(count as u64, Relaxed);
+    }
+}
+
+/// Frees a value that has left a cache. A destructor cannot be interrupted, so that of a large value runs
+/// on another thread.
+#[doc(hidden)]
+pub fn free(value: impl Send + 'static, bytes: usize) {
+    static POOL: ServerLocal<Arc<Pool>> = ServerLocal::new(|| Pool::new("freeing", 1));
+    let _unmetered = mainstay_request::Unmetered::begin();
+    if bytes > FREED_IN_PLACE_BYTES {
+        POOL.with(|pool| pool.submit(Box::new(move || drop(value))));
+    } else {
+        drop(value);
     }
 }
 

@@ -10,15 +10,25 @@ use crate::context::ServerLocal;
 
 type Value = dyn Any + Send + Sync;
 
-/// A value with the slot's hold on it. A user of the value does not keep the hold alive.
-type Entry = Arc<Arc<Value>>;
+/// The cache's reference to a value. A user of the value does not keep the entry alive.
+struct Entry {
+    /// `None` only in the destructor.
+    value: Option<Arc<Value>>,
+    bytes: usize,
+}
+
+impl Drop for Entry {
+    fn drop(&mut self) {
+        super::free(self.value.take(), self.bytes);
+    }
+}
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Owns the values of [`Slot`]s.
-pub struct SlotCache(Mutex<Cache<Entry>>);
+pub struct SlotCache(Mutex<Cache<Arc<Entry>>>);
 
 impl SlotCache {
     pub fn new(name: &'static str, size: Size) -> SlotCache {
@@ -43,7 +53,7 @@ pub struct Slot(Mutex<Filling>);
 
 #[derive(Debug, Default)]
 struct Filling {
-    entry: Weak<Arc<Value>>,
+    entry: Weak<Entry>,
     cache: Weak<SlotCache>,
 }
 
@@ -86,21 +96,21 @@ impl Slot {
             let _unmetered = Unmetered::begin();
             cache.0.try_lock().ok().and_then(|mut cache| cache.get(key, |_| Some(())))
         });
-        if let Some(known) = known {
-            return Arc::clone(&*known).downcast().expect("a slot has one type");
+        if let Some(known) = known.and_then(|entry| entry.value.clone()) {
+            return known.downcast().expect("a slot has one type");
         }
         let (value, bytes) = allocation::measure(|| Arc::new(make()));
         allocation::credit(bytes);
-        self.fill(&cache.get(), Arc::new(value.clone()), bytes);
+        self.fill(&cache.get(), Arc::new(Entry { value: Some(value.clone()), bytes }));
         value
     }
 
-    fn fill(&self, cache: &Arc<SlotCache>, entry: Entry, bytes: usize) {
+    fn fill(&self, cache: &Arc<SlotCache>, entry: Arc<Entry>) {
         let _unmetered = Unmetered::begin();
         let filling = Filling { entry: Arc::downgrade(&entry), cache: Arc::downgrade(cache) };
         let mut cache = lock(&cache.0);
         // A value that the cache refused would be made again for each object of a list.
-        let bytes = bytes.min(cache.allowance().limit_bytes() / 2);
+        let bytes = entry.bytes.min(cache.allowance().limit_bytes() / 2);
         cache.insert(filling.key(), entry, bytes);
         drop(cache);
         let _freed_after_the_lock = std::mem::replace(&mut *lock(&self.0), filling);

@@ -12,6 +12,7 @@ mod metered;
 mod ordinary_work;
 mod owners;
 mod patterns;
+mod policies;
 mod slow_clients;
 mod stalls;
 mod trees;

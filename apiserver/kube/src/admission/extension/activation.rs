@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use mainstay_cel::value::{Fields, Map, Outcome};
-use mainstay_cel::{Budget, EvaluationError, ResourceAttributes, Value, Variables, limits};
+use mainstay_cel::{
+    Budget, EvaluationError, Program, ResourceAttributes, Value, Variables, limits,
+};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_resources::expressions::{Expression, ExpressionError, REQUEST_RESOURCE};
@@ -102,8 +104,12 @@ pub struct Activation<'a>(Rc<Shared<'a>>);
 struct Shared<'a> {
     variables: Variables<'a>,
     definitions: &'a [(String, Expression)],
-    /// The variables evaluated so far.
-    known: RefCell<BTreeMap<&'a str, Outcome<'a>>>,
+    /// The variables evaluated so far, each with the depth that it needed.
+    known: RefCell<BTreeMap<&'a str, (Outcome<'a>, u32)>>,
+    /// The summed depths of the programs that are being evaluated.
+    depth: Cell<u32>,
+    /// The highest such sum since the innermost variable began.
+    deepest: Cell<u32>,
     /// The cost of evaluating variables that has not been charged to a budget yet.
     spent: Cell<u64>,
 }
@@ -117,6 +123,8 @@ impl<'a> Activation<'a> {
             variables: variables.variables(),
             definitions,
             known: RefCell::default(),
+            depth: Cell::new(0),
+            deepest: Cell::new(0),
             spent: Cell::new(0),
         }))
     }
@@ -130,7 +138,7 @@ impl<'a> Activation<'a> {
         let program = expression
             .program()
             .map_err(|reason| ExpressionError::Failed(format!("compilation error: {reason}")))?;
-        let outcome = program.evaluate(&self.0.variables(), budget);
+        let outcome = self.0.evaluate(program, budget);
         if !budget.spend(self.0.spent.take()) {
             return Err(ExpressionError::OutOfBudget);
         }
@@ -152,9 +160,23 @@ impl Drop for Activation<'_> {
 }
 
 impl<'a> Shared<'a> {
-    fn variables(self: &Rc<Self>) -> Variables<'a> {
-        let own = Rc::new(PolicyVariables(self.clone()));
-        self.variables.clone().with("variables", Value::Map(Map::Fields(own)))
+    fn evaluate(self: &Rc<Self>, program: &'a Program, budget: &mut Budget) -> Outcome<'a> {
+        let outer = self.depth.replace(self.check_depth(program.depth())?);
+        let own = Value::Map(Map::Fields(Rc::new(PolicyVariables(self.clone()))));
+        let outcome = program.evaluate(&self.variables.clone().with("variables", own), budget);
+        self.depth.set(outer);
+        outcome
+    }
+
+    /// Returns the current depth plus `more`. Its limit also ends a variable that reads itself.
+    fn check_depth(&self, more: u32) -> Result<u32, EvaluationError> {
+        let (depth, limit) = (self.depth.get() + more, limits::PROGRAM_DEPTH);
+        if depth > limit {
+            let reason = format!("an expression and its variables may nest at most {limit} deep");
+            return Err(EvaluationError::Failed(reason));
+        }
+        self.deepest.update(|deepest| deepest.max(depth));
+        Ok(depth)
     }
 }
 
@@ -165,17 +187,19 @@ struct PolicyVariables<'a>(Rc<Shared<'a>>);
 impl<'a> Fields<'a> for PolicyVariables<'a> {
     fn field(&self, name: &str) -> Option<Outcome<'a>> {
         let shared = &self.0;
-        let (name, expression) = shared.definitions.iter().find(|(own, _)| own == name)?;
-        if let Some(known) = shared.known.borrow().get(name.as_str()) {
-            return Some(known.clone());
+        if let Some((known, depth)) = shared.known.borrow().get(name) {
+            return Some(shared.check_depth(*depth).and_then(|_| known.clone()));
         }
+        mainstay_request::steps(shared.definitions.len() / 4);
+        let (name, expression) = shared.definitions.iter().find(|(own, _)| own == name)?;
+        let outer = shared.deepest.replace(shared.depth.get());
         let outcome = match expression.program() {
             Err(reason) => Err(EvaluationError::Failed(format!(
                 "composited variable \"{name}\" fails to compile: {reason}"
             ))),
             Ok(program) => {
                 let mut budget = Budget::new(limits::COST_PER_OBJECT);
-                let value = program.evaluate(&shared.variables(), &mut budget);
+                let value = shared.evaluate(program, &mut budget);
                 let cost = limits::COST_PER_OBJECT - budget.left();
                 shared.spent.set(shared.spent.get().saturating_add(cost));
                 value.map_err(|error| {
@@ -185,7 +209,9 @@ impl<'a> Fields<'a> for PolicyVariables<'a> {
                 })
             }
         };
-        shared.known.borrow_mut().insert(name, outcome.clone());
+        let depth = shared.deepest.get() - shared.depth.get();
+        shared.deepest.update(|deepest| deepest.max(outer));
+        shared.known.borrow_mut().insert(name, (outcome.clone(), depth));
         Some(outcome)
     }
 }

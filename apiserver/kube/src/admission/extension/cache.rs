@@ -91,6 +91,14 @@ impl<T> ConfigCache<T> {
         self.publish(source, Arc::new(move || all.clone()));
     }
 
+    /// Frees this copy if there is a newer publication. The next use makes another.
+    pub(super) fn release_outdated(&self) {
+        if self.published.generation.load(Ordering::Acquire) != self.generation.get() {
+            self.all.take();
+            self.of_files.take();
+        }
+    }
+
     fn refresh(&self) {
         let generation = self.published.generation.load(Ordering::Acquire);
         if generation != self.generation.get() {

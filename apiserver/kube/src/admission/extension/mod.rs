@@ -15,12 +15,14 @@ pub mod sync;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use mainstay_engine::runtime::timer;
 use mainstay_machinery::object::Object;
 
 use self::cache::{ConfigCache, Policies, Published, Source};
 use super::manifests::Compiled;
 use super::policy::definition::Bound;
 use super::webhook::hook::Hook;
+use crate::limits::OUTDATED_ADMISSION_INTERVAL;
 
 pub const GROUP: &str = "admissionregistration.k8s.io";
 
@@ -87,6 +89,17 @@ impl Extensions {
             && self.mutating_webhooks.is_synced()
             && self.validating_policies.bound.is_synced()
             && self.validating_webhooks.is_synced()
+    }
+
+    /// Keeps an executor without writes from holding the programs of deleted objects. Never returns.
+    pub(crate) async fn release_outdated(self) {
+        loop {
+            timer::sleep(OUTDATED_ADMISSION_INTERVAL).await;
+            self.mutating_policies.bound.release_outdated();
+            self.mutating_webhooks.release_outdated();
+            self.validating_policies.bound.release_outdated();
+            self.validating_webhooks.release_outdated();
+        }
     }
 
     /// Replaces all objects of a resource. `objects` must be sorted by name.

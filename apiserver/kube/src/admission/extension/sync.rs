@@ -9,17 +9,16 @@ use futures_channel::mpsc;
 use futures_util::StreamExt as _;
 use futures_util::future::{join, join_all, select};
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_json::{Text, Value};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_request::Section;
 
-use super::GROUP;
 use super::cache::Source;
+use super::{Extensions, GROUP};
 use crate::admission::Admission;
 use crate::admission::policy::definition::Policy;
 use crate::admission::webhook::hook::Hook;
 use crate::informer::Event;
-use crate::limits::INLINE_EXPRESSION_BYTES;
 use crate::storage::informers::Informers;
 
 #[doc(hidden)]
@@ -63,8 +62,11 @@ impl Admission {
                 let all = objects_of(plural);
                 let is_waiting =
                     queued.borrow().contains(plural) || compiling.borrow().as_ref() == Some(plural);
-                if !is_waiting && !is_slow_to_compile(&all) {
-                    self.extensions.set(plural, &all);
+                if !is_waiting
+                    && let Some(compiled) =
+                        Section::attempt(compilation(&self.extensions, plural, &all))
+                {
+                    publish(&self.extensions, plural, &all, compiled);
                 } else if queued.borrow_mut().insert(plural.clone()) {
                     queue.unbounded_send(plural.clone()).expect("the receiver lives as long");
                 }
@@ -73,7 +75,10 @@ impl Admission {
             while let Some(plural) = next.next().await {
                 queued.borrow_mut().remove(&plural);
                 compiling.replace(Some(plural.clone()));
-                set_compiling_elsewhere(self, &plural, objects_of(&plural)).await;
+                let all = objects_of(&plural);
+                let compiled =
+                    self.slicer.offload(compilation(&self.extensions, &plural, &all)).await;
+                publish(&self.extensions, &plural, &all, compiled);
                 compiling.replace(None);
             }
         };
@@ -97,37 +102,44 @@ fn apply(known: &mut BTreeMap<String, Object>, change: Event<'_>) -> bool {
     is_complete
 }
 
-/// Whether the objects hold more CEL than an executor compiles itself.
-fn is_slow_to_compile(objects: &[Object]) -> bool {
-    fn bytes_in(members: &Object) -> usize {
-        let of_member = |(name, value): (&Text, &Value)| match value {
-            Value::String(text) if name.ends_with("xpression") => text.len(),
-            Value::Object(members) => bytes_in(members),
-            Value::Array(list) => list.iter().filter_map(Value::as_object).map(bytes_in).sum(),
-            _ => 0,
-        };
-        members.iter().filter(|(name, _)| *name != "metadata").map(of_member).sum()
-    }
-    objects.iter().map(bytes_in).sum::<usize>() > INLINE_EXPRESSION_BYTES
+enum Compiled {
+    Webhooks(Vec<Hook>),
+    /// The policies that are new or changed.
+    Policies(Vec<(Policy, Object)>),
 }
 
-/// Like [`Extensions::set`](super::Extensions::set), with the compilation on another thread.
-async fn set_compiling_elsewhere(admission: &Admission, plural: &str, objects: Vec<Object>) {
-    let extensions = &admission.extensions;
-    let (policies, hooks) = extensions.of_phase(plural);
-    if plural.ends_with("webhookconfigurations") {
-        let compile = move || objects.iter().flat_map(Hook::read_all).collect();
-        return hooks.set(Source::Api, admission.slicer.offload(compile).await);
-    }
-    if plural.ends_with("policies") {
-        let new: Vec<_> =
-            objects.iter().filter(|one| !policies.has_compiled(one)).cloned().collect();
-        let compile = move || Vec::from_iter(new.into_iter().map(|one| (Policy::read(&one), one)));
-        for (policy, object) in admission.slicer.offload(compile).await {
-            policies.add_compiled(&object, policy);
+/// Returns a job that compiles the objects of a resource. It changes nothing, so it may be interrupted.
+fn compilation(
+    extensions: &Extensions,
+    plural: &str,
+    objects: &[Object],
+) -> impl FnOnce() -> Compiled + Send + use<> {
+    let (policies, _) = extensions.of_phase(plural);
+    let are_webhooks = plural.ends_with("webhookconfigurations");
+    let is_needed = |one: &&Object| {
+        are_webhooks || (plural.ends_with("policies") && !policies.has_compiled(one))
+    };
+    let needed = Vec::from_iter(objects.iter().filter(is_needed).cloned());
+    move || match are_webhooks {
+        true => Compiled::Webhooks(needed.iter().flat_map(Hook::read_all).collect()),
+        false => {
+            Compiled::Policies(needed.into_iter().map(|one| (Policy::read(&one), one)).collect())
         }
     }
-    extensions.set(plural, &objects);
+}
+
+/// Like [`Extensions::set`], with the result of [`compilation`].
+fn publish(extensions: &Extensions, plural: &str, objects: &[Object], compiled: Compiled) {
+    let (policies, hooks) = extensions.of_phase(plural);
+    match compiled {
+        Compiled::Webhooks(all) => hooks.set(Source::Api, all),
+        Compiled::Policies(new) => {
+            for (policy, object) in new {
+                policies.add_compiled(&object, policy);
+            }
+            extensions.set(plural, objects);
+        }
+    }
 }
 
 #[cfg(test)]
@@ -136,30 +148,24 @@ mod tests {
     use mainstay_machinery::object::into_object;
 
     use super::*;
-    use crate::registry::tests::{World, done};
 
     #[test]
-    fn long_expressions_are_compiled_elsewhere_and_take_effect() {
-        let policy = |terms: usize| {
-            let validation = json!({"expression": vec!["true"; terms].join(" && ")});
-            let spec = json!({"matchConstraints": {}, "validations": [validation]});
-            into_object(json!({"metadata": {"name": "p", "resourceVersion": "2"}, "spec": spec}))
+    fn a_long_compilation_is_interrupted_whatever_its_text_and_takes_effect_when_repeated() {
+        const POLICIES: &str = "validatingadmissionpolicies";
+        let policy = |expression: &str| {
+            let spec = json!({"matchConstraints": {}, "validations": [{"expression": expression}]});
+            [into_object(json!({"metadata": {"name": "p", "resourceVersion": "2"}, "spec": spec}))]
         };
-        let long = policy(INLINE_EXPRESSION_BYTES / 4);
-        assert!(
-            is_slow_to_compile(std::slice::from_ref(&long)) && !is_slow_to_compile(&[policy(9)])
-        );
-        let world = World::new();
-        let extensions = &world.0.admission.extensions;
+        let long = policy(&format!("[1]{}.size() > 0", ".map(a, {a: a})".repeat(16)));
+        let extensions = Extensions::default();
         let binding = into_object(json!({"spec": {"policyName": "p"}}));
         extensions.set("validatingadmissionpolicybindings", &[binding]);
-        done(set_compiling_elsewhere(
-            &world.0.admission,
-            "validatingadmissionpolicies",
-            vec![long.clone()],
-        ));
-        assert!(
-            extensions.validating_policies.has_compiled(&long) && !extensions.refuses_nothing()
-        );
+
+        mainstay_request::set_slice_of_thread(200_000);
+        assert!(Section::attempt(compilation(&extensions, POLICIES, &policy("true"))).is_some());
+        assert!(Section::attempt(compilation(&extensions, POLICIES, &long)).is_none());
+        publish(&extensions, POLICIES, &long, compilation(&extensions, POLICIES, &long)());
+        assert!(extensions.validating_policies.has_compiled(&long[0]));
+        assert!(!extensions.refuses_nothing());
     }
 }

@@ -8,7 +8,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_resources::expressions::{CelEnvironment, Expression, ResultType};
 
-use crate::admission::extension::conditions::Conditions;
+use crate::admission::extension::conditions::{Conditions, Expressions};
 use crate::admission::extension::matching::Matching;
 
 /// `ValidatingAdmissionPolicy` or `MutatingAdmissionPolicy`.
@@ -137,6 +137,12 @@ impl Policy {
             params,
             variables,
         }
+    }
+}
+
+impl Expressions for Policy {
+    fn are_cached(&self) -> bool {
+        self.conditions.are_cached()
     }
 }
 

@@ -76,7 +76,6 @@ fn check(
 
 fn problems(kinds: &[(String, CelEnvironment)], text: &str) -> Vec<String> {
     let problem = |(name, language): &(String, CelEnvironment)| {
-        mainstay_request::steps(text.len());
         let expression = language.compile(text, ResultType::Anything);
         let message = expression.problem()?;
         let message = message.strip_prefix("compilation failed: ").unwrap_or(message);
@@ -89,7 +88,6 @@ fn problems(kinds: &[(String, CelEnvironment)], text: &str) -> Vec<String> {
 fn with_variables(mut language: CelEnvironment, spec: &Object) -> CelEnvironment {
     for variable in object::list(spec, "variables").iter().filter_map(Value::as_object) {
         let text = object::text(variable, "expression");
-        mainstay_request::steps(text.len());
         let expression = language.compile(text, ResultType::Anything);
         language.add_variable(object::text(variable, "name"), &expression);
     }

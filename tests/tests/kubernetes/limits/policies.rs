@@ -1,0 +1,111 @@
+//! Admission policies stay within the budget and the stack, however many and large they are.
+
+use mainstay_tests::api::Connection;
+use mainstay_tests::wait::wait_for;
+use serde_json::{Value, json};
+
+use super::{MAPS, metric, peak_bytes};
+use crate::support::Server;
+
+const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
+const BINDINGS: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings";
+const CACHED: &str = r#"mainstay_cache_bytes{cache="admission_programs"}"#;
+const MISSES: &str = r#"mainstay_cache_misses_total{cache="admission_programs"}"#;
+const BUDGET_BYTES: usize = 256 << 20;
+
+fn start() -> (Server, Connection) {
+    let server = Server::start(&["--cores=1", &format!("--max-memory-bytes={BUDGET_BYTES}")]);
+    let client = server.api.connect().patiently();
+    (server, client)
+}
+
+/// Creates a policy for the ConfigMap of the same name. Its variables are `v0`, `v1` and so on.
+fn enforce(client: &mut Connection, name: &str, variables: &[String], rules: &[String]) {
+    let variable = |(index, text)| json!({"name": format!("v{index}"), "expression": text});
+    let rule = json!({
+        "apiGroups": ["*"], "apiVersions": ["v1"], "operations": ["CREATE"],
+        "resources": ["configmaps"], "resourceNames": [name],
+    });
+    let policy = json!({
+        "matchConstraints": {"resourceRules": [rule]},
+        "variables": Value::from_iter(variables.iter().enumerate().map(variable)),
+        "validations": Value::from_iter(rules.iter().map(|text| json!({"expression": text, "message": "is false"}))),
+    });
+    let binding = json!({"policyName": name, "validationActions": ["Deny"]});
+    for (path, spec) in [(POLICIES, policy), (BINDINGS, binding)] {
+        client.create(path, &json!({"metadata": {"name": name}, "spec": spec}));
+    }
+}
+
+#[track_caller]
+fn expect_denial(client: &mut Connection, name: &str, reason: &str) {
+    let map = json!({"metadata": {"name": name}});
+    let denial = wait_for("the policy applies", || {
+        Some(client.post(&format!("{MAPS}?dryRun=All"), &map)).filter(|one| one.status != 201)
+    });
+    assert!(denial.message().ends_with(reason), "{name}: {}", denial.message());
+}
+
+#[test]
+fn a_policy_applies_whether_or_not_its_programs_have_room() {
+    let (server, mut client) = start();
+    let large =
+        format!("has(object.data) && [1]{}.size() == 1", ".map(a, {'a': dyn(a)})".repeat(100));
+    let (rules, names) =
+        (vec![large; 40], Vec::from_iter((0..60).map(|index| format!("p{index}"))));
+    for name in &names {
+        enforce(&mut client, name, &[], &rules);
+    }
+    let (last, others) = names.split_last().unwrap();
+    expect_denial(&mut client, last, "is false");
+    client.create(
+        &format!("{MAPS}?dryRun=All"),
+        &json!({"metadata": {"name": last}, "data": {"a": ""}}),
+    );
+    assert!(peak_bytes(&server) < BUDGET_BYTES, "{}", peak_bytes(&server));
+    assert!(metric(&server, MISSES) > 0.0);
+
+    for name in others {
+        assert_eq!(client.ask("DELETE", &format!("{POLICIES}/{name}"), "", None).status, 200);
+    }
+    wait_for("the last policy takes their place", || {
+        let misses = metric(&server, MISSES);
+        expect_denial(&mut client, last, "is false");
+        metric(&server, MISSES) == misses
+    });
+    assert!(metric(&server, CACHED) > 1e6);
+    assert_eq!(client.ask("DELETE", &format!("{POLICIES}/{last}"), "", None).status, 200);
+    wait_for("its programs are freed", || metric(&server, CACHED) == 0.0);
+}
+
+#[test]
+fn thousands_of_variables_take_little_memory() {
+    let (server, mut client) = start();
+    let mut variables = vec!["variables.v0".to_owned(); 3000];
+    variables[0] = "7".to_owned();
+    enforce(&mut client, "wide", &variables, &["variables.v2999 != 7".to_owned()]);
+    expect_denial(&mut client, "wide", "is false");
+    assert!(peak_bytes(&server) < BUDGET_BYTES, "{}", peak_bytes(&server));
+}
+
+#[test]
+fn variables_that_read_each_other_do_not_overflow_the_stack() {
+    const TOO_DEEP: &str = "may nest at most 500 deep";
+    let (_server, mut client) = start();
+    let chain = |length: usize, before: &str, after: &str| {
+        let links = (0..length).map(|index| format!("{before}variables.v{index}{after}"));
+        Vec::from_iter(["0".to_owned()].into_iter().chain(links))
+    };
+    let is_not = |index: usize| format!("variables.v{index} != {index}");
+    let wrapped = chain(400, &format!("dyn({}", "[".repeat(20)), &format!("{})", "]".repeat(20)));
+    for (name, variables, rules, reason) in [
+        ("cycle", vec!["dyn(variables).v0".to_owned()], vec![is_not(0)], TOO_DEEP),
+        ("allowed", chain(150, "", " + 1"), vec![is_not(150)], "is false"),
+        ("long", chain(400, "", ""), vec![is_not(400)], TOO_DEEP),
+        ("deep", chain(100, "", &" + 0".repeat(240)), vec![is_not(100)], TOO_DEEP),
+        ("read-in-order", wrapped, (1..400).map(is_not).collect(), TOO_DEEP),
+    ] {
+        enforce(&mut client, name, &variables, &rules);
+        expect_denial(&mut client, name, reason);
+    }
+}
