@@ -28,5 +28,9 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/mainstay-ci
+          key: crates-${{ hashFiles('Cargo.toml', 'Cargo.lock', 'tests/*/Cargo.lock', 'rust-toolchain.toml') }}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
