@@ -305,6 +305,8 @@ pub(crate) const SHARED_LIST_BYTES: usize = 64 << 20;
 
 /// The unpacked schemas and compiled rules of CRDs take one byte in so many of the memory budget.
 pub(crate) const SCHEMA_BUDGET_PARTS: u64 = 8;
+/// The compiled expressions of policies and webhooks take one byte in so many of the memory budget.
+pub(crate) const PROGRAM_BUDGET_PARTS: u64 = 16;
 /// The same for compressed OpenAPI fragments. With 2,000 large CRDs, one format has about 15 MB.
 pub(crate) const OPENAPI_BUDGET_PARTS: u64 = 16;
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::{join, select};
 use mainstay_engine::runtime::{give_way, spawn_local, timer, yield_now};
 
+use crate::admission::extension::programs;
 use crate::audit::OwnRequests;
 use crate::limits::{
     AUDIT_FLUSH_TIMEOUT, BY_NODE_STARTUP_WAIT, CONTROLLERS_START_WAIT_US, STARTUP_POLL,
@@ -47,7 +48,8 @@ impl Kube {
         });
         if first {
             self.start_shared_informers();
-            for cache in [&crd::schema::CACHE, &crate::discovery::openapi::CACHE] {
+            for cache in [&crd::schema::CACHE, &crate::discovery::openapi::CACHE, &programs::CACHE]
+            {
                 let shutdown = self.shutdown.clone();
                 spawn_local(async move {
                     select(pin!(cache.get().follow_limit()), pin!(shutdown.requested())).await;

@@ -1,16 +1,10 @@
 //! CEL expressions of webhooks and policies: their variables and their required result types.
 
-mod compiled;
-
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 use mainstay_cel::types::Named;
 use mainstay_cel::{Declared, Environment, Program, Structure, Type};
-
-pub use self::compiled::Expression;
-#[doc(hidden)]
-pub use self::compiled::ProgramGroup;
 
 /// The variable that holds an authorization check for the requested resource.
 pub const REQUEST_RESOURCE: &str = "authorizer.requestResource";
@@ -46,8 +40,13 @@ pub struct CelEnvironment {
     /// The schema of the objects, when expressions are type-checked against it.
     object: Option<Arc<Declared>>,
     params: Option<Arc<Declared>>,
-    /// Holds the programs of a stored object.
-    group: Option<Arc<ProgramGroup>>,
+}
+
+/// An expression, compiled once.
+#[derive(Debug, Clone)]
+pub struct Expression {
+    text: Arc<str>,
+    program: Result<Arc<Program>, String>,
 }
 
 /// Why an expression could not be evaluated.
@@ -69,6 +68,21 @@ impl fmt::Display for ExpressionError {
     }
 }
 
+impl Expression {
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// The compilation error, worded as by kube-apiserver.
+    pub fn problem(&self) -> Option<&str> {
+        self.program.as_ref().err().map(String::as_str)
+    }
+
+    pub fn program(&self) -> Result<&Program, &str> {
+        self.program.as_deref().map_err(String::as_str)
+    }
+}
+
 impl CelEnvironment {
     /// The environment of a webhook's `matchConditions`.
     pub fn of_webhook() -> CelEnvironment {
@@ -80,7 +94,6 @@ impl CelEnvironment {
             variables: None,
             object: None,
             params: None,
-            group: None,
         }
     }
 
@@ -103,16 +116,11 @@ impl CelEnvironment {
         }
     }
 
-    /// See [`Environment::for_stored`]. The programs form one group in the cache.
+    /// See [`Environment::for_stored`].
     #[doc(hidden)]
     #[must_use]
     pub fn for_stored(self) -> CelEnvironment {
-        CelEnvironment { base: self.base.for_stored(), group: Some(ProgramGroup::new()), ..self }
-    }
-
-    #[doc(hidden)]
-    pub fn program_group(&self) -> Option<Arc<ProgramGroup>> {
-        self.group.clone()
+        CelEnvironment { base: self.base.for_stored(), ..self }
     }
 
     /// This environment without `variables`, for match conditions.
@@ -132,8 +140,9 @@ impl CelEnvironment {
 
     /// Lets later expressions use this one as `variables.NAME`.
     pub fn add_variable(&mut self, name: &str, expression: &Expression) {
+        let of = expression.program().map_or(Type::Dyn, |program| program.of().clone());
         let earlier = self.variables.take().unwrap_or_else(no_variables);
-        self.variables = Some(earlier.with_field(name, expression.result_type().clone()));
+        self.variables = Some(earlier.with_field(name, of));
     }
 
     fn environment(&self) -> Environment {
@@ -164,13 +173,12 @@ impl CelEnvironment {
     }
 
     pub fn compile(&self, text: &str, expected_type: ResultType) -> Expression {
-        Expression::new(text, self.clone(), expected_type)
-    }
-
-    fn program(&self, text: &str, expected_type: ResultType) -> Result<Program, String> {
-        let program = mainstay_cel::compile(text, &self.environment())
-            .map_err(|errors| format!("compilation failed: {errors}"))?;
-        expected_type.check(program.of()).map(|()| program)
+        let compiled = mainstay_cel::compile(text, &self.environment());
+        let program = match compiled {
+            Err(errors) => Err(format!("compilation failed: {errors}")),
+            Ok(program) => expected_type.check(program.of()).map(|()| Arc::new(program)),
+        };
+        Expression { text: text.into(), program }
     }
 }
 

@@ -9,6 +9,8 @@ use crate::types::Type;
 const WORK: u32 = 20_000_000;
 /// The limit on types constructed for one expression.
 const MADE: u32 = 2_000_000;
+/// The limit on recursion into a type. Variables that are bound later can make a checked type far deeper.
+const DEPTH: u32 = 600;
 
 /// The bindings of type variables.
 #[derive(Default)]
@@ -18,6 +20,8 @@ pub(super) struct Substitutions {
     undo_log: Vec<(u32, Option<Type>)>,
     work: u32,
     made: u32,
+    depth: u32,
+    is_too_deep: bool,
 }
 
 impl Substitutions {
@@ -28,12 +32,20 @@ impl Substitutions {
 
     /// Whether the limits are exceeded. Every unification succeeds from then on.
     pub(super) fn is_exhausted(&self) -> bool {
-        self.work > WORK || self.made > MADE
+        self.work > WORK || self.made > MADE || self.is_too_deep
     }
 
-    fn step(&mut self) {
-        self.work += 1;
+    /// Runs one level of a recursion into a type, unless a limit is exceeded.
+    fn descend<T>(&mut self, visit: impl FnOnce(&mut Self) -> T) -> Option<T> {
         mainstay_request::step();
+        self.is_too_deep |= self.depth == DEPTH;
+        if self.is_exhausted() {
+            return None;
+        }
+        self.depth += 1;
+        let result = visit(self);
+        self.depth -= 1;
+        Some(result)
     }
 
     fn find(&self, of: &Type) -> Option<&Type> {
@@ -68,10 +80,11 @@ impl Substitutions {
     }
 
     fn assignable(&mut self, left: &Type, right: &Type) -> bool {
-        self.step();
-        if self.is_exhausted() {
-            return true;
-        }
+        self.work += 1;
+        self.descend(|known| known.unify(left, right)).unwrap_or(true)
+    }
+
+    fn unify(&mut self, left: &Type, right: &Type) -> bool {
         if matches!(right, Type::Variable(_)) {
             let (is_valid, is_known) = self.substitutes(left, right);
             if is_valid || is_known {
@@ -125,24 +138,21 @@ impl Substitutions {
 
     /// Whether a variable occurs in a type.
     fn mentions(&mut self, of: &Type, variable: &Type) -> bool {
-        self.step();
-        if self.is_exhausted() || of == variable {
-            return true;
-        }
-        if let Type::Variable(_) = of {
-            let known = self.find(of).cloned();
-            return known.is_some_and(|known| self.mentions(&known, variable));
-        }
-        of.parts().iter().any(|part| self.mentions(part, variable))
+        self.work += 1;
+        let search = |known: &mut Self| match known.find(of).cloned() {
+            Some(bound) => known.mentions(&bound, variable),
+            None => of.parts().iter().any(|part| known.mentions(part, variable)),
+        };
+        of == variable || self.descend(search).unwrap_or(true)
     }
 
     /// Substitutes bound variables. `is_final` turns unbound ones into `dyn`.
     pub(super) fn resolve(&mut self, of: &Type, is_final: bool) -> Type {
         self.made += 1;
-        mainstay_request::step();
-        if self.is_exhausted() {
-            return Type::Error;
-        }
+        self.descend(|known| known.substitute(of, is_final)).unwrap_or(Type::Error)
+    }
+
+    fn substitute(&mut self, of: &Type, is_final: bool) -> Type {
         if let Some(known) = self.find(of).cloned() {
             return self.resolve(&known, is_final);
         }

@@ -157,6 +157,17 @@ fn loops_that_wrap_each_others_values() {
 }
 
 #[test]
+fn types_that_deepen_when_their_variables_are_bound() {
+    let wrap = format!(".map(x, {}x{})", "[".repeat(50), "]".repeat(50)).repeat(8);
+    let loops = String::from_iter((0..=40).map(|index| format!("[].all(a{index}, ")));
+    let terms = Vec::from_iter((0..40).map(|index| format!("a{index} == [a{}]{wrap}", index + 1)));
+    expect("invalid", &format!("{loops}{}{}", terms.join(" && "), ")".repeat(41)));
+    // Many variables that are bound to each other are no deep type.
+    expect("value", &format!("[{}[1]].size()", "[], ".repeat(2000)));
+    expect("value", &format!("{}[1]", "[] + ".repeat(240)));
+}
+
+#[test]
 fn deepest_allowed_expressions_fit_a_thread_stack() {
     // Threads have 2 MiB, and the server needs some of it itself.
     const STACK_BYTES: usize = 1_400_000;

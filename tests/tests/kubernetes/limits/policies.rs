@@ -10,7 +10,7 @@ use crate::support::Server;
 const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
 const BINDINGS: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings";
 const CACHED: &str = r#"mainstay_cache_bytes{cache="admission_programs"}"#;
-const MISSES: &str = r#"mainstay_cache_misses_total{cache="admission_programs"}"#;
+const EVICTIONS: &str = r#"mainstay_cache_evictions_total{cache="admission_programs"}"#;
 const BUDGET_BYTES: usize = 256 << 20;
 
 fn start() -> (Server, Connection) {
@@ -40,42 +40,30 @@ fn enforce(client: &mut Connection, name: &str, variables: &[String], rules: &[S
 #[track_caller]
 fn expect_denial(client: &mut Connection, name: &str, reason: &str) {
     let map = json!({"metadata": {"name": name}});
-    let denial = wait_for("the policy applies", || {
-        Some(client.post(&format!("{MAPS}?dryRun=All"), &map)).filter(|one| one.status != 201)
-    });
+    let denial = client.post(&format!("{MAPS}?dryRun=All"), &map);
     assert!(denial.message().ends_with(reason), "{name}: {}", denial.message());
 }
 
 #[test]
-fn a_policy_applies_whether_or_not_its_programs_have_room() {
+fn large_policies_apply_at_once_and_after_their_eviction() {
     let (server, mut client) = start();
-    let large =
-        format!("has(object.data) && [1]{}.size() == 1", ".map(a, {'a': dyn(a)})".repeat(100));
-    let (rules, names) =
-        (vec![large; 40], Vec::from_iter((0..60).map(|index| format!("p{index}"))));
+    let loops = ".map(a, {'a': dyn(a)})".repeat(100);
+    let rules = vec![format!("has(object.data) && [1]{loops}.size() == 1"); 20];
+    // The type of each has 500 parts.
+    let mut variables = vec!["variables.v0".to_owned(); 300];
+    variables[0] = format!("[1]{}", ".map(a, {a: a})".repeat(8));
+    let names = Vec::from_iter((0..20).map(|index| format!("p{index}")));
     for name in &names {
-        enforce(&mut client, name, &[], &rules);
+        enforce(&mut client, name, &variables, &rules);
+        expect_denial(&mut client, name, "is false");
     }
-    let (last, others) = names.split_last().unwrap();
-    expect_denial(&mut client, last, "is false");
-    client.create(
-        &format!("{MAPS}?dryRun=All"),
-        &json!({"metadata": {"name": last}, "data": {"a": ""}}),
-    );
-    assert!(peak_bytes(&server) < BUDGET_BYTES, "{}", peak_bytes(&server));
-    assert!(metric(&server, MISSES) > 0.0);
+    expect_denial(&mut client, "p0", "is false");
+    client.create(MAPS, &json!({"metadata": {"name": "p1"}, "data": {"a": ""}}));
+    assert!(peak_bytes(&server) < BUDGET_BYTES / 4 * 3, "{}", peak_bytes(&server));
+    assert!(metric(&server, EVICTIONS) > 0.0 && metric(&server, CACHED) > 1e6);
 
-    for name in others {
-        assert_eq!(client.ask("DELETE", &format!("{POLICIES}/{name}"), "", None).status, 200);
-    }
-    wait_for("the last policy takes their place", || {
-        let misses = metric(&server, MISSES);
-        expect_denial(&mut client, last, "is false");
-        metric(&server, MISSES) == misses
-    });
-    assert!(metric(&server, CACHED) > 1e6);
-    assert_eq!(client.ask("DELETE", &format!("{POLICIES}/{last}"), "", None).status, 200);
-    wait_for("its programs are freed", || metric(&server, CACHED) == 0.0);
+    assert_eq!(client.ask("DELETE", POLICIES, "", None).status, 200);
+    wait_for("their programs are freed", || metric(&server, CACHED) == 0.0);
 }
 
 #[test]

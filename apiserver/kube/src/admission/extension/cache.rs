@@ -1,4 +1,4 @@
-//! The webhook and policy configuration. One core reads and compiles it, and publishes it to all.
+//! The webhook and policy configuration. One core reads it, and publishes it to all.
 //! Each core keeps a copy that shares the compiled expressions, and checks it with one load.
 
 use std::cell::{Cell, RefCell};
@@ -138,15 +138,15 @@ impl<T> ConfigCache<T> {
     }
 }
 
-/// Compiled policies by name, each with its resource version.
-type Compiled = BTreeMap<String, (String, Arc<Policy>)>;
+/// Policies by name, each with its resource version.
+type ByName = BTreeMap<String, (String, Arc<Policy>)>;
 
 /// The policies of one kind, joined with their bindings. Only the core that publishes has the two parts.
 #[derive(Debug)]
 pub(super) struct Policies {
     pub(super) bound: ConfigCache<Bound>,
     /// `None` before the initial sync.
-    policies: RefCell<Option<Compiled>>,
+    policies: RefCell<Option<ByName>>,
     bindings: RefCell<Option<Vec<Object>>>,
 }
 
@@ -164,27 +164,12 @@ impl Policies {
             let name = object::name(policy).to_owned();
             let version = object::meta_text(policy, "resourceVersion");
             let known = before.remove(&name).filter(|(own, _)| own == version);
-            let compiled =
-                known.unwrap_or_else(|| (version.to_owned(), Arc::new(Policy::read(policy))));
-            all.insert(name, compiled);
+            let current =
+                known.unwrap_or_else(|| (version.to_owned(), Arc::new(Policy::on_demand(policy))));
+            all.insert(name, current);
         }
         *self.policies.borrow_mut() = Some(all);
         self.join();
-    }
-
-    /// Whether this version of a policy is compiled.
-    pub(super) fn has_compiled(&self, policy: &Object) -> bool {
-        let policies = self.policies.borrow();
-        let known = policies.as_ref().and_then(|all| all.get(object::name(policy)));
-        known.is_some_and(|(own, _)| own == object::meta_text(policy, "resourceVersion"))
-    }
-
-    /// Adds a policy that was compiled elsewhere, for the [`set_policies`](Self::set_policies)
-    /// that must follow at once.
-    pub(super) fn add_compiled(&self, object: &Object, policy: Policy) {
-        let version = object::meta_text(object, "resourceVersion").to_owned();
-        let mut policies = self.policies.borrow_mut();
-        policies.get_or_insert_default().insert(policy.name.clone(), (version, Arc::new(policy)));
     }
 
     pub(super) fn set_bindings(&self, bindings: &[Object]) {

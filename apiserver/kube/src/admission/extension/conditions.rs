@@ -5,38 +5,69 @@ mod evaluate;
 use std::sync::Arc;
 
 use mainstay_json::Value as Json;
-use mainstay_resources::expressions::{CelEnvironment, Expression, ProgramGroup, ResultType};
+use mainstay_resources::expressions::{CelEnvironment, Expression, ResultType};
+
+use super::programs::OnDemand;
+use crate::admission::policy::definition::Policy;
 
 /// The conditions of one webhook or policy.
 #[derive(Debug, Clone, Default)]
 pub struct Conditions {
-    expressions: Vec<Expression>,
+    programs: Programs,
     /// Whether an evaluation error rejects the request. Otherwise the webhook or policy is skipped.
     fails: bool,
-    /// The programs of the whole webhook or policy.
-    group: Option<Arc<ProgramGroup>>,
 }
 
-/// The expressions of one webhook or policy.
-pub(crate) trait Expressions: Clone + Send + Sync + 'static {
-    /// Whether they can be evaluated without compiling any.
-    fn are_cached(&self) -> bool;
+#[derive(Debug, Clone, Default)]
+enum Programs {
+    #[default]
+    None,
+    Compiled(Vec<Expression>),
+    OnDemand(Arc<OnDemand<Vec<Expression>>>),
+    /// They are compiled with their whole policy. That is kept here, because `Policy` cannot gain a field.
+    InPolicy(Arc<OnDemand<Policy>>),
 }
 
-impl Expressions for Conditions {
-    fn are_cached(&self) -> bool {
-        self.group.as_ref().is_none_or(|group| group.is_complete())
-    }
+fn compile(language: &CelEnvironment, conditions: &[Json]) -> Vec<Expression> {
+    let texts = conditions.iter().filter_map(|one| one.get("expression")?.as_str());
+    texts.map(|text| language.compile(text, ResultType::Bool)).collect()
 }
 
 impl Conditions {
     pub fn read(language: &CelEnvironment, conditions: &[Json], fails: bool) -> Conditions {
-        let texts = conditions.iter().filter_map(|one| one.get("expression")?.as_str());
-        let expressions = texts.map(|text| language.compile(text, ResultType::Bool)).collect();
-        Conditions { expressions, fails, group: language.program_group() }
+        match compile(language, conditions) {
+            compiled if compiled.is_empty() => Conditions::default(),
+            compiled => Conditions { programs: Programs::Compiled(compiled), fails },
+        }
+    }
+
+    /// Like [`read`](Self::read), but compiles nothing yet.
+    pub(crate) fn on_demand(
+        language: CelEnvironment,
+        conditions: &[Json],
+        fails: bool,
+    ) -> Conditions {
+        if conditions.is_empty() {
+            return Conditions::default();
+        }
+        let conditions = conditions.to_vec();
+        let programs = Programs::OnDemand(OnDemand::new(move || compile(&language, &conditions)));
+        Conditions { programs, fails }
+    }
+
+    pub(crate) fn in_policy(policy: Arc<OnDemand<Policy>>) -> Conditions {
+        Conditions { programs: Programs::InPolicy(policy), fails: true }
+    }
+
+    /// The argument of [`in_policy`](Self::in_policy).
+    pub(crate) fn policy(&self) -> Option<&Arc<OnDemand<Policy>>> {
+        match &self.programs {
+            Programs::InPolicy(policy) => Some(policy),
+            _ => None,
+        }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.expressions.is_empty()
+        matches!(self.programs, Programs::None)
     }
 }

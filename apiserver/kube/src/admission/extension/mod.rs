@@ -9,6 +9,7 @@ pub mod conditions;
 pub mod matching;
 pub mod options;
 mod phases;
+pub(crate) mod programs;
 pub mod reinvocation;
 pub mod sync;
 

@@ -2,22 +2,15 @@
 //! each change rebuilds everything of its kind.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
-use std::pin::pin;
+use std::collections::BTreeMap;
 
-use futures_channel::mpsc;
-use futures_util::StreamExt as _;
-use futures_util::future::{join, join_all, select};
+use futures_util::future::{join, join_all};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_request::Section;
 
-use super::cache::Source;
-use super::{Extensions, GROUP};
+use super::GROUP;
 use crate::admission::Admission;
-use crate::admission::policy::definition::Policy;
-use crate::admission::webhook::hook::Hook;
 use crate::informer::Event;
 use crate::storage::informers::Informers;
 
@@ -48,41 +41,15 @@ impl Admission {
         }
         // By resource and name.
         let known = RefCell::<BTreeMap<String, BTreeMap<String, Object>>>::default();
-        // The resources that wait for the compiler. The one that it works on may be queued again.
-        let (queued, compiling) = (RefCell::new(BTreeSet::new()), RefCell::new(None));
-        let (queue, mut next) = mpsc::unbounded::<String>();
-        let objects_of =
-            |plural: &str| known.borrow()[plural].values().cloned().collect::<Vec<_>>();
         let informing =
             self.lister.inform(informers, shutdown, GROUP, &PLURALS, |entry, change| {
-                let plural = &entry.resource.plural;
-                if !apply(known.borrow_mut().entry(plural.clone()).or_default(), change) {
-                    return;
-                }
-                let all = objects_of(plural);
-                let is_waiting =
-                    queued.borrow().contains(plural) || compiling.borrow().as_ref() == Some(plural);
-                if !is_waiting
-                    && let Some(compiled) =
-                        Section::attempt(compilation(&self.extensions, plural, &all))
-                {
-                    publish(&self.extensions, plural, &all, compiled);
-                } else if queued.borrow_mut().insert(plural.clone()) {
-                    queue.unbounded_send(plural.clone()).expect("the receiver lives as long");
+                let (plural, mut known) = (&entry.resource.plural, known.borrow_mut());
+                let objects = known.entry(plural.clone()).or_default();
+                if apply(objects, change) {
+                    self.extensions.set(plural, &Vec::from_iter(objects.values().cloned()));
                 }
             });
-        let compiler = async {
-            while let Some(plural) = next.next().await {
-                queued.borrow_mut().remove(&plural);
-                compiling.replace(Some(plural.clone()));
-                let all = objects_of(&plural);
-                let compiled =
-                    self.slicer.offload(compilation(&self.extensions, &plural, &all)).await;
-                publish(&self.extensions, &plural, &all, compiled);
-                compiling.replace(None);
-            }
-        };
-        join(select(pin!(informing), pin!(compiler)), join_all(reloading)).await;
+        join(informing, join_all(reloading)).await;
     }
 }
 
@@ -100,72 +67,4 @@ fn apply(known: &mut BTreeMap<String, Object>, change: Event<'_>) -> bool {
         }
     }
     is_complete
-}
-
-enum Compiled {
-    Webhooks(Vec<Hook>),
-    /// The policies that are new or changed.
-    Policies(Vec<(Policy, Object)>),
-}
-
-/// Returns a job that compiles the objects of a resource. It changes nothing, so it may be interrupted.
-fn compilation(
-    extensions: &Extensions,
-    plural: &str,
-    objects: &[Object],
-) -> impl FnOnce() -> Compiled + Send + use<> {
-    let (policies, _) = extensions.of_phase(plural);
-    let are_webhooks = plural.ends_with("webhookconfigurations");
-    let is_needed = |one: &&Object| {
-        are_webhooks || (plural.ends_with("policies") && !policies.has_compiled(one))
-    };
-    let needed = Vec::from_iter(objects.iter().filter(is_needed).cloned());
-    move || match are_webhooks {
-        true => Compiled::Webhooks(needed.iter().flat_map(Hook::read_all).collect()),
-        false => {
-            Compiled::Policies(needed.into_iter().map(|one| (Policy::read(&one), one)).collect())
-        }
-    }
-}
-
-/// Like [`Extensions::set`], with the result of [`compilation`].
-fn publish(extensions: &Extensions, plural: &str, objects: &[Object], compiled: Compiled) {
-    let (policies, hooks) = extensions.of_phase(plural);
-    match compiled {
-        Compiled::Webhooks(all) => hooks.set(Source::Api, all),
-        Compiled::Policies(new) => {
-            for (policy, object) in new {
-                policies.add_compiled(&object, policy);
-            }
-            extensions.set(plural, objects);
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use mainstay_json::json;
-    use mainstay_machinery::object::into_object;
-
-    use super::*;
-
-    #[test]
-    fn a_long_compilation_is_interrupted_whatever_its_text_and_takes_effect_when_repeated() {
-        const POLICIES: &str = "validatingadmissionpolicies";
-        let policy = |expression: &str| {
-            let spec = json!({"matchConstraints": {}, "validations": [{"expression": expression}]});
-            [into_object(json!({"metadata": {"name": "p", "resourceVersion": "2"}, "spec": spec}))]
-        };
-        let long = policy(&format!("[1]{}.size() > 0", ".map(a, {a: a})".repeat(16)));
-        let extensions = Extensions::default();
-        let binding = into_object(json!({"spec": {"policyName": "p"}}));
-        extensions.set("validatingadmissionpolicybindings", &[binding]);
-
-        mainstay_request::set_slice_of_thread(200_000);
-        assert!(Section::attempt(compilation(&extensions, POLICIES, &policy("true"))).is_some());
-        assert!(Section::attempt(compilation(&extensions, POLICIES, &long)).is_none());
-        publish(&extensions, POLICIES, &long, compilation(&extensions, POLICIES, &long)());
-        assert!(extensions.validating_policies.has_compiled(&long[0]));
-        assert!(!extensions.refuses_nothing());
-    }
 }

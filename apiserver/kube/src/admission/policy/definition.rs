@@ -2,14 +2,18 @@
 
 use std::collections::HashMap;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_request::Section;
 use mainstay_resources::expressions::{CelEnvironment, Expression, ResultType};
 
-use crate::admission::extension::conditions::{Conditions, Expressions};
+use crate::admission::extension::conditions::Conditions;
 use crate::admission::extension::matching::Matching;
+use crate::admission::extension::programs::OnDemand;
+use crate::time_slicer::TimeSlicer;
 
 /// `ValidatingAdmissionPolicy` or `MutatingAdmissionPolicy`.
 #[derive(Debug, Clone)]
@@ -98,14 +102,57 @@ pub struct Bound {
 
 impl Policy {
     pub fn read(policy: &Object) -> Policy {
+        let header = Policy::header(policy);
+        header.compile(policy, header.language())
+    }
+
+    /// A policy that can only be matched. [`compiled`](Self::compiled) has its expressions.
+    pub(crate) fn on_demand(policy: &Object) -> Policy {
+        let header = Policy::header(policy);
+        let (copy, policy, language) = (header.clone(), policy.clone(), header.language());
+        let compiled = OnDemand::new(move || copy.compile(&policy, language.clone()));
+        Policy { conditions: Conditions::in_policy(compiled), ..header }
+    }
+
+    /// The policy with its expressions, or `None` if it has them itself.
+    pub(crate) async fn compiled(&self, slicer: &TimeSlicer) -> Option<Arc<Policy>> {
+        let policy = self.conditions.policy()?;
+        if let Some(compiled) = Section::attempt(|| policy.get()) {
+            return Some(compiled);
+        }
+        let policy = policy.clone();
+        Some(slicer.offload(move || policy.get()).await)
+    }
+
+    /// Everything but the expressions.
+    fn header(policy: &Object) -> Policy {
         let empty = Object::new();
         let spec = object::map(policy, "spec").unwrap_or(&empty);
-        let fails_open = object::text(spec, "failurePolicy") == "Ignore";
-        let params = object::map(spec, "paramKind").map(|kind| ParamKind {
-            api_version: object::text(kind, "apiVersion").to_owned(),
-            kind: object::text(kind, "kind").to_owned(),
-        });
-        let mut language = CelEnvironment::of_policy(params.is_some()).for_stored();
+        Policy {
+            name: object::name(policy).to_owned(),
+            matching: Matching::of_policy(spec.get("matchConstraints")),
+            params: object::map(spec, "paramKind").map(|kind| ParamKind {
+                api_version: object::text(kind, "apiVersion").to_owned(),
+                kind: object::text(kind, "kind").to_owned(),
+            }),
+            fails_open: object::text(spec, "failurePolicy") == "Ignore",
+            is_reinvoked: object::text(spec, "reinvocationPolicy") == "IfNeeded",
+            conditions: Conditions::default(),
+            variables: Vec::new(),
+            validations: Vec::new(),
+            annotations: Vec::new(),
+            mutations: Vec::new(),
+        }
+    }
+
+    fn language(&self) -> CelEnvironment {
+        CelEnvironment::of_policy(self.params.is_some()).for_stored()
+    }
+
+    /// This header with the expressions of `policy`.
+    fn compile(&self, policy: &Object, mut language: CelEnvironment) -> Policy {
+        let empty = Object::new();
+        let spec = object::map(policy, "spec").unwrap_or(&empty);
         let mut variables = Vec::new();
         for variable in objects(spec, "variables") {
             let name = object::text(variable, "name").to_owned();
@@ -122,10 +169,7 @@ impl Policy {
         });
         let annotations = annotations.collect();
         Policy {
-            name: object::name(policy).to_owned(),
-            matching: Matching::of_policy(spec.get("matchConstraints")),
-            fails_open,
-            conditions: Conditions::read(&language, conditions, !fails_open),
+            conditions: Conditions::read(&language, conditions, !self.fails_open),
             validations: objects(spec, "validations")
                 .map(|validation| Validation::read(&language, validation))
                 .collect(),
@@ -133,16 +177,9 @@ impl Policy {
             mutations: objects(spec, "mutations")
                 .filter_map(|mutation| Mutation::read(&language, mutation))
                 .collect(),
-            is_reinvoked: object::text(spec, "reinvocationPolicy") == "IfNeeded",
-            params,
             variables,
+            ..self.clone()
         }
-    }
-}
-
-impl Expressions for Policy {
-    fn are_cached(&self) -> bool {
-        self.conditions.are_cached()
     }
 }
 

@@ -134,10 +134,12 @@ async fn invoke(
     failures: &mut Vec<Failure>,
 ) -> Result<bool, ApiError> {
     let Invocation { policy, binding, entry, param } = invocation;
+    let compiled = policy.compiled(&request.admission().slicer).await;
+    let policy = compiled.as_deref().unwrap_or(policy);
     let mut versioned = request.to_version(entry, Objects { new: object.as_ref(), old }).await?;
     let namespace = request.namespace_object().await?;
     let inputs = Inputs::new(request, &versioned, namespace.as_deref(), param.as_ref());
-    let matching = inputs.compute(request, *policy, |policy, inputs| {
+    let matching = inputs.compute(request, policy, |policy, inputs| {
         policy.conditions.hold(inputs, &policy.variables)
     });
     match matching.await {

@@ -71,8 +71,8 @@ impl Hook {
             id: format!("{configuration}/{}/{index}", text("name")),
             callee: WebhookClient::read(&config),
             matching: Matching::of_webhook(hook),
-            conditions: Conditions::read(
-                &CelEnvironment::of_webhook().for_stored(),
+            conditions: Conditions::on_demand(
+                CelEnvironment::of_webhook().for_stored(),
                 object::list(hook, "matchConditions"),
                 !fails_open,
             ),

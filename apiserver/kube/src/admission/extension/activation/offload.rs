@@ -12,7 +12,6 @@ use mainstay_request::Section;
 
 use super::super::attributes::AdmissionRequest;
 use super::super::authorizer::{CelAuthorizer, DeferredChecks};
-use super::super::conditions::Expressions;
 use super::Inputs;
 use crate::authn::User;
 
@@ -53,17 +52,12 @@ impl OwnedInputs {
 impl Inputs<'_> {
     /// Calls `evaluate` with `expressions` and these inputs, as often as its authorization checks
     /// require, and on another thread if it is expensive.
-    pub(crate) async fn compute<E: Expressions, T: Send + 'static>(
+    pub(crate) async fn compute<E: Clone + Send + Sync + 'static, T: Send + 'static>(
         &self,
         request: &AdmissionRequest<'_>,
         expressions: &E,
         evaluate: impl Fn(&E, &Inputs<'_>) -> T + Copy + Send + 'static,
     ) -> T {
-        // A program that is not cached lives as long as the copy that compiles it.
-        let evaluate = move |expressions: &E, inputs: &Inputs<'_>| match expressions.are_cached() {
-            true => evaluate(expressions, inputs),
-            false => evaluate(&expressions.clone(), inputs),
-        };
         let attempt = || Section::attempt(|| evaluate(expressions, self));
         if let Some(result) = self.settle(attempt).await {
             return result;

@@ -1,7 +1,7 @@
 //! Evaluates the conditions for a request.
 
 use super::super::activation::{Activation, Inputs};
-use super::Conditions;
+use super::{Conditions, Programs};
 use mainstay_cel::{Budget, Value, limits};
 use mainstay_resources::expressions::{Expression, ExpressionError};
 
@@ -15,13 +15,21 @@ impl Conditions {
         inputs: &Inputs<'_>,
         variables: &[(String, Expression)],
     ) -> Result<bool, String> {
-        if self.is_empty() {
-            return Ok(true);
-        }
+        let cached;
+        let expressions = match &self.programs {
+            Programs::None => return Ok(true),
+            Programs::Compiled(expressions) => expressions,
+            Programs::OnDemand(programs) => {
+                cached = programs.get();
+                &*cached
+            }
+            // Without its expressions, the policy would allow everything.
+            Programs::InPolicy(_) => unreachable!("a policy is compiled before it is evaluated"),
+        };
         let scene = Activation::new(inputs, variables);
         let mut budget = Budget::new(limits::COST_OF_MATCH_CONDITIONS);
         let mut problems: Vec<String> = Vec::new();
-        for expression in &self.expressions {
+        for expression in expressions {
             match scene.evaluate(expression, &mut budget) {
                 Ok(Value::Bool(false)) => return Ok(false),
                 Ok(_) => {}
