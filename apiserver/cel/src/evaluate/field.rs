@@ -26,7 +26,7 @@ impl<'a> Evaluation<'a, '_> {
         let operand = self.operand(&select.operand)?;
         if select.is_test {
             let (_, found) = through_optional(&operand, |value| field(value, &select.field));
-            return Ok(Value::Bool(matches!(found, Ok(Some(_)))));
+            return Ok(Value::Bool(found?.is_some()));
         }
         let (is_optional, found) = through_optional(&operand, |value| field(value, &select.field));
         let is_missing = is_optional && matches!(found, Ok(None));
@@ -47,7 +47,7 @@ impl<'a> Evaluation<'a, '_> {
         };
         let operand = self.operand(operand)?;
         let (_, found) = through_optional(&operand, |value| field(value, name));
-        let found = found.unwrap_or(None);
+        let found = found?;
         self.tools.meter.charge(u64::from(found.is_some()))?;
         Ok(Value::Optional(found.map(Into::into)))
     }
@@ -62,7 +62,6 @@ impl<'a> Evaluation<'a, '_> {
         self.tools.meter.charge(u64::from(!is_missing && !is_path(index)))?;
         match found {
             Ok(found) if is_optional || was_optional => Ok(Value::Optional(found.map(Into::into))),
-            Err(_) if is_optional => Ok(Value::Optional(None)),
             Ok(Some(found)) => Ok(found),
             Ok(None) if matches!(operand, Value::List(_)) => {
                 Err(EvaluationError::new(format!("index out of bounds: {}", display(&key))))

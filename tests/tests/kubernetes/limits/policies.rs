@@ -97,3 +97,18 @@ fn variables_that_read_each_other_do_not_overflow_the_stack() {
         expect_denial(&mut client, name, reason);
     }
 }
+
+#[test]
+fn a_presence_test_hides_no_error() {
+    let (_server, mut client) = start();
+    let (of_variable, of_list) = ("no such key: absent", "unsupported index type 'string' in list");
+    for (name, rule, reason) in [
+        ("has", "!has(variables.v0)", of_variable),
+        ("field", "!variables.?v0.hasValue()", of_variable),
+        ("index", "!dyn(variables)[?'v0'].hasValue()", of_variable),
+        ("list", "!has(dyn([object]).a)", of_list),
+    ] {
+        enforce(&mut client, name, &["object.absent".to_owned()], &[rule.to_owned()]);
+        expect_denial(&mut client, name, reason);
+    }
+}
