@@ -115,8 +115,7 @@ impl Allowance {
 
 /// Frees a value that has left a cache. A destructor cannot be interrupted, so that of a large value runs
 /// on another thread.
-#[doc(hidden)]
-pub fn free(value: impl Send + 'static, bytes: usize) {
+fn free(value: impl Send + 'static, bytes: usize) {
     static POOL: ServerLocal<Arc<Pool>> = ServerLocal::new(|| Pool::new("freeing", 1));
     let _unmetered = mainstay_request::Unmetered::begin();
     if bytes > FREED_IN_PLACE_BYTES {
