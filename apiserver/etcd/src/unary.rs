@@ -67,7 +67,7 @@ impl Unary {
         F: Future<Output = Result<A, Status>> + 'static,
     {
         let limit = self.server.options.request_bytes;
-        let decode = |bytes| match Q::HAS_OPERATIONS {
+        let decode = |bytes: Bytes| match is_large::<Q>(&bytes) {
             true => grpc::decode_from(Stepped(bytes)),
             false => grpc::decode(bytes),
         };
@@ -122,7 +122,7 @@ impl Unary {
         let request_bytes = server.options.request_bytes;
         let response = async move |bytes: Bytes| {
             let size = bytes.len();
-            let is_large = Q::HAS_OPERATIONS && size > limits::INLINE_REQUEST_BYTES;
+            let is_large = is_large::<Q>(&bytes);
             let allowed = server.options.transaction_operations;
             let decode = async || {
                 let bytes = bytes.clone();
@@ -159,6 +159,11 @@ impl Unary {
             result => grpc::write_response(result),
         }
     }
+}
+
+/// Whether a message is decoded on another thread, which is the only place where that can be interrupted.
+fn is_large<Q: Guarded>(message: &Bytes) -> bool {
+    Q::HAS_OPERATIONS && message.len() > limits::INLINE_REQUEST_BYTES
 }
 
 type AnyHandler =

@@ -34,6 +34,17 @@ const fn class_of(bytes: usize) -> (usize, usize) {
     (4 * (shift - 4) + steps, (steps + 1) << shift)
 }
 
+/// [`class_of`] by `(bytes - 1) / 16`, with the size in the same units.
+static CLASS_TABLE: [(u16, u16); LARGEST_BYTES / 16] = {
+    let (mut table, mut index) = ([(0, 0); _], 0);
+    while index < table.len() {
+        let (class, bytes) = class_of(16 * index + 1);
+        table[index] = (class as u16, (bytes / 16) as u16);
+        index += 1;
+    }
+    table
+};
+
 /// The free blocks of one class.
 struct Stack {
     slots: Cell<&'static [Cell<*mut u8>]>,
@@ -95,15 +106,18 @@ impl<A> Recycling<A> {
     }
 }
 
-/// The class of a layout, if any, and the layout to request from the inner allocator.
+/// The class of a layout, or [`CLASSES`] if it has none, and the layout to request from the inner allocator.
 #[inline]
-fn classed(layout: Layout) -> (Option<usize>, Layout) {
-    if !(1..=LARGEST_BYTES).contains(&layout.size()) || layout.align() > ALIGN {
-        return (None, layout);
+fn classed(layout: Layout) -> (usize, Layout) {
+    match CLASS_TABLE.get(layout.size().wrapping_sub(1) / 16) {
+        Some(&(class, units)) if layout.align() <= ALIGN => {
+            // SAFETY: the alignment is a power of two, and the size is at most LARGEST_BYTES.
+            (class.into(), unsafe {
+                Layout::from_size_align_unchecked(16 * usize::from(units), ALIGN)
+            })
+        }
+        _ => (CLASSES, layout),
     }
-    let (class, bytes) = class_of(layout.size());
-    // SAFETY: the alignment is a power of two, and the size is at most LARGEST_BYTES.
-    (Some(class), unsafe { Layout::from_size_align_unchecked(bytes, ALIGN) })
 }
 
 // SAFETY: every block is allocated from and returned to the inner allocator with the layout that
@@ -116,7 +130,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let (class, layout) = classed(layout);
         charge(layout.size());
-        let cached = STACKS.with(|stacks| stacks.get(class?)?.pop());
+        let cached = STACKS.with(|stacks| stacks.get(class)?.pop());
         cached.unwrap_or_else(|| {
             heap::add(layout.size().cast_signed());
             // SAFETY: the layout is at least as large as the caller's, which is not empty.
@@ -129,7 +143,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         let (class, layout) = classed(layout);
         credit(layout.size());
-        if STACKS.with(|stacks| stacks.get(class?)?.push(block)).is_none() {
+        if STACKS.with(|stacks| stacks.get(class)?.push(block)).is_none() {
             heap::add(-layout.size().cast_signed());
             // SAFETY: the inner allocator returned it for this layout.
             unsafe { self.0.dealloc(block, layout) };
@@ -152,7 +166,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
         // SAFETY: the caller guarantees that this is a valid layout.
         let requested = unsafe { Layout::from_size_align_unchecked(bytes, layout.align()) };
         match (classed(layout).0, classed(requested).0) {
-            (None, None) => {
+            (CLASSES, CLASSES) => {
                 credit(layout.size());
                 charge(bytes);
                 heap::add(bytes.cast_signed() - layout.size().cast_signed());

@@ -16,7 +16,7 @@ use mainstay_engine::auth_version::AuthVersion;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_net::ConnectionInfo;
-use mainstay_net::grpc::{Code, Status, field};
+use mainstay_net::grpc::{Code, Status, fields};
 use mainstay_net::tls::common_name;
 
 use super::permission::{Access, Span};
@@ -51,8 +51,9 @@ impl Caller {
             true => ("grpc-metadata-token", "grpc-metadata-hasleader"),
             false => ("token", "hasleader"),
         };
-        let requires_leader = field(headers, leader).is_some_and(|value| value == "true");
-        let token = field(headers, first).or_else(|| field(headers, "authorization"));
+        let [leader, token, authorization] = fields(headers, [leader, first, "authorization"]);
+        let requires_leader = leader.is_some_and(|value| value == "true");
+        let token = token.or(authorization);
         // A non-text or oversized token is invalid, and must not count as absent.
         let token = token.map(|value| {
             let text = value.to_str().unwrap_or_default();

@@ -33,8 +33,26 @@ fn content_subtype(headers: &HeaderMap) -> Option<&[u8]> {
 
 /// The first header with the lowercase `name`. A call has few headers, so a scan is faster than
 /// validating and hashing the name as [`HeaderMap::get`] does.
+#[inline]
 pub fn field<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a HeaderValue> {
-    headers.get(headers.keys().find(|own| own.as_str() == name)?)
+    fields(headers, [name])[0]
+}
+
+/// Like [`field`], for several names in one scan.
+#[doc(hidden)]
+#[inline]
+pub fn fields<'a, const N: usize>(
+    headers: &'a HeaderMap,
+    names: [&str; N],
+) -> [Option<&'a HeaderValue>; N] {
+    let mut values = [None; N];
+    for own in headers.keys() {
+        let text = own.as_str();
+        if let Some(position) = names.iter().position(|name| *name == text) {
+            values[position] = headers.get(own);
+        }
+    }
+    values
 }
 
 /// The parsed headers of a call.
@@ -61,9 +79,8 @@ impl<'a> Head<'a> {
         if request.method() != Method::POST {
             return Err(Box::new(method_not_allowed("POST")));
         }
-        if let Some(encoding) =
-            field(headers, "grpc-encoding").filter(|value| *value != "identity" && *value != "gzip")
-        {
+        let [encoding, timeout] = fields(headers, ["grpc-encoding", "grpc-timeout"]);
+        if let Some(encoding) = encoding.filter(|value| *value != "identity" && *value != "gzip") {
             let encoding = String::from_utf8_lossy(encoding.as_bytes());
             let mut response = refuse(&Status::new(
                 Code::Unimplemented,
@@ -73,7 +90,7 @@ impl<'a> Head<'a> {
             response.headers_mut().insert("grpc-accept-encoding", accepted);
             return Err(Box::new(response));
         }
-        let timeout = match field(headers, "grpc-timeout") {
+        let timeout = match timeout {
             None => None,
             Some(value) => Some(parse_timeout(value.as_bytes()).ok_or_else(|| {
                 Box::new(refuse(&Status::new(

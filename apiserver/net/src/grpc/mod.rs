@@ -12,7 +12,7 @@ mod status;
 mod unix;
 
 pub use call::{
-    Head, decode, field, is_grpc, method_not_allowed, parse_timeout, read_response, refuse,
+    Head, decode, field, fields, is_grpc, method_not_allowed, parse_timeout, read_response, refuse,
     request, stream, unary, write_response,
 };
 #[doc(hidden)]
