@@ -1,8 +1,11 @@
 //! Runs work within the limits of its request, and words the error of work that was stopped.
 
 use std::pin::Pin;
+use std::sync::Arc;
 
 use http::StatusCode;
+use mainstay_engine::runtime::cache::{Slot, SlotCache};
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_machinery::status::{ApiError, Origin};
 use mainstay_net::request::{self, Purpose, RequestScope, RequestState};
 use mainstay_request::{Section, Stop};
@@ -40,6 +43,20 @@ pub(crate) async fn limited<T>(work: Pin<&mut impl Future<Output = T>>) -> Resul
     scope_for(Purpose::Read).run(std::pin::pin!(Section::LIMITED.run(work))).await.map_err(fail)
 }
 
+/// The value of a slot that many requests need, such as compiled rules. It is made within the limits of a
+/// read by the server itself, so neither the current request's deadline nor its user's memory stops that.
+pub(crate) fn shared_value<T: Send + Sync + 'static>(
+    slot: &Slot,
+    cache: &'static ServerLocal<SlotCache>,
+    make: impl FnOnce() -> T,
+) -> Arc<T> {
+    slot.get(cache).unwrap_or_else(|| {
+        let own = mainstay_request::without_request(RequestScope::begin);
+        set_features(&own);
+        own.enter(|| slot.make_once(cache, make))
+    })
+}
+
 /// Ends work that was stopped. An enclosing section is interrupted too and gets no error, which a
 /// failure policy of `Ignore` would swallow.
 pub(crate) fn fail(stop: Stop) -> ApiError {
@@ -53,4 +70,35 @@ pub(crate) fn fail(stop: Stop) -> ApiError {
         Stop::Deadline | Stop::Abandoned | Stop::Slice => ApiError::timeout(reason, 0),
     };
     error.with_origin(Origin::RequestLimit)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::AtomicUsize;
+    use std::sync::atomic::Ordering::Relaxed;
+
+    use mainstay_engine::runtime::cache::Size;
+
+    use super::*;
+
+    #[test]
+    fn abandoned_requests_still_make_a_shared_value_once() {
+        static CACHE: ServerLocal<SlotCache> =
+            ServerLocal::new(|| SlotCache::new("test", Size::PartOfBudget(16)));
+        let (slot, made) = (Slot::default(), AtomicUsize::new(0));
+        let make = || {
+            mainstay_request::check_now();
+            std::thread::sleep(std::time::Duration::from_millis(50));
+            made.fetch_add(1, Relaxed)
+        };
+        let request = || {
+            let scope = RequestScope::begin();
+            scope.abandon();
+            assert_eq!(
+                scope.enter(|| Section::LIMITED.call(|| *shared_value(&slot, &CACHE, make))),
+                Ok(0)
+            );
+        };
+        std::thread::scope(|threads| (0..4).for_each(|_| _ = threads.spawn(request)));
+    }
 }

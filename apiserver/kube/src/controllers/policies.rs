@@ -35,7 +35,7 @@ pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiErro
     let check = type_check::prepare(client.catalog(), &policy);
     let warnings = match Section::attempt(&check) {
         Some(warnings) => warnings,
-        // An offloaded check would delay the compilation of new policies.
+        // An offloaded check would delay the server's other long work.
         None => limited(pin!(blocking(check))).await?,
     };
     let mut checked = json!({});

@@ -15,6 +15,7 @@ use mainstay_machinery::schema::Schema;
 
 use super::validate::Patterns;
 use super::{cel, embedded, flag, types, validate, walk};
+use crate::interruption::shared_value;
 use crate::limits::{INLINE_SCHEMA_BYTES, SCHEMA_BUDGET_PARTS};
 
 pub(crate) static CACHE: ServerLocal<SlotCache> =
@@ -138,7 +139,7 @@ impl Compiled {
     }
 
     fn tree(&self) -> Arc<Value> {
-        self.tree.get_or_make(&CACHE, || {
+        shared_value(&self.tree, &CACHE, || {
             let mut tree = self.packed.unpack();
             remove_descriptions(&mut tree);
             tree
@@ -198,7 +199,7 @@ impl CustomSchema {
     }
 
     pub(crate) fn cached_rules(&self) -> Arc<Option<cel::Rules>> {
-        self.own.rules.get_or_make(&CACHE, || cel::rules(&self.tree()))
+        shared_value(&self.own.rules, &CACHE, || cel::rules(&self.tree()))
     }
 
     pub(crate) fn fragments(&self) -> &Arc<Fragments> {

@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
-use mainstay_request::{Unmetered, allocation};
+use mainstay_request::{Section, Unmetered, allocation};
 
 use super::{Cache, Size};
 use crate::context::ServerLocal;
@@ -49,7 +49,10 @@ impl SlotCache {
 
 /// Like a `OnceLock` whose value a cache may evict.
 #[derive(Debug, Default)]
-pub struct Slot(Mutex<Filling>);
+pub struct Slot {
+    filling: Mutex<Filling>,
+    making: Mutex<()>,
+}
 
 #[derive(Debug, Default)]
 struct Filling {
@@ -74,11 +77,41 @@ impl Drop for Filling {
 
 impl Slot {
     pub fn is_filled(&self) -> bool {
-        lock(&self.0).entry.strong_count() > 0
+        lock(&self.filling).entry.strong_count() > 0
     }
 
     pub fn clear(&self) {
-        let _freed_after_the_lock = std::mem::take(&mut *lock(&self.0));
+        let _freed_after_the_lock = std::mem::take(&mut *lock(&self.filling));
+    }
+
+    pub fn get<T: Send + Sync + 'static>(
+        &self,
+        cache: &'static ServerLocal<SlotCache>,
+    ) -> Option<Arc<T>> {
+        let filling = lock(&self.filling);
+        let (known, key) = (filling.entry.upgrade(), filling.key());
+        drop(filling);
+        // The lookup only records the use, so a core need not wait for it.
+        cache.with(|cache| {
+            let _unmetered = Unmetered::begin();
+            cache.0.try_lock().ok().and_then(|mut cache| cache.get(key, |_| Some(())))
+        });
+        Some(known?.value.clone()?.downcast().expect("a slot has one type"))
+    }
+
+    /// Like [`get_or_make`](Self::get_or_make), but a thread that serves no clients waits for another such
+    /// thread that is making the value.
+    pub fn make_once<T: Send + Sync + 'static>(
+        &self,
+        cache: &'static ServerLocal<SlotCache>,
+        make: impl FnOnce() -> T,
+    ) -> Arc<T> {
+        let may_wait = Section::LIMITED.with_slice() == Section::LIMITED;
+        let _making = may_wait.then(|| lock(&self.making));
+        self.is_filled()
+            .then(|| self.get(cache))
+            .flatten()
+            .unwrap_or_else(|| self.make(cache, make))
     }
 
     /// The value, whose size is measured when it is made. No lock is held meanwhile, so nobody waits
@@ -88,17 +121,14 @@ impl Slot {
         cache: &'static ServerLocal<SlotCache>,
         make: impl FnOnce() -> T,
     ) -> Arc<T> {
-        let filling = lock(&self.0);
-        let (known, key) = (filling.entry.upgrade(), filling.key());
-        drop(filling);
-        // The lookup only records the use, so a core need not wait for it.
-        cache.with(|cache| {
-            let _unmetered = Unmetered::begin();
-            cache.0.try_lock().ok().and_then(|mut cache| cache.get(key, |_| Some(())))
-        });
-        if let Some(known) = known.and_then(|entry| entry.value.clone()) {
-            return known.downcast().expect("a slot has one type");
-        }
+        self.get(cache).unwrap_or_else(|| self.make(cache, make))
+    }
+
+    fn make<T: Send + Sync + 'static>(
+        &self,
+        cache: &'static ServerLocal<SlotCache>,
+        make: impl FnOnce() -> T,
+    ) -> Arc<T> {
         let (value, bytes) = allocation::measure(|| Arc::new(make()));
         allocation::credit(bytes);
         self.fill(&cache.get(), Arc::new(Entry { value: Some(value.clone()), bytes }));
@@ -113,7 +143,7 @@ impl Slot {
         let bytes = entry.bytes.min(cache.allowance().limit_bytes() / 2);
         cache.insert(filling.key(), entry, bytes);
         drop(cache);
-        let _freed_after_the_lock = std::mem::replace(&mut *lock(&self.0), filling);
+        let _freed_after_the_lock = std::mem::replace(&mut *lock(&self.filling), filling);
     }
 }
 

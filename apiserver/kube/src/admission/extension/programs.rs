@@ -1,7 +1,7 @@
 //! The cache of compiled policies and match conditions.
 //!
-//! A program can be a hundred times as large as its text. So the first request that needs it compiles it,
-//! within that request's limits, and the cache may evict it.
+//! A program can be a hundred times as large as its text. So it is compiled when a request first needs it,
+//! and the cache may evict it.
 
 use std::fmt;
 use std::sync::Arc;
@@ -9,6 +9,7 @@ use std::sync::Arc;
 use mainstay_engine::runtime::cache::{Size, Slot, SlotCache};
 use mainstay_engine::runtime::context::ServerLocal;
 
+use crate::interruption::shared_value;
 use crate::limits::PROGRAM_BUDGET_PARTS;
 
 pub(crate) static CACHE: ServerLocal<SlotCache> = ServerLocal::new(|| {
@@ -28,7 +29,7 @@ impl<T: Send + Sync + 'static> OnDemand<T> {
     }
 
     pub(crate) fn get(&self) -> Arc<T> {
-        self.slot.get_or_make(&CACHE, &self.compile)
+        shared_value(&self.slot, &CACHE, &self.compile)
     }
 }
 
