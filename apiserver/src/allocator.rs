@@ -9,6 +9,7 @@
 use std::alloc::{GlobalAlloc, Layout};
 
 use libmimalloc_sys as mi;
+use mainstay_engine::runtime::timing::background::Kind;
 
 /// The alignment that every mimalloc block has.
 const WORD: usize = align_of::<usize>();
@@ -26,6 +27,7 @@ unsafe extern "C" {
 /// Returns free memory to the kernel. mimalloc otherwise does so only while it allocates, so an
 /// idle server would keep the buffers of its recovery, and the data that was deleted.
 pub(crate) fn release_free_memory() {
+    let _running = Kind::MemoryRelease.begin();
     // The call does nothing on a thread that has never allocated.
     drop(std::hint::black_box(Box::new(0_u8)));
     mi_collect(true);

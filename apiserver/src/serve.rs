@@ -145,6 +145,7 @@ fn run(
         Some(_) => log::set_level(flags.log_level),
         None => start_log(flags)?,
     }
+    flags.log.set_warning_thresholds();
     log_notices(flags);
     let kubernetes = kubernetes.map(credentials::complete).transpose()?;
     let kubernetes = kubernetes.as_ref();

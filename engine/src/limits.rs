@@ -4,6 +4,7 @@ pub use mainstay_runtime::limits::{
     BATCHED_BYTES, BLOCKING_THREADS, CORES, SENDS_AT_ONCE, SOCKETS_AT_ONCE,
 };
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 #[doc(hidden)]
@@ -61,6 +62,9 @@ pub(crate) const BACKLOG_COMMITS_MIN: usize = 16;
 /// Bytes of recent committed batches held in memory, so that watchers can catch up without reading
 /// the log.
 pub const WATCH_RING_BYTES: usize = 64 << 20;
+
+/// Bytes of that ring whose memory is counted at one tick after a compaction: under a millisecond of work.
+pub(crate) const RING_COUNTED_BYTES: usize = 2 << 20;
 
 /// Milliseconds after which a batch that is larger than the ring leaves it although no write follows.
 /// Watchers that keep up have read it by then.
@@ -256,10 +260,60 @@ pub(crate) const DURABLE_RECORD_SYNC_MS: u64 = 1_000;
 /// After a power failure they start at about the same time.
 pub(crate) const REJOIN_WAIT_MS: u64 = 10_000;
 
-/// The rate at which segments and snapshots are reread for damage, and the bytes of one read: a
-/// few percent of a slow disk, in pieces that delay a WAL write by about a millisecond.
+/// The rate of all routine background disk work while the WAL is in use. The most is half of a baseline
+/// cloud disk. The least is also the step by which the rate recovers.
+pub(crate) const BACKGROUND_BYTES_PER_SECOND: RangeInclusive<u64> = 8 << 20..=64 << 20;
+
+/// Work that a peer, a repair or a backup needs is this much faster.
+pub(crate) const BACKGROUND_AWAITED_FACTOR: u64 = 6;
+
+/// What background work reads or writes at once. It delays a WAL write by 2 ms on such a disk.
+pub(crate) const BACKGROUND_STEP_BYTES: usize = 256 << 10;
+
+/// The same for urgent work: as much as a full WAL entry.
+pub(crate) const BACKGROUND_URGENT_STEP_BYTES: usize = ENTRY_BYTES;
+
+/// The period over which flushes are averaged, and the delay that never makes them count as slow.
+pub(crate) const BACKGROUND_MEASURING_US: u64 = 100_000;
+pub(crate) const BACKGROUND_TOLERATED_US: u64 = 250;
+
+/// The time without a WAL write after which background work has the disk to itself.
+pub(crate) const BACKGROUND_IDLE_US: u64 = 500_000;
+
+/// Members do routine work in alternating slots. With three, a quorum of any odd cluster is free. A slot is
+/// far longer than synchronized clocks differ.
+pub(crate) const BACKGROUND_SLOTS: u64 = 3;
+pub(crate) const BACKGROUND_SLOT_US: u64 = 500_000;
+
+/// How far a job may fall behind the WAL's growth before it stops waiting: half a segment.
+pub(crate) const BACKGROUND_LAG_BYTES: u64 = LOG_SEGMENT_BYTES / 2;
+
+/// How often a waiting job checks whether it has become urgent.
+pub(crate) const BACKGROUND_RECHECK_US: u64 = 50_000;
+
+/// Freeing this much of a file takes a disk about as long as writing [`BACKGROUND_STEP_BYTES`].
+pub(crate) const DELETION_STEP_BYTES: u64 = 1 << 20;
+
+/// Deleted files that may wait to be freed, each with a descriptor: 16 GiB of segments.
+pub(crate) const DELETED_FILES: usize = 256;
+
+/// How long a deleted file waits for its readers. After that, the last of them frees it at once.
+pub(crate) const DELETION_WAIT_MS: u64 = 2 * SNAPSHOT_SENDING_MS;
+
+/// How long a stop waits for deletions: enough for about a GiB.
+pub(crate) const DELETION_STOP_MS: u64 = 1_000;
+
+/// The time without a read for a peer after which it counts as having caught up.
+pub(crate) const CATCH_UP_IDLE: Duration = Duration::from_secs(1);
+
+/// How long a leader may hold a commit notice, which is how much older a serializable read can be.
+pub(crate) const NOTICE_DELAY_MS: u64 = 10;
+
+/// How long a follower's permission for that lasts, in case its revocation is lost.
+pub(crate) const NOTICE_PERMISSION_MS: u64 = 2_000;
+
+/// The highest rate at which segments and snapshots are reread for damage: a few percent of a slow disk.
 pub(crate) const SCRUB_BYTES_PER_SECOND: u64 = 8 << 20;
-pub(crate) const SCRUB_PIECE_BYTES: usize = 256 << 10;
 
 /// The wait before the first pass, which leaves the disk to the clients that reconnect.
 pub(crate) const SCRUB_FIRST_PAUSE: Duration = Duration::from_secs(5);
@@ -372,10 +426,6 @@ pub(crate) const SNAPSHOT_PAYLOAD_FACTOR: u64 = 4;
 /// But at most this many times [`SNAPSHOT_LOG_BYTES`], or half of the live data if that is more, because
 /// a restart replays it.
 pub(crate) const SNAPSHOT_REPLAY_FACTOR: u64 = 16;
-
-/// [`SNAPSHOT_BYTES_PER_SECOND`] is all that a baseline cloud disk has, so a snapshot that nobody waits
-/// for is this much slower.
-pub(crate) const SNAPSHOT_ROUTINE_SLOWDOWN: u64 = 4;
 
 /// Milliseconds without a write after which a store counts as idle.
 pub const SNAPSHOT_IDLE_MS: u64 = 10_000;

@@ -567,6 +567,10 @@ impl Shared {
         interest.has_requests.load(Ordering::SeqCst) || !interest.watched.is_empty()
     }
 
+    pub(crate) fn has_watchers(&self) -> bool {
+        self.interests.iter().any(|interest| !interest.watched.is_empty())
+    }
+
     /// Publishes what the watchers of `core` match. The core must then read its queued commits.
     pub(crate) fn set_watched(&self, core: usize, prefixes: &PrefixFilter) {
         self.interests[core].watched.store(prefixes);

@@ -171,6 +171,12 @@ impl Node {
         }
     }
 
+    /// Has a leader send its heartbeats with the next `Ready`, because a peer has become reachable.
+    #[doc(hidden)]
+    pub fn heartbeat_now(&mut self) {
+        self.leading.heartbeat_due = self.role == Role::Leader;
+    }
+
     fn send_heartbeats(&mut self) {
         let (round, tick) = (self.reads.next_round(), self.now);
         let commit = self.hard_state.commit;

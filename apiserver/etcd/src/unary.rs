@@ -10,6 +10,7 @@ use futures_util::future::LocalBoxFuture;
 use http::Response;
 use mainstay_engine::runtime::thread::offload;
 use mainstay_net::grpc::{Code, Status};
+use mainstay_net::request::latency::{self, Api};
 use mainstay_net::usage::key_prefix;
 use mainstay_net::{BoxedBody, RequestBody, grpc, in_a_box};
 use prost::encoding::{DecodeContext, WireType, skip_field};
@@ -118,6 +119,9 @@ impl Unary {
         F: Future<Output = Result<A, Status>>,
     {
         let Unary { server, caller, timeout, body, call } = self;
+        if !Q::WAITS {
+            latency::begin(Api::Etcd, None, call.begun_us);
+        }
         let received = &call;
         let request_bytes = server.options.request_bytes;
         let response = async move |bytes: Bytes| {
@@ -138,6 +142,7 @@ impl Unary {
             let request = decode().await?;
             let service = || received.method().service().as_bytes();
             server.auth.charge(&caller, request.first_key().map_or_else(service, key_prefix));
+            request.first_key().into_iter().for_each(latency::set_key);
             received.received(size);
             server.check_leadership(&caller, request.is_served_by_learners())?;
             validate::size(size, limit).map_err(Status::from)?;

@@ -663,3 +663,6 @@ pub(crate) const AUDIT_LINE_BYTES: usize = 16 << 10;
 
 /// The buffer in which a webhook's review is written. It holds a typical new pod without growing.
 pub(crate) const REVIEW_BUFFER_BYTES: usize = 8 << 10;
+
+/// As in kube-apiserver, the audit event of a slower request says where its time went.
+pub(crate) const ANNOTATED_LATENCY_US: u64 = 500_000;

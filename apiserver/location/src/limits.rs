@@ -37,3 +37,6 @@ pub(crate) const CREDENTIALS_BYTES: u64 = 1 << 20;
 
 /// How much of a server's error message goes into a log line.
 pub(crate) const REASON_CHARACTERS: usize = 400;
+
+/// A file is synced after this much, so that its last sync does not hold up a WAL on the same disk.
+pub(crate) const UNSYNCED_BYTES: usize = 1 << 20;

@@ -8,6 +8,7 @@ use aws_lc_rs::digest::{Context, SHA256};
 
 use crate::bucket::Parts;
 use crate::codec::Stage;
+use crate::limits::UNSYNCED_BYTES;
 use crate::{Medium, Object};
 
 /// A file that is being written. Dropping it removes what was written.
@@ -20,6 +21,7 @@ pub struct Upload {
 pub(crate) struct Stored {
     sink: Sink,
     digest: Context,
+    unsynced_bytes: usize,
 }
 
 enum Sink {
@@ -54,14 +56,17 @@ impl Upload {
             Medium::Bucket(bucket) => Sink::Bucket(bucket.upload(target.key())),
             Medium::Pipe => Sink::Pipe,
         };
-        let stages =
-            target.codec.encode(Box::new(Stored { sink, digest: Context::new(&SHA256) }))?;
+        let stages = target.codec.encode(Box::new(Stored {
+            sink,
+            digest: Context::new(&SHA256),
+            unsynced_bytes: 0,
+        }))?;
         Ok(Upload { target: target.clone(), stages })
     }
 
     /// Makes the file durable under its name, if it reads back as it was written.
     pub fn finish(self) -> io::Result<()> {
-        let (Stored { sink, digest }, target) = (self.stages.finish()?, self.target);
+        let (Stored { sink, digest, .. }, target) = (self.stages.finish()?, self.target);
         let differs = || io::Error::other("the file differs when it is read back");
         match sink {
             Sink::Disk(file, draft) => {
@@ -109,6 +114,11 @@ impl Write for Stored {
             Sink::Pipe => io::stdout().write(bytes),
         }?;
         self.digest.update(&bytes[..length]);
+        self.unsynced_bytes += length;
+        if let (Sink::Disk(file, _), UNSYNCED_BYTES..) = (&self.sink, self.unsynced_bytes) {
+            self.unsynced_bytes = 0;
+            file.sync_data()?;
+        }
         Ok(length)
     }
 

@@ -116,21 +116,38 @@ impl BoxedBody {
         BoxedBody { inner, ..self }
     }
 
+    /// Like [`with_guard`](Self::with_guard), but a buffered body holds `guard` until its bytes are dropped.
+    pub(crate) fn hold_until_sent(&mut self, guard: impl Send + 'static) {
+        struct Guarded<K>(Bytes, K);
+        impl<K> AsRef<[u8]> for Guarded<K> {
+            fn as_ref(&self) -> &[u8] {
+                &self.0
+            }
+        }
+        match &mut self.inner {
+            Inner::Whole { data, .. } => {
+                *data = data.take().map(|data| Bytes::from_owner(Guarded(data, guard)))
+            }
+            _ => *self = std::mem::replace(self, BoxedBody::empty()).with_guard(guard),
+        }
+    }
+
     /// Charges this response, and the work of producing a streamed one, to whoever is charged now.
     #[doc(hidden)]
     pub fn meter(&mut self) {
-        self.meter_for(Some(RequestScope::current()));
+        self.meter_for(&RequestScope::current());
     }
 
     #[inline]
-    pub(crate) fn meter_for(&mut self, request: Option<RequestScope>) {
+    pub(crate) fn meter_for(&mut self, request: &RequestScope) {
         usage::add(Cost::SentBytes, self.buffered_bytes());
         if matches!(self.inner, Inner::Streamed(_))
             && let Inner::Streamed(body) =
                 std::mem::replace(&mut self.inner, BoxedBody::empty().inner)
         {
-            request.iter().for_each(|request| request.begin_stream());
-            self.inner = Inner::Metered(body, Box::new((Payer::current(), Awaited(request))));
+            request.begin_stream();
+            self.inner =
+                Inner::Metered(body, Box::new((Payer::current(), Awaited(request.clone()))));
         }
     }
 
@@ -203,7 +220,6 @@ impl Body for BoxedBody {
             Inner::Metered(body, owner) => {
                 let (payer, Awaited(request)) = &mut **owner;
                 payer.resume();
-                let request = request.as_ref().expect("a response has a request");
                 let polled = request.enter(|| body.as_mut().poll_frame(context));
                 let bytes = match &polled {
                     Poll::Ready(Some(Ok(frame))) => frame.data_ref().map_or(0, Bytes::len),

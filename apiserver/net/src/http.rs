@@ -33,7 +33,8 @@ use super::head_limit::HeadLimit;
 use super::http2::PREFACE;
 use super::http2::driver::{self, DriveError, World};
 use super::raw::{RawStream, Takeover};
-use super::request::{self, Awaited, RequestScope};
+use super::request;
+use super::request::latency::Report;
 use super::request_line::RequestLines;
 use super::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
 use super::{Bounds, client_memory, http1, limits};
@@ -164,12 +165,12 @@ impl Server {
                 .await
                 .ok_or(ConnectionError::Silent)??,
         };
-        let handler = move |request: Request<RequestBody>, info| {
-            let (method, path) =
-                (request.method().clone(), request.uri().path_and_query().cloned());
-            let scope = RequestScope::begin();
-            let response = scope.enter(|| handler(request, info));
-            Attributed { response, method, path, request: Awaited(Some(scope)) }
+        let handler = move |request: Request<RequestBody>, info: Rc<ConnectionInfo>| {
+            let report = Report::begin(&request, info.peer_address);
+            Attributed {
+                response: report.request.enter(|| handler(request, info)),
+                report: Some(report),
+            }
         };
         match protocol {
             Protocol::Http1 => Box::pin(self.serve_http1(stream, prefix, info, handler)).await,
@@ -290,9 +291,7 @@ pin_project_lite::pin_project! {
     struct Attributed<F> {
         #[pin]
         response: F,
-        method: http::Method,
-        path: Option<http::uri::PathAndQuery>,
-        request: Awaited,
+        report: Option<Report>,
     }
 }
 
@@ -301,11 +300,9 @@ impl<F: Future<Output = Response<BoxedBody>>> Future for Attributed<F> {
 
     fn poll(self: Pin<&mut Self>, context: &mut std::task::Context<'_>) -> Poll<Self::Output> {
         let this = self.project();
-        let describe = || Activity {
-            route: format!("{} {}", this.method, this.path.as_ref().map_or("", |one| one.path())),
-            user: client_memory::current_user(),
-        };
-        let request = this.request.0.as_ref().expect("a future is not polled after its end");
+        let report = this.report.as_ref().expect("a future is not polled after its end");
+        let describe = || Activity { route: report.route(), user: client_memory::current_user() };
+        let request = &report.request;
         request.cpu.get().into_iter().for_each(meter::charge_to);
         // The response is not returned through the two wrappers, each of which would copy it.
         let mut polled = Poll::Pending;
@@ -313,8 +310,10 @@ impl<F: Future<Output = Response<BoxedBody>>> Future for Attributed<F> {
         if watchdog::attribute(|| catch_unwind(poll), describe).is_err() {
             polled = Poll::Ready(panic_response());
         }
-        if let Poll::Ready(response) = &mut polled {
-            response.body_mut().meter_for(this.request.0.take());
+        if let Poll::Ready(response) = &mut polled
+            && let Some(report) = this.report.take()
+        {
+            report.end_with(response.body_mut());
             if client_memory::is_dismissed() {
                 response.extensions_mut().insert(GoAway);
             }
@@ -366,12 +365,7 @@ mod tests {
     use super::*;
 
     fn attributed<F: Future<Output = Response<BoxedBody>>>(response: F) -> Attributed<F> {
-        Attributed {
-            response,
-            method: http::Method::GET,
-            path: None,
-            request: Awaited(Some(RequestScope::begin())),
-        }
+        Attributed { response, report: Some(Report::begin(&Request::new(()), None)) }
     }
 
     #[test]

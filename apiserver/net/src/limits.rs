@@ -481,3 +481,14 @@ pub(crate) const PROFILE_NAME_BYTES: usize = 2048;
 /// Connections that a listener accepts before other tasks run. Each may bring a TLS handshake's first step.
 /// With fewer, a busy executor would not empty a full backlog within client-go's 10 s for a handshake.
 pub(crate) const ACCEPTS_AT_ONCE: usize = 32;
+
+/// A request is logged if it takes this long in all, or in the store: the defaults of etcd's two warning flags.
+pub(crate) const SLOW_REQUEST: Duration = Duration::from_millis(300);
+pub(crate) const SLOW_STORAGE: Duration = Duration::from_millis(100);
+
+/// What a request keeps for that line of its key, and of its calls of webhooks.
+pub(crate) const LOGGED_KEY_BYTES: usize = 256;
+pub(crate) const LOGGED_WEBHOOKS: usize = 32;
+
+/// A larger buffered response is timed until it is sent. A smaller one fits HTTP/2's initial window.
+pub(crate) const UNTIMED_SEND_BYTES: usize = 64 << 10;

@@ -132,8 +132,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("logger", Value, "there is one logger; see --log-format"),
     ("enable-log-rotation", Switch, NO_ROTATION),
     ("log-rotation-config-json", Value, NO_ROTATION),
-    ("warning-apply-duration", Value, "slow requests are counted, not logged"),
-    ("warning-unary-request-duration", Value, "slow requests are counted, not logged"),
 ];
 
 /// Flags that older etcd versions prefix with `--experimental-`.
@@ -143,8 +141,6 @@ const WAS_EXPERIMENTAL: &[&str] = &[
     "compaction-batch-limit",
     "compaction-sleep-interval",
     "peer-skip-client-san-verification",
-    "warning-apply-duration",
-    "warning-unary-request-duration",
     "bootstrap-defrag-threshold-megabytes",
     "snapshot-catchup-entries",
     "memory-mlock",

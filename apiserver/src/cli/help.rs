@@ -89,6 +89,7 @@ const TOPICS: [(&str, &[&str]); 14] = [
             "distributed-",
             "enable-distributed",
             "log-",
+            "warning-",
             "logging-",
             "tracing-",
             "v",

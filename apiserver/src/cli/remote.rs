@@ -52,6 +52,8 @@ impl ServersOverride {
 /// Flags in `StoreConfig` that also apply without a store.
 pub(super) const SHARED_FLAGS: &[&str] = &[
     "config-file",
+    "warning-apply-duration",
+    "warning-unary-request-duration",
     "feature-gates",
     "data-dir",
     "cores",

@@ -66,6 +66,7 @@ pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
         serve.serving.secure_port = free.port();
     }
     super::start_log(&serve.store)?;
+    serve.store.log.set_warning_thresholds();
     log_notices(&serve.store);
     open_files::raise_limit();
     super::memory::set_budget(&serve.store);

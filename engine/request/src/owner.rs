@@ -25,6 +25,11 @@ pub trait Owner: Any + Send + Sync {
         0
     }
 
+    /// The runtime's record of the request's stages, if it is timed.
+    fn timings(&self) -> Option<&dyn Any> {
+        None
+    }
+
     /// The feature gates, unless they are the default ones.
     fn features(&self) -> Option<&dyn Any> {
         None

@@ -54,6 +54,8 @@ pub mod thread;
 pub mod timer;
 mod timer_queue;
 #[doc(hidden)]
+pub mod timing;
+#[doc(hidden)]
 pub mod watchdog;
 
 #[doc(hidden)]

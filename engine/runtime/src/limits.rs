@@ -95,7 +95,7 @@ pub(crate) const FREED_IN_PLACE_BYTES: usize = 2 << 20;
 /// How often the owner of a cache looks whether it has to shrink.
 pub(crate) const LEVEL_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// CPU milliseconds for which a task may hold an executor before it is reported: half of Raft's
+/// Milliseconds for which a task or a wait may hold an executor before it is reported: half of Raft's
 /// default heartbeat interval.
 pub(crate) const STALL_MS: u64 = 50;
 
@@ -106,8 +106,8 @@ pub(crate) const STALL_BASELINE_MS: u64 = 10;
 /// shorter time without a CPU may be charged.
 pub(crate) const METER_READING_TICKS: u64 = 1 << 21;
 
-/// The `ServerLocal`s that this project's crates may declare. They have about thirty.
-pub(crate) const CONTEXT_PARTS: usize = 64;
+/// The `ServerLocal`s that this project's crates may declare. They have about sixty.
+pub(crate) const CONTEXT_PARTS: usize = 96;
 
 /// What a cached entry takes beside its value: its key and links, its slots in the table and among the
 /// evicted keys, and an allocation header.

@@ -1,7 +1,8 @@
-//! Counts and logs the tasks that hold an executor for longer than `STALL_MS`.
+//! Counts and logs the times that an executor serves nobody for longer than `STALL_MS`.
 //!
-//! A stall is measured in CPU time, so that a busy machine causes none. That clock takes a system
-//! call, so polls are timed with the coarse clock, and it is read only now and then.
+//! A *stall* is a task's CPU time, so a busy machine causes none. A *wait* is time without running: for a
+//! CPU, a lock or a page of memory. The CPU clock takes a system call, so polls are timed with the coarse
+//! clock, and it is read only now and then.
 
 use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,13 +11,17 @@ use rustix::time::{ClockId, clock_gettime};
 
 use crate::context::ServerLocal;
 use crate::limits::{STALL_BASELINE_MS, STALL_MS};
+use crate::timer::monotonic_us;
+use crate::timing::background;
 
 static STALLS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
+static WAITS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 static LONGEST_MS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 
 thread_local! {
     /// The watchdog is started and no task is being polled.
     static IS_ARMED: Cell<bool> = const { Cell::new(false) };
+    static IS_STOPPED: Cell<bool> = const { Cell::new(false) };
     /// A recent reading of the coarse clock and of this thread's CPU time.
     static BASELINE_MS: Cell<(u64, u64)> = const { Cell::new((0, 0)) };
     /// The longest attributed part of the poll in progress.
@@ -41,9 +46,27 @@ pub fn start() {
     IS_ARMED.set(true);
 }
 
+/// Ends the reports of the calling core, which is about to block for the rest of its shutdown.
+pub fn stop() {
+    IS_STOPPED.set(true);
+}
+
 /// The number of stalls so far, and the CPU milliseconds of the longest.
 pub fn stalls() -> (u64, u64) {
     (STALLS.get().load(Ordering::Relaxed), LONGEST_MS.get().load(Ordering::Relaxed))
+}
+
+/// The number of waits so far.
+pub fn waits() -> u64 {
+    WAITS.get().load(Ordering::Relaxed)
+}
+
+/// Takes the time by which a sleeping executor has woken after its timer.
+#[inline]
+pub(crate) fn check_wake_up(late_us: u64) {
+    if late_us > 1000 * STALL_MS && IS_ARMED.get() {
+        report_wait(late_us / 1000, None);
+    }
 }
 
 /// Polls a task. One that is spawned and polled meanwhile counts as part of it.
@@ -54,8 +77,10 @@ pub(crate) fn watch<T>(poll: impl FnOnce() -> T) -> T {
     }
     let begun_ms = begin();
     let result = poll();
-    if let Some((cpu_ms, activity)) = end(begun_ms) {
-        report(cpu_ms, &activity);
+    if let Some(poll) = end(begun_ms)
+        && !IS_STOPPED.get()
+    {
+        report(&poll);
     }
     IS_ARMED.set(true);
     result
@@ -69,8 +94,14 @@ fn begin() -> u64 {
     now_ms
 }
 
-/// The CPU time and the activity of a poll, if it was a stall.
-fn end(begun_ms: u64) -> Option<(u64, Activity)> {
+/// A long poll, with the least that its two kinds of time can have been.
+struct LongPoll {
+    cpu_ms: u64,
+    waited_ms: u64,
+    activity: Activity,
+}
+
+fn end(begun_ms: u64) -> Option<LongPoll> {
     let took_ms = read_ms(ClockId::MonotonicCoarse) - begun_ms;
     if took_ms < STALL_MS / 2 {
         return None;
@@ -79,15 +110,30 @@ fn end(begun_ms: u64) -> Option<(u64, Activity)> {
     let (baseline_ms, baseline_cpu_ms) = BASELINE_MS.get();
     // Other tasks may have used all the time between the baseline and the poll.
     let cpu_ms = read_ms(ClockId::ThreadCPUTime) - baseline_cpu_ms;
-    let cpu_ms = cpu_ms.saturating_sub(begun_ms - baseline_ms);
-    (cpu_ms > STALL_MS).then_some((cpu_ms, activity))
+    let waited_ms = took_ms.saturating_sub(cpu_ms);
+    Some(LongPoll { cpu_ms: cpu_ms.saturating_sub(begun_ms - baseline_ms), waited_ms, activity })
 }
 
 #[cold]
-fn report(cpu_ms: u64, Activity { route, user }: &Activity) {
-    STALLS.get().fetch_add(1, Ordering::Relaxed);
-    LONGEST_MS.get().fetch_max(cpu_ms, Ordering::Relaxed);
-    tracing::warn!(cpu_ms, route, user, "a task held an executor for more than {STALL_MS} ms");
+fn report(&LongPoll { cpu_ms, waited_ms, ref activity }: &LongPoll) {
+    if cpu_ms > STALL_MS {
+        STALLS.get().fetch_add(1, Ordering::Relaxed);
+        LONGEST_MS.get().fetch_max(cpu_ms, Ordering::Relaxed);
+        let Activity { route, user } = activity;
+        tracing::warn!(cpu_ms, route, user, "a task held an executor for more than {STALL_MS} ms");
+    }
+    if waited_ms > STALL_MS {
+        report_wait(waited_ms, Some(&activity.route));
+    }
+}
+
+/// `route` is `None` if no task was running.
+#[cold]
+fn report_wait(waited_ms: u64, route: Option<&str>) {
+    WAITS.get().fetch_add(1, Ordering::Relaxed);
+    let background = background::since(monotonic_us().saturating_sub(1000 * waited_ms));
+    let cause = if route.is_some() { "a CPU, a lock or memory" } else { "a CPU" };
+    tracing::warn!(waited_ms, route, background, "an executor waited for {cause}");
 }
 
 /// Runs part of a task's poll. If that stalls, `describe` says what it was. Where parts are nested,
@@ -121,17 +167,18 @@ mod tests {
     fn a_stall_names_the_innermost_activity() {
         let begun_ms = begin();
         attribute(|| attribute(|| spin(2 * STALL_MS), || at("request")), || at("connection"));
-        let (cpu_ms, activity) = end(begun_ms).expect("a stall");
+        let LongPoll { cpu_ms, activity, .. } = end(begun_ms).expect("a stall");
         assert!(cpu_ms > STALL_MS);
         assert_eq!(activity, at("request"));
     }
 
     #[test]
-    fn time_without_a_cpu_is_no_stall() {
+    fn time_without_a_cpu_is_a_wait_and_no_stall() {
         let begun_ms = begin();
         let pause = std::time::Duration::from_millis(2 * STALL_MS);
         attribute(|| std::thread::sleep(pause), || at("request"));
-        assert_eq!(end(begun_ms), None);
+        let poll = end(begun_ms).expect("a wait");
+        assert!(poll.cpu_ms < STALL_MS && poll.waited_ms > STALL_MS);
         assert!(SUSPECT.take().is_none());
     }
 }

@@ -5,6 +5,7 @@
 //! [`runtime::peers`](crate::runtime::peers), and docs/internals/peer-protocol.md gives an
 //! overview.
 
+pub(crate) mod commit_notices;
 mod compression;
 pub mod frame;
 mod join;

@@ -194,7 +194,10 @@ struct PeerHandler {
 
 impl Handler for PeerHandler {
     fn messages(&self, from: u64, mut messages: Vec<PeerMessage>) {
-        messages.retain(|message| !self.core.take_hash_message(from, message));
+        messages.retain(|message| {
+            !self.core.take_hash_message(from, message)
+                && !self.core.take_notice_permission(from, message)
+        });
         let now_ms = timer::monotonic_ms();
         self.core.drive(|replica, out| {
             for message in messages {
@@ -206,6 +209,10 @@ impl Handler for PeerHandler {
     fn join(&self, peer_urls: &[String]) -> Option<JoinResponse> {
         let members = self.core.with_controller(|member| member.members_for_joiner(peer_urls));
         JoinResponse::of_member((self.cluster_id, self.own_id), members, peer_urls)
+    }
+
+    fn connected(&self) {
+        self.core.drive(|replica, out| replica.peer_connected(timer::monotonic_ms(), out));
     }
 
     fn lost(&self, peer: u64) {

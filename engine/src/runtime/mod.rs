@@ -46,7 +46,7 @@ pub use mainstay_runtime::{
 #[doc(hidden)]
 pub use mainstay_runtime::{
     backoff, cache, context, counters, kernel, memory, meter, pacer, poller::give_way, polling,
-    thread, watchdog,
+    thread, timing, watchdog,
 };
 
 #[doc(hidden)]

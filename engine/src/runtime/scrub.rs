@@ -5,20 +5,21 @@
 //! that neither the next start nor a peer needs the damaged file.
 
 use std::rc::Rc;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use mainstay_runtime::context::ServerLocal;
+use mainstay_runtime::timing::background::Kind;
 
 use super::core::CoreState;
-use super::disk::{SealedSegment, SnapshotFile, SnapshotFolder, Verification};
+use super::disk::{DiskJob, SealedSegment, SnapshotFile, SnapshotFolder, Urgency, Verification};
 use super::timer::{monotonic_ms, sleep, until_tick};
 use super::transfers::SnapshotSet;
 use super::{blocking, spawn_local};
 use crate::limits::{
-    REPAIR_WAIT_MS, SCRUB_BYTES_PER_SECOND, SCRUB_FIRST_PAUSE, SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MAX,
-    SCRUB_PAUSE_MIN, SCRUB_PIECE_BYTES, SUSPECT_INTERVAL,
+    BACKGROUND_STEP_BYTES, REPAIR_WAIT_MS, SCRUB_BYTES_PER_SECOND, SCRUB_FIRST_PAUSE,
+    SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MAX, SCRUB_PAUSE_MIN, SUSPECT_INTERVAL,
 };
 use crate::log::verify::Finding;
 use crate::snapshot::{SnapshotBytes, SnapshotError};
@@ -55,6 +56,7 @@ pub(super) struct Scrubber {
     core: Rc<CoreState>,
     snapshots: Rc<SnapshotSet>,
     folder: SnapshotFolder,
+    urgency: Urgency,
     /// The damaged files of this pass.
     damaged_files: u64,
 }
@@ -66,8 +68,9 @@ impl Scrubber {
         snapshots: Rc<SnapshotSet>,
         folder: SnapshotFolder,
     ) {
-        let mut scrubber = Scrubber { core, snapshots, folder, damaged_files: 0 };
-        spawn_local(scrubber.clone().follow_readers());
+        let mut scrubber =
+            Scrubber { core, snapshots, folder, urgency: Urgency::Routine, damaged_files: 0 };
+        spawn_local(Scrubber { urgency: Urgency::Awaited, ..scrubber.clone() }.follow_readers());
         sleep(SCRUB_FIRST_PAUSE).await;
         loop {
             let started_ms = monotonic_ms();
@@ -153,8 +156,9 @@ impl Scrubber {
 
     /// Verifies the files that exist now. `None` if the store is stopping.
     async fn pass(&mut self) -> Option<()> {
-        let snapshots = self.snapshots.retained.borrow().clone();
-        for file in snapshots.into_iter().rev() {
+        // A pass can be long, and must not keep deleted snapshots on the disk.
+        let snapshots = Vec::from_iter(self.snapshots.retained.borrow().iter().map(Arc::downgrade));
+        for file in snapshots.iter().rev().filter_map(Weak::upgrade) {
             self.scrub_snapshot(file).await?;
         }
         // The WAL may grow faster than it is verified.
@@ -168,11 +172,14 @@ impl Scrubber {
         Some(())
     }
 
-    /// Counts verified bytes and pauses for as long as they may take. `None` if the store is
-    /// stopping.
-    async fn pace(&self, bytes: u64) -> Option<()> {
+    fn job(&self) -> DiskJob {
+        self.core.history.scheduler.job(Kind::Scrub).at_most(SCRUB_BYTES_PER_SECOND)
+    }
+
+    /// Counts verified bytes, and waits until more may be read. `None` if the store is stopping.
+    async fn step(&self, job: &mut DiskJob, bytes: u64) -> Option<()> {
         BYTES.get().fetch_add(bytes, Relaxed);
-        sleep(Duration::from_micros(bytes * 1_000_000 / SCRUB_BYTES_PER_SECOND)).await;
+        job.step(bytes, || self.urgency).await;
         (!self.core.snapshots_have_to_stop()).then_some(())
     }
 
@@ -200,37 +207,42 @@ impl Scrubber {
     }
 
     async fn verify_snapshot(&self, file: Arc<SnapshotFile>) -> Option<Result<(), SnapshotError>> {
-        let folder = self.folder.clone();
-        let mut verification = match blocking(move || Verification::reopen(&folder, &file)).await {
-            Ok(verification) => verification,
-            Err(error) => return Some(Err(error)),
-        };
+        let mut job = self.job();
+        let (folder, reopened) = (self.folder.clone(), Arc::clone(&file));
+        let mut verification =
+            match blocking(move || Verification::reopen(&folder, &reopened)).await {
+                Ok(verification) => verification,
+                Err(error) => return Some(Err(error)),
+            };
         loop {
             let result;
             (verification, result) = blocking(move || {
-                let result = verification.next();
+                let result = verification.next(BACKGROUND_STEP_BYTES);
                 (verification, result)
             })
             .await;
             match result {
-                Ok(Some(bytes)) => self.pace(bytes).await?,
-                Ok(None) => return Some(Ok(())),
+                Ok(Some(bytes)) if self.snapshots.retains(&file) => {
+                    self.step(&mut job, bytes).await?
+                }
+                Ok(_) => return Some(Ok(())),
                 Err(error) => return Some(Err(error)),
             }
         }
     }
 
     async fn scrub_segment(&mut self, mut segment: SealedSegment) -> Option<()> {
+        let mut job = self.job();
         let mut findings = Vec::new();
         loop {
             let verified;
             (segment, findings, verified) = blocking(move || {
-                let verified = segment.verify_more(SCRUB_PIECE_BYTES, &mut findings);
+                let verified = segment.verify_more(BACKGROUND_STEP_BYTES, &mut findings);
                 (segment, findings, verified)
             })
             .await;
             let Some(bytes) = verified else { break };
-            self.pace(bytes).await?;
+            self.step(&mut job, bytes).await?;
         }
         let is_repairable = findings.iter().all(|finding| finding.entry.is_some())
             && findings.iter().filter(|finding| !self.request_copy(finding)).count() == 0;

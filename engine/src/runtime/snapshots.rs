@@ -10,11 +10,12 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use mainstay_raft::{self as raft, Install, Membership};
+use mainstay_runtime::timing::background::Kind;
 
 use super::core::CoreState;
 use super::disk::{
-    Base, DirectoryFormat, Draft, Incoming, Partial, SnapshotFile, SnapshotFolder, SnapshotThread,
-    Verification,
+    Base, DirectoryFormat, DiskJob, Draft, Incoming, Partial, SnapshotFile, SnapshotFolder,
+    SnapshotThread, Urgency, Verification,
 };
 use super::local::exit_after;
 use super::restore::load_incoming;
@@ -22,7 +23,7 @@ use super::scrub::Scrubber;
 use super::simulated;
 use super::start::SnapshotSetup;
 use super::thread::on_a_thread;
-use super::timer::{monotonic_ms, monotonic_us, sleep, timeout, until_tick};
+use super::timer::{monotonic_ms, sleep, timeout, until_tick};
 use super::transfers::{SnapshotSet, damaged_up_to, serve};
 use super::wal::WalHandle;
 use super::{archive_source, blocking, huge_pages, spawn_local};
@@ -39,8 +40,8 @@ use crate::space::NextSnapshot;
 /// Interval for checking whether a snapshot is due.
 const TICK: Duration = Duration::from_millis(200);
 
-/// Shorter pauses are deferred.
-const PAUSE_MIN: Duration = Duration::from_millis(2);
+/// Interval for checking a condition that is about to hold.
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The snapshot thread's state.
 type Work = Option<Draft>;
@@ -52,7 +53,7 @@ pub(super) struct SnapshotManager {
     thread: SnapshotThread<Work>,
     pace: Pace,
     /// Shared with the snapshot senders.
-    shelf: Rc<SnapshotSet>,
+    snapshots: Rc<SnapshotSet>,
     /// Damaged snapshots, kept for inspection until a new one completes.
     damaged: Vec<u64>,
     obsolete: Vec<u64>,
@@ -94,7 +95,7 @@ impl SnapshotManager {
             format: setup.format,
             thread: SnapshotThread::new(None),
             pace: setup.pace,
-            shelf: Rc::new(SnapshotSet::of(setup.retained)),
+            snapshots: Rc::new(SnapshotSet::of(setup.retained)),
             damaged: setup.damaged,
             obsolete: Vec::new(),
             bytes_before: (0, 0),
@@ -105,16 +106,16 @@ impl SnapshotManager {
             has_huge_pages: false,
         };
         manager.update_base();
-        let (core, shelf) = (Rc::clone(&manager.core), Rc::clone(&manager.shelf));
-        spawn_local(Scrubber::run(Rc::clone(&core), Rc::clone(&shelf), manager.folder.clone()));
-        spawn_local(serve(core, shelf, manager.folder.clone()));
+        let (core, snapshots) = (Rc::clone(&manager.core), Rc::clone(&manager.snapshots));
+        spawn_local(Scrubber::run(Rc::clone(&core), Rc::clone(&snapshots), manager.folder.clone()));
+        spawn_local(serve(core, snapshots, manager.folder.clone()));
         spawn_local(manager.core.history.clone().free_unused_cache());
         spawn_local(manager.run());
     }
 
     async fn run(mut self) {
         while !self.core.snapshots_have_to_stop() {
-            let install = self.shelf.install.take();
+            let install = self.snapshots.install.take();
             if let Some(install) = install {
                 self.install(&install).await;
             }
@@ -125,12 +126,12 @@ impl SnapshotManager {
                 match self.take().await {
                     Ok(()) => continue,
                     Err(Interruption::Stopped) => break,
-                    Err(Interruption::Superseded) if self.shelf.install.borrow().is_some() => {
+                    Err(Interruption::Superseded) if self.snapshots.install.borrow().is_some() => {
                         continue;
                     }
                     Err(Interruption::Superseded) => {}
                     Err(Interruption::Failed(reason)) => {
-                        self.shelf.note_failure();
+                        self.snapshots.note_failure();
                         self.not_before = (
                             monotonic_ms() + limits::SNAPSHOT_RETRY_MS,
                             self.core.shared().compacted_revision(),
@@ -163,7 +164,7 @@ impl SnapshotManager {
         if bytes != self.grown.1 {
             self.grown = (now_ms, bytes);
         }
-        let (shared, retained) = (self.core.shared(), self.shelf.retained.borrow());
+        let (shared, retained) = (self.core.shared(), self.snapshots.retained.borrow());
         let (live_bytes, compacted) = (shared.live_bytes(), shared.compacted_revision());
         // Deleted data takes its space in the newest snapshot, however little the deletion has logged.
         let deleted_bytes = retained
@@ -177,7 +178,7 @@ impl SnapshotManager {
             newest_end: retained.last().map(|newest| newest.as_retained().end),
         };
         let Some((space, _)) = self.wal().space() else { return false };
-        let newest = self.shelf.newest_intact();
+        let newest = self.snapshots.newest_intact();
         let is_needed = self.is_needed();
         let payload_bytes = self.wal().payload_bytes() - self.bytes_before.1 + deleted_bytes;
         // A simulation often disregards the payload, so that its short histories have many snapshots.
@@ -191,7 +192,7 @@ impl SnapshotManager {
             is_awaited,
         );
         if is_needed && !fits {
-            self.shelf.note_failure();
+            self.snapshots.note_failure();
         }
         // A compaction may have made room, and a peer should not wait for long.
         let (retry_ms, failed_at) = self.not_before;
@@ -206,7 +207,7 @@ impl SnapshotManager {
 
     /// Whether a peer or a repair waits for a snapshot.
     fn is_needed(&self) -> bool {
-        self.shelf.needed.get() || self.shelf.newest_intact() < damaged_up_to(&self.core)
+        self.snapshots.needed.get() || self.snapshots.newest_intact() < damaged_up_to(&self.core)
     }
 
     /// The size that a snapshot would have.
@@ -219,7 +220,7 @@ impl SnapshotManager {
 
     /// Tells the WAL how many bytes the next snapshot has yet to write.
     fn leave_room(&self, bytes: u64, has_begun: bool) {
-        let newest = self.shelf.retained.borrow().last().map(|file| file.layout().footer);
+        let newest = self.snapshots.retained.borrow().last().map(|file| file.layout().footer);
         let overhead =
             newest.map_or(0, |footer| footer.file_bytes.saturating_sub(footer.live_bytes));
         let whole_bytes = self.estimated_bytes().max(self.core.shared().live_bytes() + overhead);
@@ -242,18 +243,21 @@ impl SnapshotManager {
             ..header
         };
         let bytes_before = (self.wal().bytes(), self.wal().payload_bytes());
-        let written = self.write(header, membership).await;
+        let mut job =
+            self.core.history.scheduler.job(Kind::Snapshot).at_most(self.pace.bytes_per_second);
+        let written = self.write(header, membership, &mut job).await;
         if written.is_err() {
-            self.thread.run(|draft| *draft = None).await;
+            let scheduler = self.core.history.scheduler.clone();
+            self.thread.run(move |draft| draft.take().map(|draft| draft.abandon(&scheduler))).await;
         }
         self.leave_room(0, false);
         let file = Arc::new(written?);
-        self.verify(&file).await?;
+        self.verify(&file, &mut job).await?;
         self.damaged.retain(|&index| index != header.index);
         self.obsolete.append(&mut self.damaged);
         self.add(file);
-        self.shelf.needed.set(false);
-        self.shelf.failing_since_ms.set(None);
+        self.snapshots.needed.set(false);
+        self.snapshots.failing_since_ms.set(None);
         self.bytes_before = bytes_before;
         Ok(())
     }
@@ -261,7 +265,7 @@ impl SnapshotManager {
     /// Retains a new snapshot, in place of the damaged ones that no lookup depends on.
     fn add(&mut self, file: Arc<SnapshotFile>) {
         let compacted = self.core.shared().compacted_revision();
-        let mut retained = self.shelf.retained.borrow_mut();
+        let mut retained = self.snapshots.retained.borrow_mut();
         // One that started at the same entry has lost its name.
         retained.retain(|old| old.as_retained().index != file.as_retained().index);
         let is_replaced = |old: &mut Arc<SnapshotFile>| {
@@ -291,6 +295,7 @@ impl SnapshotManager {
         &mut self,
         header: Header,
         membership: Option<Membership>,
+        job: &mut DiskJob,
     ) -> Result<SnapshotFile, Interruption> {
         let folder = self.folder.clone();
         let begin = move |draft: &mut Work| -> io::Result<()> {
@@ -298,8 +303,7 @@ impl SnapshotManager {
             Ok(())
         };
         self.thread.run(begin).await?;
-        let start = (monotonic_us(), self.wal().bytes());
-        let mut taking = Taking::new(header);
+        let (mut taking, mut counted) = (Taking::new(header), 0);
         loop {
             self.check_stop()?;
             match taking.step(self.wal().durable_index()) {
@@ -307,19 +311,23 @@ impl SnapshotManager {
                     let run = if let Part::Entries { shard, .. } = &part { *shard } else { 0 };
                     let slice = self.slice(part).await?;
                     taking.took(&slice);
+                    let step_bytes = job.step_bytes(self.urgency());
                     let add = move |draft: &mut Work| {
-                        draft.as_mut().expect("it was begun").add(run as u32, slice)
+                        let draft = draft.as_mut().expect("it was begun");
+                        draft.write_bytes = step_bytes;
+                        draft.add(run as u32, slice)
                     };
                     let written = self.thread.run(add).await?;
                     let bytes = self.estimated_bytes().saturating_sub(written);
                     self.leave_room(bytes, true);
-                    self.pause(written, start).await;
+                    job.step(written - std::mem::replace(&mut counted, written), || self.urgency())
+                        .await;
                 }
                 Step::End => taking.end(self.core.drive(|replica, _| replica.snapshot_end())),
                 Step::AwaitDurable(_) if self.has_urgent_release() => {
                     return Err(Interruption::Superseded);
                 }
-                Step::AwaitDurable(_) => sleep(PAUSE_MIN).await,
+                Step::AwaitDurable(_) => sleep(POLL_INTERVAL).await,
                 Step::Complete(end) => {
                     let complete = move |draft: &mut Work| {
                         let draft = draft.take().expect("it was begun");
@@ -352,45 +360,41 @@ impl SnapshotManager {
     }
 
     /// Rereads the snapshot, because older data is released in reliance on it.
-    async fn verify(&mut self, file: &Arc<SnapshotFile>) -> Result<(), Interruption> {
-        let start = (monotonic_us(), self.wal().bytes());
+    async fn verify(
+        &mut self,
+        file: &Arc<SnapshotFile>,
+        job: &mut DiskJob,
+    ) -> Result<(), Interruption> {
         let mut verification = Verification::new(Arc::clone(file));
-        let mut bytes = 0;
         loop {
             self.check_stop()?;
+            let step_bytes = job.step_bytes(self.urgency());
             let (next, result) = self
                 .thread
                 .run(move |_| {
-                    let result = verification.next();
+                    let result = verification.next(step_bytes);
                     (verification, result)
                 })
                 .await;
             verification = next;
             match result {
-                Ok(Some(more)) => bytes += more,
+                Ok(Some(bytes)) => job.step(bytes, || self.urgency()).await,
                 Ok(None) => return Ok(()),
                 Err(error) => {
                     self.damaged.push(file.as_retained().index);
                     return Err(Interruption::Failed(error.to_string()));
                 }
             }
-            self.pause(bytes, start).await;
         }
     }
 
-    async fn pause(&self, bytes: u64, (started_us, logged_before): (u64, u64)) {
-        let elapsed = Duration::from_micros(monotonic_us() - started_us);
-        let pause = match self.is_needed() || self.core.shared().disk_is_full() {
-            true => self.pace.pause(bytes, elapsed),
-            // What was written while it was urgent must not end in one long pause, which would delay a stop.
-            false => self
-                .pace
-                .routine_pause(bytes, self.wal().bytes() - logged_before, elapsed)
-                .min(TICK)
-                .max(self.pace.pause(bytes, elapsed)),
-        };
-        if pause >= PAUSE_MIN {
-            sleep(pause).await;
+    fn urgency(&self) -> Urgency {
+        if self.core.shared().disk_is_full() || self.check_stop().is_err() {
+            Urgency::Overdue
+        } else if self.is_needed() {
+            Urgency::Awaited
+        } else {
+            Urgency::Routine
         }
     }
 
@@ -406,14 +410,14 @@ impl SnapshotManager {
         if self.core.snapshots_have_to_stop() {
             return Err(Interruption::Stopped);
         }
-        if self.shelf.install.borrow().is_some() {
+        if self.snapshots.install.borrow().is_some() {
             return Err(Interruption::Superseded);
         }
         Ok(())
     }
 
     fn retained(&self) -> Vec<RetainedSnapshot> {
-        self.shelf.retained.borrow().iter().map(|file| file.as_retained()).collect()
+        self.snapshots.retained.borrow().iter().map(|file| file.as_retained()).collect()
     }
 
     /// The index before the oldest entry that stays in the WAL.
@@ -425,14 +429,14 @@ impl SnapshotManager {
     /// one ends at the compaction revision itself, and no WAL precedes it.
     fn update_base(&self) {
         let (retained, compacted) =
-            (self.shelf.retained.borrow(), self.core.shared().compacted_revision());
+            (self.snapshots.retained.borrow(), self.core.shared().compacted_revision());
         let base = retained.iter().rfind(|file| file.as_retained().end <= compacted);
         self.core.history.set_base(base.map(|file| Arc::clone(file) as Arc<dyn Base>));
     }
 
     /// Releases snapshots and WAL segments that are no longer needed.
     async fn retain(&mut self) {
-        self.shelf.forget_sent(limits::SNAPSHOT_SENDING_MS);
+        self.snapshots.forget_sent(limits::SNAPSHOT_SENDING_MS);
         let (compacted, retained) = (self.core.shared().compacted_revision(), self.retained());
         if self.retained == Some((compacted, retained.len())) {
             return;
@@ -459,18 +463,24 @@ impl SnapshotManager {
                 self.release_revisionless(base.index).await;
             }
         } else {
-            let oldest = self.shelf.retained.borrow().first().map(|file| file.as_retained().index);
+            let oldest =
+                self.snapshots.retained.borrow().first().map(|file| file.as_retained().index);
             delete.retain(|&index| Some(index) != oldest);
         }
-        self.shelf.retained.borrow_mut().retain(|file| !delete.contains(&file.as_retained().index));
+        self.snapshots
+            .retained
+            .borrow_mut()
+            .retain(|file| !delete.contains(&file.as_retained().index));
         delete.append(&mut self.obsolete);
         for index in delete {
-            let folder = self.folder.clone();
-            if let Err(error) = self.thread.run(move |_| folder.delete(index)).await {
+            let (folder, scheduler) = (self.folder.clone(), self.core.history.scheduler.clone());
+            if let Err(error) =
+                self.thread.run(move |_| folder.delete_with(&scheduler, index)).await
+            {
                 tracing::warn!("cannot delete snapshot {index:x}: {error}");
             }
         }
-        self.retained = released.then(|| (compacted, self.shelf.retained.borrow().len()));
+        self.retained = released.then(|| (compacted, self.snapshots.retained.borrow().len()));
     }
 
     /// Releases the WAL and the history files up to `base`, unless peers need them. Returns whether
@@ -509,7 +519,7 @@ impl SnapshotManager {
     async fn give_up_entries(&self, index: u64) -> bool {
         let within_bounds = self.core.history.unpacked_bytes() < limits::LOG_BYTES_FOR_PEERS
             && !self.core.shared().disk_is_full();
-        let sending = self.shelf.sending(limits::SNAPSHOT_SENDING_MS);
+        let sending = self.snapshots.sending(limits::SNAPSHOT_SENDING_MS);
         let lagging = self.core.with_controller(|controller| {
             let peers = controller.sequencer().node().peers().into_iter();
             peers
@@ -540,7 +550,7 @@ impl SnapshotManager {
             if let Some(written) = timeout(TICK, &mut repeated).await {
                 return written.is_ok();
             }
-            let (state, retained) = (self.wal().hard_state(), self.shelf.retained.borrow());
+            let (state, retained) = (self.wal().hard_state(), self.snapshots.retained.borrow());
             let mut later = retained
                 .iter()
                 .filter(|file| file.as_retained().index >= index)
@@ -560,6 +570,7 @@ impl SnapshotManager {
     /// Replaces the state with a received snapshot. A failure exits the process; the next start
     /// continues with either the old state or the snapshot.
     async fn install(&mut self, install: &Install) {
+        let _running = Kind::CatchUp.begin();
         let index = install.snapshot.index;
         tracing::info!("installing a snapshot from the leader, up to entry {index}");
         if let Err(error) = self.try_to_install(install).await {
@@ -575,7 +586,7 @@ impl SnapshotManager {
         let partial = loop {
             match self.wal().partial() {
                 Some(partial) => break partial,
-                None => sleep(PAUSE_MIN).await,
+                None => sleep(POLL_INTERVAL).await,
             }
         };
         let (folder, cores) = (self.folder.clone(), self.core.shared().cores());
@@ -600,11 +611,11 @@ impl SnapshotManager {
             self.repair(incoming).await?;
         } else {
             self.restart_log(incoming, &file).await?;
-            let retained = self.shelf.retained.take();
+            let retained = self.snapshots.retained.take();
             self.obsolete.extend(retained.iter().map(|file| file.as_retained().index));
         }
         {
-            let mut retained = self.shelf.retained.borrow_mut();
+            let mut retained = self.snapshots.retained.borrow_mut();
             retained.push(file);
             retained.sort_by_key(|file| file.as_retained().index);
             retained.dedup_by_key(|file| file.as_retained().index);
@@ -635,7 +646,7 @@ impl SnapshotManager {
         // Each core notices at its next tick.
         let deadline_ms = monotonic_ms() + 4 * limits::TICK_MS;
         while shared.live_bytes() > 0 && monotonic_ms() < deadline_ms {
-            sleep(PAUSE_MIN).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 

@@ -494,6 +494,12 @@ impl Store {
         history.disk_bytes().await
     }
 
+    /// Puts a backup under the scheduler of background disk work.
+    #[doc(hidden)]
+    pub fn backup_job(&self) -> super::disk::DiskJob {
+        self.core().history.scheduler.job(super::timing::background::Kind::Backup)
+    }
+
     /// `DATA_DIR/member`, for a file that must not outlive the data. Known once the store serves reads.
     #[doc(hidden)]
     pub fn member_directory(&self) -> Option<std::path::PathBuf> {

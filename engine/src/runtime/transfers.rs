@@ -4,13 +4,18 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
+use futures_util::lock::Mutex;
 use mainstay_raft::{EntriesWanted, Install, SnapshotWanted};
+use mainstay_runtime::timing::background::Kind;
 
 use super::core::CoreState;
-use super::disk::{EntriesRead, HistoryReader, Outgoing, SnapshotFile, SnapshotFolder};
-use super::timer::{monotonic_ms, sleep};
+use super::disk::{
+    DiskJob, EntriesRead, HistoryReader, Outgoing, SnapshotFile, SnapshotFolder, Urgency,
+};
+use super::timer::{monotonic_ms, sleep, timeout};
 use super::{blocking, spawn_local};
-use crate::limits::{DISK_READ_TIMEOUT, SNAPSHOT_FAILING_MS, SUSPECT_INTERVAL};
+use crate::limits::{CATCH_UP_IDLE, DISK_READ_TIMEOUT, SNAPSHOT_FAILING_MS, SUSPECT_INTERVAL};
+use crate::log::frame::frame_bytes;
 
 /// This member's snapshots and the state of transfers.
 #[derive(Default)]
@@ -34,10 +39,14 @@ impl SnapshotSet {
         SnapshotSet { retained: RefCell::new(retained), ..SnapshotSet::default() }
     }
 
+    pub(super) fn retains(&self, file: &Arc<SnapshotFile>) -> bool {
+        self.retained.borrow().iter().any(|retained| Arc::ptr_eq(retained, file))
+    }
+
     /// Records that a snapshot is damaged. It is not sent, but may still be the base. Returns false if it
     /// is no longer retained.
     pub(super) fn mark_damaged(&self, file: &Arc<SnapshotFile>) -> bool {
-        let is_retained = self.retained.borrow().iter().any(|retained| Arc::ptr_eq(retained, file));
+        let is_retained = self.retains(file);
         if is_retained && !file.condition.is_damaged() {
             file.condition.set_damaged(true);
             self.outgoing.take();
@@ -75,15 +84,34 @@ impl SnapshotSet {
     }
 }
 
+/// The job of all reads for peers that are catching up.
+type CatchUp = Rc<Mutex<DiskJob>>;
+
 /// Serves Raft's requests for the lifetime of the core.
 pub(super) async fn serve(core: Rc<CoreState>, snapshots: Rc<SnapshotSet>, folder: SnapshotFolder) {
+    let mut catch_up: Option<CatchUp> = None;
     loop {
-        let wanted = core.wanted().await;
+        let wanted = match catch_up {
+            Some(_) => timeout(CATCH_UP_IDLE, core.wanted()).await,
+            None => Some(core.wanted().await),
+        };
+        let Some(wanted) = wanted else {
+            catch_up = None;
+            continue;
+        };
+        let job = catch_up
+            .get_or_insert_with(|| Rc::new(core.history.scheduler.job(Kind::CatchUp).into()));
         for entries in wanted.entries {
-            spawn_local(read_entries(Rc::clone(&core), entries));
+            spawn_local(read_entries(Rc::clone(&core), entries, Rc::clone(job)));
         }
         for part in wanted.snapshots {
-            spawn_local(send_part(Rc::clone(&core), Rc::clone(&snapshots), folder.clone(), part));
+            spawn_local(send_part(
+                Rc::clone(&core),
+                Rc::clone(&snapshots),
+                folder.clone(),
+                part,
+                Rc::clone(job),
+            ));
         }
         if wanted.install.is_some() {
             *snapshots.install.borrow_mut() = wanted.install;
@@ -91,7 +119,7 @@ pub(super) async fn serve(core: Rc<CoreState>, snapshots: Rc<SnapshotSet>, folde
     }
 }
 
-async fn read_entries(core: Rc<CoreState>, wanted: EntriesWanted) {
+async fn read_entries(core: Rc<CoreState>, wanted: EntriesWanted, job: CatchUp) {
     let read = loop {
         let read = move |history: &HistoryReader| history.entries_blocking(wanted);
         match core.history.run_within(DISK_READ_TIMEOUT, read).await {
@@ -101,6 +129,13 @@ async fn read_entries(core: Rc<CoreState>, wanted: EntriesWanted) {
         }
         sleep(DISK_READ_TIMEOUT).await;
     };
+    // Commits wait for the entries that this member has not applied.
+    if let Ok(EntriesRead::Entries(entries)) = &read
+        && wanted.from <= core.shared().committed_index()
+    {
+        let bytes = entries.iter().map(|entry| frame_bytes(entry.payload.len()) as u64).sum();
+        job.lock().await.step(bytes, || Urgency::Awaited).await;
+    }
     let is_lost = match &read {
         Ok(read) => {
             matches!(read, EntriesRead::Damaged(_)) && wanted.from <= core.history.damaged_up_to()
@@ -155,6 +190,7 @@ async fn send_part(
     snapshots: Rc<SnapshotSet>,
     folder: SnapshotFolder,
     wanted: SnapshotWanted,
+    job: CatchUp,
 ) {
     snapshots.sent_ms.set(monotonic_ms());
     let outgoing = outgoing(&core, &snapshots, folder, &wanted).await;
@@ -171,6 +207,7 @@ async fn send_part(
     let read = read.unwrap_or_else(|error| Err(std::io::Error::other(error)));
     match read {
         Ok((data, done)) => {
+            job.lock().await.step(data.len() as u64, || Urgency::Awaited).await;
             snapshots.failing_since_ms.set(None);
             core.drive(|replica, out| {
                 replica.snapshot_part(wanted.to, name, offset, data, done, monotonic_ms(), out)

@@ -8,10 +8,10 @@ use std::collections::VecDeque;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use futures_util::future::{Either, select};
 use mainstay_raft::SnapshotPart;
+use mainstay_runtime::timing::background::Kind;
 
 use super::disk::{HistoryReader, LogFailure, LogWriter, Partial, RingOptions, Stager};
 use super::io_backend::{self, IoBackend};
@@ -156,11 +156,9 @@ impl WalHandle {
         Some(self.writer.borrow().as_ref()?.shared.lock().space())
     }
 
-    pub(super) fn is_low_on_space(&self) -> bool {
-        self.writer
-            .borrow()
-            .as_ref()
-            .is_some_and(|writer| writer.shared.is_low_on_space.load(Ordering::Relaxed))
+    /// Whether a write is not durable yet.
+    pub(super) fn is_writing(&self) -> bool {
+        !self.open.borrow().is_empty()
     }
 
     /// Has the disk measured in the background, and a refused segment prepared again. An idle store with
@@ -168,7 +166,8 @@ impl WalHandle {
     pub(super) fn measure_space(&self) {
         let has_grown =
             self.measured_number.replace(self.durable_number.get()) != self.durable_number.get();
-        if has_grown || self.shared.disk_is_full() || self.is_low_on_space() {
+        if has_grown || self.shared.disk_is_full() || self.side.history.scheduler.is_low_on_space()
+        {
             self.writer.borrow().iter().for_each(LogWriter::look_for_space);
         }
     }
@@ -513,6 +512,7 @@ impl SideQueue {
     /// Does not wait for space, because later writes would wait too, and with them this member's vote. Only
     /// a leader can tell the member to free its history.
     async fn write_part(&self, part: SnapshotPart) {
+        let _running = Kind::CatchUp.begin();
         let mut partial = self.partial.take().expect("one part is written at a time");
         let (partial, written) = blocking(move || {
             let written = partial.check_room(&part).and_then(|()| partial.write(&part));

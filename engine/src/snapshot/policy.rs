@@ -91,18 +91,6 @@ impl Pace {
         let planned = Duration::from_secs_f64(bytes as f64 / self.bytes_per_second as f64);
         planned.saturating_sub(elapsed)
     }
-
-    /// The same for a snapshot that nobody waits for, while the WAL has grown by `logged_bytes`. It
-    /// gets a share of the rate and as much as the WAL takes, so that it ends before the next is due.
-    pub(crate) fn routine_pause(
-        &self,
-        bytes: u64,
-        logged_bytes: u64,
-        elapsed: Duration,
-    ) -> Duration {
-        let weighted = bytes.saturating_sub(logged_bytes) * limits::SNAPSHOT_ROUTINE_SLOWDOWN;
-        self.pause(weighted.max(bytes), elapsed)
-    }
 }
 
 /// A complete snapshot.
@@ -209,14 +197,6 @@ mod tests {
         for (situation, payload) in [(busy, 400), (Situation { compacted: 9, ..busy }, 13)] {
             assert!(!Pace::default().is_due_after(&situation, (payload - 1) * MIB));
             assert!(Pace::default().is_due_after(&situation, payload * MIB));
-        }
-    }
-
-    #[test]
-    fn a_routine_snapshot_speeds_up_with_the_wal() {
-        for (logged, seconds) in [(0, 4), (64, 2), (1000, 1)] {
-            let pause = Pace::default().routine_pause(128 * MIB, logged * MIB, Duration::ZERO);
-            assert_eq!(pause, Duration::from_secs(seconds));
         }
     }
 

@@ -117,8 +117,8 @@ impl WatchHub {
         self.ring.begins_after().unwrap_or(self.head)
     }
 
-    pub(crate) fn batch_bytes(&self) -> usize {
-        self.ring.batch_bytes()
+    pub(crate) fn batch_bytes(&mut self, compacted: Revision) -> usize {
+        self.ring.batch_bytes(compacted)
     }
 
     /// How many watchers there are.

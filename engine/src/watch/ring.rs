@@ -6,7 +6,8 @@ use std::sync::Arc;
 use super::page::Page;
 use crate::effect::{Batch, Deleted, Item, Revised, SharedBatch};
 use crate::limits::{
-    ENTRY_BYTES, OVERSIZED_BATCH_MS, WATCH_RING_PAGE_REVISIONS, WATCH_STEP_CHANGES,
+    ENTRY_BYTES, OVERSIZED_BATCH_MS, RING_COUNTED_BYTES, WATCH_RING_PAGE_REVISIONS,
+    WATCH_STEP_CHANGES,
 };
 use crate::record::{Record, Revision};
 
@@ -22,6 +23,8 @@ pub(super) struct Ring {
     page_revisions: Revision,
     /// When the only batch was first seen to exceed the bound.
     oversized_ms: Option<u64>,
+    /// How many of the oldest batches are known to be compacted, and their [`previous_bytes`].
+    compacted: (usize, usize),
 }
 
 impl Ring {
@@ -29,7 +32,15 @@ impl Ring {
         // A page is of use only if the ring holds several.
         let page_revisions = (max_bytes >> 10).clamp(4, WATCH_RING_PAGE_REVISIONS) as Revision;
         let (batches, pages) = Default::default();
-        Ring { batches, bytes: 0, max_bytes, pages, page_revisions, oversized_ms: None }
+        Ring {
+            batches,
+            bytes: 0,
+            max_bytes,
+            pages,
+            page_revisions,
+            oversized_ms: None,
+            compacted: (0, 0),
+        }
     }
 
     /// Adds a batch and evicts the oldest until the bound holds, always keeping the newest. Returns
@@ -46,6 +57,9 @@ impl Ring {
         while self.bytes > self.max_bytes && self.batches.len() > 1 {
             let Some((batch, bytes)) = self.batches.pop_front() else { break };
             self.bytes -= bytes;
+            if let (count @ 1.., bytes) = self.compacted {
+                self.compacted = (count - 1, bytes - previous_bytes(&batch));
+            }
             while let Some(page) = self.pages.first_entry()
                 && *page.key() < batch.revision_after
             {
@@ -66,18 +80,29 @@ impl Ring {
             && now_ms >= *self.oversized_ms.get_or_insert(now_ms) + OVERSIZED_BATCH_MS
     }
 
-    /// The memory of the batches without their records, which the shards count.
-    pub(super) fn batch_bytes(&self) -> usize {
+    /// The memory that no shard counts: the batches themselves, and the versions that were replaced up to
+    /// the `compacted` revision. Each call counts only some more of those.
+    pub(super) fn batch_bytes(&mut self, compacted: Revision) -> usize {
+        let mut left_bytes = RING_COUNTED_BYTES;
+        while let Some((batch, bytes)) = self.batches.get(self.compacted.0)
+            && batch.revision_after <= compacted
+            && left_bytes > 0
+        {
+            self.compacted = (self.compacted.0 + 1, self.compacted.1 + previous_bytes(batch));
+            left_bytes = left_bytes.saturating_sub(*bytes);
+        }
         let ends = self.batches.front().zip(self.batches.back());
         let revisions =
             ends.map_or(0, |(first, last)| last.0.revision_after - first.0.revision_before);
-        self.batches.len() * size_of::<Batch>()
+        self.compacted.1
+            + self.batches.len() * size_of::<Batch>()
             + revisions as usize * size_of::<crate::effect::Item>()
     }
 
     /// Removes all batches and returns their deletions.
     pub(super) fn clear(&mut self) -> Vec<Arc<Deleted>> {
         self.bytes = 0;
+        self.compacted = (0, 0);
         self.pages.clear();
         let batches = std::mem::take(&mut self.batches);
         batches.iter().flat_map(|(batch, _)| deleted(batch).cloned()).collect()
@@ -154,6 +179,12 @@ fn deleted(batch: &Batch) -> Option<&Arc<Deleted>> {
 fn records_of(batch: &Batch) -> impl Iterator<Item = &Record> {
     let changes = batch.effects().flat_map(|effect| &effect.changes);
     changes.flat_map(|change| std::iter::once(&change.record).chain(&change.previous))
+}
+
+/// The size of the versions that a batch's effects have replaced.
+fn previous_bytes(batch: &Batch) -> usize {
+    let changes = batch.effects().flat_map(|effect| &effect.changes);
+    changes.filter_map(|change| change.previous.as_ref()).map(bytes_of_record).sum()
 }
 
 /// A record's approximate size in memory or on the wire.

@@ -29,6 +29,7 @@ mod release;
 mod round_trips;
 mod runbook;
 mod shared_records;
+mod slow_requests;
 mod stale_rights;
 mod support;
 mod tenant;

@@ -267,6 +267,7 @@ fn each_selection_has_its_tunnel(protocols: [Protocol; 3]) {
     let span = collector.find(|span| span.name == "POST /api/v1/namespaces/{:namespace}/secrets");
     assert_eq!(span.attribute("service.name"), "apiserver");
     assert_eq!(span.attribute("http.response.status_code"), "201");
+    assert!(span.attribute("mainstay.stage.handler_us").parse::<u64>().unwrap() > 0);
     collector.find(|call| call.trace_id == span.trace_id && call.name == "etcdserverpb.KV/Txn");
     assert_eq!(tunnels.each_ref().map(|tunnel| tunnel.ports().dialed.clone()), expected);
 

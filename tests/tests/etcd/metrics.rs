@@ -1,5 +1,6 @@
 //! What /metrics reports, and where it is served.
 
+use mainstay_proto::kv::{CompactionRequest, CompactionResponse};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::http::get;
 use mainstay_tests::process::{Directory, Mainstay};
@@ -137,4 +138,28 @@ fn ranges_are_timed() {
     });
     let page = get(&server.etcd, "/metrics").body;
     assert!(page.contains("\netcd_server_range_duration_seconds_count 1\n"), "{page}");
+}
+
+#[test]
+fn compacted_versions_count_as_history_while_the_watch_ring_has_them() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        for _ in 0..20 {
+            put(&client, "rewritten", 100_000).await.expect("a put");
+        }
+        let request = CompactionRequest { revision: 21, physical: true };
+        let _: CompactionResponse =
+            client.unary("/etcdserverpb.KV/Compact", &request).await.expect("a compaction");
+        put(&client, "later", 1_000_000).await.expect("a put");
+    });
+    wait_for("both are counted", || {
+        let page = get(&server.etcd, "/metrics").body;
+        let bytes = |owner: &str| {
+            let name = format!("mainstay_memory_owned_bytes{{owner=\"{owner}\"}} ");
+            page.lines().find_map(|line| line.strip_prefix(&name)?.parse::<u64>().ok())
+        };
+        bytes("data") > Some(1_000_000) && matches!(bytes("history"), Some(1_900_000..2_100_000))
+    });
 }

@@ -279,7 +279,12 @@ impl Inventory {
     }
 
     /// Deletes the backups of `history` that those of its newest `retention` rounds supersede.
-    pub(super) fn retain(&self, history: u64, retention: usize) -> io::Result<()> {
+    pub(super) fn retain(
+        &self,
+        history: u64,
+        retention: usize,
+        remove: impl Fn(&Object) -> io::Result<()>,
+    ) -> io::Result<()> {
         let mut firsts: Vec<_> =
             self.of(history).filter(|(_, record)| record.is_verified).collect();
         firsts.dedup_by(|(_, later), (_, first)| (1..=first.round).contains(&later.round));
@@ -295,7 +300,7 @@ impl Inventory {
                     .iter()
                     .all(|one| one.history == history && one.revision <= retained.revision)
             {
-                self.location.object(name).remove()?;
+                remove(&self.location.object(name))?;
                 records.iter().try_for_each(|record| record.file(&self.location, name).remove())?;
             }
         }
@@ -336,7 +341,7 @@ mod tests {
                         == is_verified
             );
         }
-        read().retain(7, 1).unwrap();
+        read().retain(7, 1, Object::remove).unwrap();
         assert_eq!(
             read().backups.iter().map(|one| one.time).collect::<Vec<_>>(),
             [1, 2, 5, 6, 7, 8]

@@ -9,6 +9,7 @@ use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Store;
 use mainstay_engine::log::frame::payload_crc;
 use mainstay_engine::runtime::disk::lineage::Origin;
+use mainstay_engine::runtime::disk::{DiskJob, Urgency};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, memory, run_blocking, timer};
 use mainstay_location::Upload;
@@ -300,9 +301,11 @@ impl Task<'_> {
             (contents.revision, self.retention(id.unwrap_or(0)), self.shutdown.clone());
         let base = self.link.zip(start).map(|(link, start)| link.after_backup(start, revision));
         let (prune, others) = (self.pruning().await?, self.other_members().await?);
+        let mut job = store.backup_job();
         run_blocking(move || {
             let file = inventory.location.object(&name);
-            let upload = || write(contents, file.create(&draft)?, &shutdown);
+            let upload =
+                || write(contents, file.create(&draft)?, file.local().map(|_| &mut job), &shutdown);
             match &history {
                 Some(history) => {
                     report_other_histories(&inventory, history);
@@ -318,7 +321,12 @@ impl Task<'_> {
             {
                 let found = Inventory::read(&inventory.location);
                 if let Err(error) = found.and_then(|found| {
-                    found.retain(history.id, retention.rounds(&found.retentions, &others))
+                    found.retain(history.id, retention.rounds(&found.retentions, &others), |old| {
+                        match old.local() {
+                            Some(path) if path.exists() => job.delete(path),
+                            _ => old.remove(),
+                        }
+                    })
                 }) {
                     tracing::error!(%error, "the retention of backups failed");
                     metrics::of_server().backup_failures.add(1);
@@ -378,6 +386,7 @@ fn report_other_histories(inventory: &Inventory, history: &History) {
 fn write(
     mut contents: snapshot_file::File,
     mut upload: Upload,
+    mut job: Option<&mut DiskJob>,
     shutdown: &Shutdown,
 ) -> io::Result<()> {
     let used_before = memory::used_bytes();
@@ -389,6 +398,11 @@ fn write(
             return Err(io::Error::other(
                 "it is too slow: the values that were overwritten meanwhile fill --max-memory-bytes",
             ));
+        }
+        if let Some(job) = &mut job
+            && memory::level() == memory::Level::Normal
+        {
+            job.step_blocking(piece.len() as u64, Urgency::Awaited);
         }
         upload.write_all(&piece)?;
         contents = rest;

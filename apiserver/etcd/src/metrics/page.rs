@@ -1,11 +1,10 @@
 //! The metrics of the etcd API and the store, under etcd's names.
 
-use mainstay_engine::durations::{BUCKETS_US, DurationCounts};
 use mainstay_engine::runtime::scrub;
 use mainstay_engine::runtime::store::StoreStatus;
 use mainstay_net::grpc::Code;
 use mainstay_net::metrics::MetricType::{Counter, Gauge, Histogram};
-use mainstay_net::metrics::{Buckets, Encoder, process};
+use mainstay_net::metrics::{Encoder, process};
 
 use super::registry::{CoreMetrics, handling, sum};
 use super::server::{CHECKS, of_server};
@@ -287,10 +286,10 @@ fn checks(page: &mut Encoder) {
 fn log(page: &mut Encoder, status: &StoreStatus) {
     let name = "etcd_disk_wal_fsync_duration_seconds";
     page.family(name, Histogram, "The time from handing a batch to the log until it is durable.");
-    durations(page, &[], status.log_times);
+    page.durations(&[], status.log_times);
     let name = "etcd_disk_backend_commit_duration_seconds";
     page.family(name, Histogram, "The same as the WAL's, which is the only place of a commit.");
-    durations(page, &[], status.log_times);
+    page.durations(&[], status.log_times);
     page.gauge(
         "etcd_disk_wal_write_bytes_total",
         "Total number of bytes written in WAL.",
@@ -401,11 +400,11 @@ fn call_times(page: &mut Encoder) {
     for &method in Method::ALL {
         let counts = handling(method);
         if counts.count > 0 {
-            durations(page, &labels(method), counts);
+            page.durations(&labels(method), counts);
         }
     }
     page.family("etcd_server_range_duration_seconds", Histogram, "The latency of Range calls.");
-    durations(page, &[], handling(Method::Range));
+    page.durations(&[], handling(Method::Range));
 }
 
 fn labels(method: Method) -> [(&'static str, &'static str); 3] {
@@ -419,13 +418,6 @@ fn labels(method: Method) -> [(&'static str, &'static str); 3] {
 /// A code's name as grpc-go prints it.
 fn code_label(code: Code) -> String {
     if code == Code::Ok { "OK".to_owned() } else { format!("{code:?}") }
-}
-
-/// Writes one series of a histogram of durations.
-pub(super) fn durations(page: &mut Encoder, labels: &[(&str, &str)], durations: DurationCounts) {
-    let bounds = BUCKETS_US.map(|end_us| end_us as f64 / 1e6);
-    let (count, sum) = (durations.count, durations.sum_us as f64 / 1e6);
-    page.histogram(labels, Buckets { bounds: &bounds, counts: &durations.buckets, count, sum });
 }
 
 #[cfg(test)]

@@ -4,8 +4,6 @@ use mainstay_engine::runtime::peers::PeerCounts;
 use mainstay_net::metrics::MetricType::{Counter, Gauge, Histogram};
 use mainstay_net::metrics::{Encoder, MetricType};
 
-use super::page::durations;
-
 /// Selects a value of a peer.
 type Figure = fn(&PeerCounts) -> u64;
 
@@ -79,7 +77,7 @@ pub(super) fn write(page: &mut Encoder, member_id: u64, peers: &[PeerCounts]) {
     let name = "etcd_network_peer_round_trip_time_seconds";
     page.family(name, Histogram, "Round-Trip-Time histogram between peers.");
     for peer in peers {
-        durations(page, &[("To", &hex(peer.id))], peer.round_trips);
+        page.durations(&[("To", &hex(peer.id))], peer.round_trips);
     }
 }
 

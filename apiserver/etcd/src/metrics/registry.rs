@@ -166,7 +166,7 @@ pub(super) fn handling(method: Method) -> DurationCounts {
 pub struct CallGuard {
     metrics: CoreHandle,
     method: Method,
-    begun_us: u64,
+    pub(crate) begun_us: u64,
     ended: Cell<bool>,
 }
 

@@ -39,6 +39,7 @@ pub mod webhook;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::kinds::certificates::certificate_signing_request;
@@ -141,6 +142,7 @@ impl Admission {
         object: &mut Object,
         context: &WriteContext,
     ) -> Result<Option<ActiveNamespace>, ApiError> {
+        let _stage = timing::enter(Stage::Admission);
         let namespace = match self.settings.enabled.has(Plugin::NamespaceLifecycle) {
             true => namespace_lifecycle::create(&*self.lister, target, object).await?,
             false => None,
@@ -177,6 +179,7 @@ impl Admission {
         object: &Object,
         context: &WriteContext,
     ) -> Result<Vec<Target>, ApiError> {
+        let _stage = timing::enter(Stage::Admission);
         order::check(WriteRequest::new(self, target, None, context), object).await?;
         dynamic::check(self, target, object, None, context).await?;
         match self.settings.enabled.has(Plugin::ResourceQuota) {
@@ -193,6 +196,7 @@ impl Admission {
         old: &Object,
         context: &WriteContext,
     ) -> Result<bool, ApiError> {
+        let _stage = timing::enter(Stage::Admission);
         let mut rounds = Rounds::default();
         self.plugins_for_update(target, new, old, context).await?;
         dynamic::change(self, target, new, Some(old), context, &mut rounds).await?;
@@ -225,6 +229,7 @@ impl Admission {
         old: &Object,
         context: &WriteContext,
     ) -> Result<Vec<Target>, ApiError> {
+        let _stage = timing::enter(Stage::Admission);
         order::check(WriteRequest::new(self, target, Some(old), context), new).await?;
         dynamic::check(self, target, new, Some(old), context).await?;
         // Only these resources can increase their usage in an update.
@@ -256,6 +261,7 @@ impl Admission {
         object: &mut Object,
         context: &WriteContext,
     ) -> Result<(), ApiError> {
+        let _stage = timing::enter(Stage::Admission);
         if self.settings.enabled.has(Plugin::NodeRestriction) {
             node_restriction::write(WriteRequest::new(self, target, None, context), object).await?;
         }
@@ -269,6 +275,7 @@ impl Admission {
         binding: &mut Object,
         context: &WriteContext,
     ) -> Result<(), ApiError> {
+        let _stage = timing::enter(Stage::Admission);
         match self.settings.enabled.has(Plugin::PodTopologyLabels) {
             true => nodes::label(WriteRequest::new(self, pod, None, context), binding).await,
             false => Ok(()),
@@ -282,6 +289,7 @@ impl Admission {
 
     /// Runs the built-in plugins for a delete.
     pub(crate) async fn permit_delete(&self, target: &Target, user: &User) -> Result<(), ApiError> {
+        let _stage = timing::enter(Stage::Admission);
         let on = |plugin| self.settings.enabled.has(plugin);
         if on(Plugin::NodeRestriction) {
             node_restriction::delete(&*self.lister, target, user, false).await?;
@@ -299,6 +307,7 @@ impl Admission {
         target: &Target,
         user: &User,
     ) -> Result<(), ApiError> {
+        let _stage = timing::enter(Stage::Admission);
         match self.settings.enabled.has(Plugin::NodeRestriction) {
             true => node_restriction::delete(&*self.lister, target, user, true).await,
             false => Ok(()),

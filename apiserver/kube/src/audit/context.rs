@@ -115,6 +115,7 @@ impl Record {
     }
 
     fn send(&mut self, stage: Stage) {
+        super::latency::annotate(&mut self.annotations);
         let lines = self.lines(stage);
         self.auditor.send(lines);
     }
@@ -126,6 +127,7 @@ impl Record {
         mut body: Capture,
         stages: &'static [Stage],
     ) -> impl Future<Output = ()> {
+        super::latency::annotate(&mut self.annotations);
         let auditor = self.auditor.clone();
         // `None` if it takes too long for this thread.
         let encode = move |record: &mut Record, body: &mut Capture| {

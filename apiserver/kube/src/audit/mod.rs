@@ -4,6 +4,7 @@ mod backups;
 mod capture;
 pub mod context;
 pub mod event;
+mod latency;
 pub mod log;
 mod own_requests;
 pub mod policy;

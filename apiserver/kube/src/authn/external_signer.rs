@@ -8,6 +8,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_engine::runtime::{run_standalone, timer};
 use mainstay_gate::issuer::{Claims, Issuer};
 use mainstay_gate::jwt::Unverified;
@@ -109,6 +110,7 @@ async fn call<A: Message + Default>(
     method: &str,
     request: &impl Message,
 ) -> Result<A, String> {
+    let _stage = timing::enter(Stage::Authentication);
     crate::plugin::call(socket, &format!("{SERVICE}/{method}"), request, SIGNER_TIMEOUT).await
 }
 
@@ -236,6 +238,7 @@ impl ExternalSigner {
 
     /// The keys, fetched again if none has this ID: the signer may have rotated them.
     async fn keys_with(&self, id: &str) -> Arc<Keys> {
+        let _stage = timing::enter(Stage::Authentication);
         if !id.is_empty()
             && !self.keys().has(id)
             && let Err(reason) = self.fetch().await

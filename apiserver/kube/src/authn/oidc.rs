@@ -11,6 +11,7 @@ use bytes::Bytes;
 use http::Request;
 use http::header::{ACCEPT, AUTHORIZATION};
 use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_gate::User;
 use mainstay_gate::distributed::{self, ClaimSource};
 use mainstay_gate::jwt::Unverified;
@@ -192,6 +193,7 @@ impl Provider {
     }
 
     async fn get(&self, url: &str, token: &str) -> Result<Bytes, String> {
+        let _stage = timing::enter(Stage::Authentication);
         if !url.starts_with("https://") {
             return Err(format!("{url:?} is not an https:// URL"));
         }

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_gate::key::PublicKey;
 use mainstay_gate::oidc::Authenticator;
 
@@ -61,6 +62,7 @@ impl KeySet {
         &self,
         fetch: impl Future<Output = Result<Vec<PublicKey>, String>>,
     ) -> Result<(), String> {
+        let _stage = timing::enter(Stage::Authentication);
         let mut fetched_at_ms = self.fetched_at_ms.lock().await;
         if fetched_at_ms.is_some_and(|at| timer::monotonic_ms() < at + FETCH_INTERVAL_MS) {
             return Ok(());

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_json::{Value, json};
 use mainstay_net::client::Client;
 
@@ -28,6 +29,7 @@ impl TokenWebhook {
         audiences: &[String],
         own: &[String],
     ) -> TokenResult {
+        let _stage = timing::enter(Stage::Authentication);
         let review = json!({
             "apiVersion": format!("authentication.k8s.io/{}", self.version), "kind": "TokenReview",
             "metadata": {}, "spec": {"token": token, "audiences": audiences},

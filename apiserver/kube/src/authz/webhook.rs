@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_gate::User;
 use mainstay_gate::expression::{Condition, all_hold};
 use mainstay_json::{Value, json};
@@ -67,6 +68,7 @@ impl Webhook {
         user: &User,
         request: &Attributes<'_>,
     ) -> Decision {
+        let _stage = timing::enter(Stage::Authorization);
         let failed =
             |error: String| Decision { verdict: self.on_failure, reason: String::new(), error };
         let spec = spec(user, request);

@@ -5,6 +5,7 @@ mod webhook;
 
 use std::time::Duration;
 
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, quoted};
@@ -39,7 +40,9 @@ impl Conversion {
             "request": {"uid": uid, "desiredAPIVersion": api_version},
         });
         review["request"]["objects"] = objects.iter().cloned().map(Value::Object).collect();
+        let stage = timing::enter(Stage::ConversionWebhook);
         let reply = self.client.post(network, (&review, &mut uid), TIMEOUT, false).await;
+        drop(stage);
         let reply = reply.map_err(|detail| failed(&format!("failed: {detail}")))?;
         let converted = converted_objects(version, &uid, reply)
             .map_err(|detail| failed(&format!("failed: {detail}")))?;

@@ -13,11 +13,13 @@ use http::{HeaderValue, Request};
 use http_body::Body;
 use http_body_util::BodyExt as _;
 use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::path::{RequestInfo, has_valid_escapes};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
+use mainstay_net::request::latency::{self, Api};
 use mainstay_net::request::{self, RequestState};
 use mainstay_net::usage::{self, Cost, UNAUTHENTICATED};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
@@ -77,6 +79,9 @@ where
     let audit_id = call.audit_id(&kube.reader.random);
     let begun_us = timer::monotonic_us();
     let is_long = proxy::is_connection(&call.info) || call.info.verb == "watch";
+    if !is_long && !crate::fairness::is_long_running(&call.info) {
+        latency::begin(Api::Kubernetes, Some(audit_id.clone()), begun_us);
+    }
     let running = (!is_long).then(|| Running::short(is_write(&call.info)));
     let Some(work) = shutdown::begin(&kube, &call) else {
         return shutdown::rejection(&kube, &call);
@@ -233,7 +238,12 @@ where
     charge(call, &user.name);
     caught_up?;
     super::memory::admit(&call.info, &user)?;
-    if let Err(rejection) = kube.fairness.admit(&kube.reader, call, &user, limit).await {
+    let admitted = timing::waiting(
+        Stage::FlowControl,
+        pin!(kube.fairness.admit(&kube.reader, call, &user, limit)),
+    )
+    .await;
+    if let Err(rejection) = admitted {
         return Ok(Reply::Now(rejection));
     }
     let decision = authorization.decide_on(Some(connection), &user, &attributes).await;
@@ -257,6 +267,7 @@ where
     }
     if let Some(remote) = kube.remote(&call.info) {
         let body = BoxedBody::new(body.map_err(Into::into));
+        let _stage = timing::enter(Stage::Aggregation);
         let proxying = aggregation::serve(kube, call, connection, &user, &remote, body);
         return Ok(Reply::Now(Box::pin(proxying).await));
     }
@@ -276,7 +287,8 @@ where
         }
         return Ok(Reply::Now(response));
     }
-    let body = mainstay_net::client_memory::charged(read_body(body).await?);
+    let body = timing::waiting(Stage::Receive, pin!(read_body(body))).await?;
+    let body = mainstay_net::client_memory::charged(body);
     usage::add(Cost::ReceivedBytes, body.len());
     let write = (super::memory::reserve(call).await?, WriteInFlight::begin(kube.clone())?);
     handlers::begin_write(kube, call, user, body, write).await.map(Reply::Later)

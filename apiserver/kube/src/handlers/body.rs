@@ -83,6 +83,11 @@ impl ResourceRequest<'_> {
         }
         let object = into_object(decoded.value);
         let entry = &self.target.entry;
+        if self.call.info.name.is_empty() {
+            mainstay_net::request::latency::set_key(
+                mainstay_machinery::object::name(&object).as_bytes(),
+            );
+        }
         self.call.audit().requested(&object, |object| match kind == entry.gvk() {
             true => entry.completed(object),
             false => object,

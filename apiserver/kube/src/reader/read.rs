@@ -1,5 +1,6 @@
 //! Reading one object.
 
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_machinery::status::ApiError;
 
 use super::ObjectReader;
@@ -43,6 +44,7 @@ async fn wait_for(storage: &dyn Storage, directory: &[u8], revision: i64) -> Res
         if now_ms >= *until_ms.get_or_insert(now_ms + FRESHNESS_WAIT.as_millis() as u64) {
             break;
         }
+        let _stage = timing::enter(Stage::ReadIndex);
         timer::sleep(STEP).await;
     }
     let error = StorageError::Future { requested: revision, current: storage.revision(directory) };

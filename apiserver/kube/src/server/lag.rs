@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use futures_util::future::select;
 use mainstay_engine::Store;
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::status::ApiError;
 
@@ -49,6 +50,7 @@ impl Kube {
     }
 
     pub(crate) async fn wait_for_recent_rules(&self, arrival_ms: u64) -> Result<(), ApiError> {
+        let _stage = timing::enter(Stage::ReadIndex);
         let waiting = async {
             while !self.has_recent_rules(arrival_ms) {
                 timer::sleep(RULES_POLL_INTERVAL).await;

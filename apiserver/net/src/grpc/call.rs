@@ -11,6 +11,7 @@ use http::header::{ALLOW, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
 use http_body::{Body, Frame};
 use mainstay_runtime::timer;
+use mainstay_runtime::timing::{self, Stage};
 use prost::Message;
 
 use super::frame::{Messages, encode, too_busy, unknown_outcome};
@@ -168,7 +169,10 @@ where
     B::Error: Into<BoxError>,
     F: Future<Output = Result<A, Status>>,
 {
-    let call = async move { handle(single(body, limit).await?).await };
+    let call = async move {
+        let message = timing::waiting(Stage::Receive, pin!(single(body, limit))).await?;
+        handle(message).await
+    };
     // Pinned in place: moving the future would double the space that it takes.
     let call = pin!(call);
     match timeout {

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::fmt::{Display, Write as _};
 
 use mainstay_runtime::counters::Distribution;
+use mainstay_runtime::counters::durations::{BUCKETS_US, DurationCounts};
 
 use super::native::NativeBuckets;
 use super::series::Snapshot;
@@ -88,6 +89,14 @@ impl Encoder {
     /// Writes one series of a histogram.
     pub fn histogram(&mut self, labels: &[(&str, &str)], buckets: Buckets<'_>) {
         self.histogram_with_native(labels, buckets, None);
+    }
+
+    /// Like [`histogram`](Self::histogram), in seconds.
+    #[doc(hidden)]
+    pub fn durations(&mut self, labels: &[(&str, &str)], durations: DurationCounts) {
+        let bounds = BUCKETS_US.map(|end_us| end_us as f64 / 1e6);
+        let (count, sum) = (durations.count, durations.sum_us as f64 / 1e6);
+        self.histogram(labels, Buckets { bounds: &bounds, counts: &durations.buckets, count, sum });
     }
 
     pub(super) fn histogram_with_native(

@@ -77,6 +77,8 @@ pub fn encode(encoder: &mut Encoder) {
     encoder.counter("mainstay_executor_stalls_total", help, stalls);
     let help = "The CPU time of the longest of them.";
     encoder.gauge("mainstay_executor_longest_stall_seconds", help, longest_ms as f64 / 1000.0);
+    let help = "Times that an executor waited for a CPU, a lock or memory for more than 50 ms.";
+    encoder.counter("mainstay_executor_waits_total", help, watchdog::waits());
     let help = "The I/O back end in use: io_uring or threads.";
     encoder.family("mainstay_io_backend", MetricType::Gauge, help);
     encoder.sample(&[("backend", io_backend::current().name())], 1);

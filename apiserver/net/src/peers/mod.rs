@@ -143,6 +143,7 @@ impl PeerNetwork for Network {
                 }
             };
             let stream = Stream::connect(&url.host, url.port, limits::PEER_CONNECT_TIMEOUT).await?;
+            stream.batching().begin();
             let Some(connector) = connector else { return Ok(Box::new(stream) as BoxedStream) };
             let name = ServerName::try_from(url.host)
                 .map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;

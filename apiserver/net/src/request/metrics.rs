@@ -45,6 +45,7 @@ pub fn report(stop: Stop) -> String {
 }
 
 pub(crate) fn encode_metrics(encoder: &mut Encoder) {
+    super::latency::encode_metrics(encoder);
     let totals = TOTALS.get();
     let help = "The sum of the peak memory of large requests.";
     encoder.counter("mainstay_request_peak_bytes_total", help, totals.peak_bytes.load(Relaxed));

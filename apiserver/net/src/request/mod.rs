@@ -1,11 +1,12 @@
-//! One request of either API: its user and priority, deadline, cancellation, memory, CPU time, span and
-//! feature gates.
+//! One request of either API: its user and priority, deadline, cancellation, memory, CPU time, timings, span
+//! and feature gates.
 //!
 //! The HTTP server begins a [`RequestScope`] for each request, and makes it the thread's current one
 //! while it polls the handler or the response. The runtime passes it to every job on another thread.
 //! [`RequestScope::spawn`] and [`RequestScope::resume`] continue it in another task. Between requests, the
 //! current scope is the connection's own.
 
+pub mod latency;
 mod memory;
 mod metrics;
 
@@ -44,6 +45,7 @@ pub struct RequestState {
     pub(crate) requester: OnceLock<Requester>,
     pub(crate) cpu: OnceLock<Arc<Meter>>,
     pub(crate) span: OnceLock<Span>,
+    timed: OnceLock<Box<latency::Timed>>,
     features: OnceLock<Box<dyn Any + Send + Sync>>,
     /// 0 for none.
     deadline_ms: AtomicU64,
@@ -145,6 +147,11 @@ impl RequestState {
         self.whole().requester.get().cloned().or_else(of_connection).unwrap_or_default()
     }
 
+    #[inline]
+    fn timed(&self) -> Option<&latency::Timed> {
+        self.whole().timed.get().map(Box::as_ref)
+    }
+
     pub fn span(&self) -> Option<&Span> {
         self.whole().span.get()
     }
@@ -232,17 +239,21 @@ impl Owner for RequestState {
         self.requester().user_id()
     }
 
+    fn timings(&self) -> Option<&dyn Any> {
+        Some(&self.timed()?.timings)
+    }
+
     fn features(&self) -> Option<&dyn Any> {
         self.whole().features.get().map(|features| &**features as &dyn Any)
     }
 }
 
-/// Abandons a request when it is dropped, unless the request was taken out.
-pub(crate) struct Awaited(pub(crate) Option<RequestScope>);
+/// Abandons a request when it is dropped.
+pub(crate) struct Awaited(pub(crate) RequestScope);
 
 impl Drop for Awaited {
     fn drop(&mut self) {
-        self.0.iter().for_each(|request| request.abandon());
+        self.0.abandon();
     }
 }
 

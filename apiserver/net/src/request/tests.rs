@@ -47,7 +47,7 @@ fn a_part_stops_with_its_request() {
     assert_eq!(grow(&part, 0), Err(Stop::Deadline));
     request.begin_stream();
     assert_eq!(grow(&part, 0), Ok(()));
-    drop(Awaited(Some(request)));
+    drop(Awaited(request));
     assert_eq!(grow(&part, 0), Err(Stop::Abandoned));
 }
 

@@ -174,7 +174,7 @@ impl Span {
         self.record(|record| record.attributes.push(KeyValue::text(key, value)));
     }
 
-    fn set_integer(&self, key: &str, value: i64) {
+    pub(crate) fn set_integer(&self, key: &str, value: i64) {
         self.record(|record| {
             record.attributes.push(KeyValue::new(key, otlp::Value::Integer(value)))
         });

@@ -63,6 +63,7 @@ impl PeerNetwork for PlainNetwork {
                 return Err(io::Error::new(io::ErrorKind::Unsupported, text));
             }
             let stream = Stream::connect(&url.host, url.port, DIAL_TIMEOUT).await?;
+            stream.batching().begin();
             Ok(Box::new(stream) as BoxedStream)
         })
     }

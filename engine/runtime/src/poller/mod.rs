@@ -24,7 +24,7 @@ use super::ring::{Ring, Source};
 use super::standby::Monitor;
 use super::tasks::{self, Inbox, yield_now};
 use super::timer::monotonic_us;
-use super::{busy_time, timer_queue};
+use super::{busy_time, timer_queue, watchdog};
 
 /// How often a core with runnable tasks polls its sockets. This bounds the delay that a long job
 /// adds to other requests, as long as the job yields.
@@ -32,6 +32,7 @@ const BUSY_POLL_INTERVAL_US: u64 = 500;
 
 thread_local! {
     static CURRENT: RefCell<Weak<Poller>> = const { RefCell::new(Weak::new()) };
+    static EVENTS_SINCE_US: Cell<u64> = const { Cell::new(u64::MAX) };
 }
 
 pub(crate) struct Poller {
@@ -88,6 +89,8 @@ impl Poller {
     pub(crate) async fn run(self: Rc<Self>) {
         self.sockets.begin_staging();
         let mut counted_us = monotonic_us();
+        // When this task last looked for events.
+        let mut looked_us = counted_us;
         while !tasks::is_stopped() {
             // Tasks that are woken from here on are queued behind this one.
             let wake_ups = tasks::wake_ups();
@@ -99,6 +102,7 @@ impl Poller {
             let is_idle = || tasks::wake_ups() == wake_ups && !tasks::is_stopped();
             if !is_idle() {
                 if now_us - self.polled_us.get() >= BUSY_POLL_INTERVAL_US {
+                    EVENTS_SINCE_US.set(std::mem::replace(&mut looked_us, now_us));
                     self.poll_sockets(now_us);
                 } else {
                     self.sockets.submit();
@@ -107,12 +111,20 @@ impl Poller {
                 continue;
             }
             while is_idle() {
+                let (idle_us, due_us) = (now_us, timer_queue::next_due_us());
                 if self.giving_way.borrow().is_empty() {
-                    self.wait(now_us);
+                    self.wait(now_us, due_us);
                 } else {
                     self.poll_sockets(now_us);
                 }
                 now_us = monotonic_us();
+                // A wait that outlasts its timeout has had no CPU.
+                let woken_us = due_us.map_or(now_us, |due_us| due_us.clamp(idle_us, now_us));
+                watchdog::check_wake_up(now_us - woken_us);
+                // One that is short beside the work before it has found events from that time.
+                let has_slept = 8 * (woken_us - idle_us) > idle_us - looked_us;
+                EVENTS_SINCE_US.set(if has_slept { woken_us } else { looked_us });
+                looked_us = now_us;
                 self.wake_ready_tasks(now_us);
                 if is_idle() {
                     self.end_giving_way(u64::MAX);
@@ -126,7 +138,7 @@ impl Poller {
     }
 
     /// Sends what is staged, and waits for an event or the next timer. May return without one.
-    fn wait(&self, now_us: u64) {
+    fn wait(&self, now_us: u64, due_us: Option<u64>) {
         if self.polling != Polling::Off {
             // Timers do not count, so that an idle server does not spin.
             let events = self.sockets.events() + tasks::deliveries();
@@ -142,7 +154,7 @@ impl Poller {
                 return;
             }
         }
-        let timeout = timer_queue::next_due_us().map(|due_us| due_us.saturating_sub(now_us));
+        let timeout = due_us.map(|due_us| due_us.saturating_sub(now_us));
         self.inbox.sleep(|| self.sockets.wait(timeout.map(Duration::from_micros)));
     }
 
@@ -176,6 +188,13 @@ impl Poller {
 
 fn current() -> Rc<Poller> {
     CURRENT.with_borrow(Weak::upgrade).expect("this thread is a core")
+}
+
+/// The earliest moment at which the events that this executor is handling can have arrived, as far as it
+/// can tell. `u64::MAX` on another thread.
+#[inline]
+pub fn events_waited_since_us() -> u64 {
+    EVENTS_SINCE_US.get()
 }
 
 /// The sockets of this core.

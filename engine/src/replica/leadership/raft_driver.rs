@@ -397,6 +397,16 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
+    /// Reports a new peer connection, so that a returning member need not wait for the next heartbeat.
+    pub(crate) fn peer_connected(&mut self, now_ms: u64, out: &mut Output) {
+        let controller = self.controller.as_mut().expect("only core 0 has peers");
+        if controller.is_clustered() {
+            controller.sequencer.node_mut().heartbeat_now();
+            controller.cluster.raft_pending = true;
+            self.resume(now_ms, out);
+        }
+    }
+
     /// Reports that a peer has refused this member as removed from the cluster.
     pub(crate) fn refused_as_removed(&mut self, now_ms: u64, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 has peers");

@@ -76,6 +76,21 @@ impl ReadBarrier {
 }
 
 impl Replica {
+    /// The round that a request waits for, if it was the last to reach the barrier.
+    pub(crate) fn read_round_of(&self, request_id: RequestId) -> Option<u64> {
+        let ReadBarrier { waiting, rounds, next_number, .. } = &self.confirming;
+        let (round, last) = match waiting.last() {
+            Some(last) => (next_number + 1, last),
+            None => rounds.back().and_then(|(round, waiters)| Some((*round, waiters.last()?)))?,
+        };
+        (last.request_id() == request_id).then_some(round)
+    }
+
+    pub(crate) fn has_ended_read_round(&self, round: u64) -> bool {
+        round <= self.confirming.next_number
+            && self.confirming.rounds.iter().all(|one| one.0 != round)
+    }
+
     pub(crate) fn await_confirmation(&mut self, waiter: BarrierWaiter, out: &mut Output) {
         if self.confirming.count >= limits::CONFIRMATIONS {
             return self.respond(waiter.request_id(), Err(StoreError::TooManyRequests), out);

@@ -4,6 +4,8 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use mainstay_runtime::timing::background::Kind;
+
 use super::CoreState;
 use crate::limits::TICK_MS;
 use crate::replica::{OffloadedEvaluation, StoreController};
@@ -52,6 +54,7 @@ impl CoreState {
     pub(super) async fn compact(self: Rc<Self>) {
         loop {
             self.compact.lowered().await;
+            let _running = Kind::Compaction.begin();
             while self.drive(|replica, out| replica.compact_slice(monotonic_ms(), out)) {
                 yield_now().await;
             }
@@ -93,7 +96,14 @@ impl CoreState {
         let (live_bytes, old_bytes) = replica.shard().mvcc().memory_bytes();
         data.set(live_bytes);
         // All cores share the batches.
-        history.set(old_bytes + if self.number == 0 { replica.hub().batch_bytes() } else { 0 });
+        history.set(
+            old_bytes
+                + if self.number == 0 {
+                    replica.hub().batch_bytes(self.shared.compacted_revision())
+                } else {
+                    0
+                },
+        );
         raft_log.set(replica.controller().map_or(0, StoreController::cached_log_bytes));
     }
 

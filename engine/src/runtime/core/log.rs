@@ -9,7 +9,7 @@ use crate::runtime::cluster_config::Connected;
 use crate::runtime::pipeline::DEPTH;
 use crate::runtime::timer::{monotonic_ms, monotonic_us, sleep, timeout};
 use crate::runtime::wal::WalHandle;
-use crate::runtime::{poller, yield_now};
+use crate::runtime::{poller, watchdog, yield_now};
 
 impl CoreState {
     /// Runs a step that may fill the log's pipeline or make room in it, and publishes the result.
@@ -81,7 +81,7 @@ impl CoreState {
             if wal.take_lost_part() {
                 self.drive(|replica, out| replica.snapshot_part_lost(monotonic_ms(), out));
             }
-            if wal.is_low_on_space() {
+            if self.history.scheduler.is_low_on_space() {
                 self.check_space();
             }
             // Effects that were sent while the log was full belong in the next batch.
@@ -120,6 +120,11 @@ impl CoreState {
                 for _ in 0..ticks.min(TICKS_MAX) {
                     self.drive(|replica, out| replica.raft_tick(now_ms, out));
                 }
+                self.update_notice_permission(now_ms);
+                self.with_controller(|controller| {
+                    let node = controller.sequencer().node();
+                    self.history.scheduler.set_voters(&node.membership().voters, node.id());
+                });
                 let peers = self.connected.borrow().as_ref().map(Connected::transport);
                 if let Some(peers) = peers {
                     self.replica.borrow_mut().note_peer_versions(|id| peers.version_of(id));
@@ -176,6 +181,7 @@ impl CoreState {
             });
             self.stop_snapshots();
             self.snapshots_stopped.lowered().await;
+            watchdog::stop();
             wal.close().await;
         }
     }

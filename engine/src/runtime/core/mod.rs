@@ -9,9 +9,11 @@ mod exchange;
 mod log;
 mod lookups;
 mod peer_hashes;
+mod peer_messages;
 mod requests;
 mod shard_reads;
 mod space;
+mod stages;
 mod watchers;
 
 use std::cell::{Cell, RefCell};
@@ -100,6 +102,8 @@ pub(super) struct CoreState {
     peers: RefCell<Option<Rc<dyn PeerLinks>>>,
     connected: RefCell<Option<Connected>>,
     peer_hashes: PeerHashes,
+    notices: peer_messages::Notices,
+    stages: stages::Stages,
     wanted: RefCell<StorageRequests>,
     has_storage_requests: Flag,
     /// Raft tick interval.
@@ -147,6 +151,8 @@ impl CoreState {
             peers: RefCell::default(),
             connected: RefCell::default(),
             peer_hashes: PeerHashes::default(),
+            notices: Default::default(),
+            stages: stages::Stages::new(),
             wanted: RefCell::default(),
             has_storage_requests: Flag::default(),
             heartbeat: Cell::new(HEARTBEAT),
@@ -229,6 +235,7 @@ impl CoreState {
         }
         if self.wal.is_some() {
             spawn_local(Rc::clone(self).tick_raft());
+            spawn_local(Rc::clone(self).send_held_notices());
             spawn_local(super::cluster_log::run(Rc::clone(self)));
         }
         spawn_local(Rc::clone(self).tick());
@@ -254,6 +261,7 @@ impl CoreState {
         }
         self.apply_output(&mut out);
         self.spare_output.set(Some(out));
+        self.update_stages();
         if interest_rose && self.number != 0 {
             self.mesh.wake_self();
         }
@@ -262,11 +270,13 @@ impl CoreState {
 
     /// Leaves `out` empty.
     fn apply_output(self: &Rc<Self>, out: &mut Output) {
+        let (mut has_controls, has_commits) = (false, !out.commits.is_empty());
         // Most steps fill one or two of the vectors, and draining an empty one is not free.
         if let Some(last) = out.commits.last() {
             self.wal.iter().for_each(|wal| wal.committed(last.index));
             let summaries = self.replica.borrow_mut().take_summaries();
             assert_eq!(summaries.len(), out.commits.len());
+            has_controls = summaries.iter().any(|summary| summary.has_controls);
             let commits = out.commits.drain(..).zip(summaries);
             commits.for_each(|(batch, summary)| self.broadcast(batch, summary));
         }
@@ -274,8 +284,13 @@ impl CoreState {
             out.messages.drain(..).for_each(|(core, message)| self.send(core, message));
         }
         // Tasks run in the order of their wake-ups, and the leader's flush has a round trip to spare.
-        if !out.peer.is_empty() || out.members.is_some() {
-            self.send_to_peers(take(&mut out.peer), out.members.take().as_deref());
+        if !out.peer.is_empty() || (has_commits && self.shared.is_clustered()) {
+            self.send_to_peers(take(&mut out.peer), !has_controls && out.members.is_none());
+        }
+        if let Some(members) = out.members.take()
+            && let Some(peers) = &*self.peers.borrow()
+        {
+            peers.set_members(&members, self.with_controller(StoreController::removed_members));
         }
         if !out.writes.is_empty() {
             let wal = self.wal.as_ref().expect("only core 0 has the log");
@@ -329,18 +344,6 @@ impl CoreState {
         }
     }
 
-    /// Drops the messages if there is no peer transport.
-    fn send_to_peers(&self, messages: Vec<(u64, PeerMessage)>, members: Option<&[MemberInfo]>) {
-        let peers = self.peers.borrow();
-        let Some(peers) = peers.as_ref() else { return };
-        for (to, message) in messages {
-            peers.send(to, message);
-        }
-        if let Some(members) = members {
-            peers.set_members(members, self.with_controller(StoreController::removed_members));
-        }
-    }
-
     /// The WAL. Only core 0 has it.
     pub(super) fn wal(&self) -> Option<&WalHandle> {
         self.wal.as_ref()
@@ -359,6 +362,7 @@ impl CoreState {
     /// Stops snapshotting and abandons any snapshot in progress.
     pub(super) fn stop_snapshots(&self) {
         self.snapshots_stop.set(true);
+        self.history.scheduler.stop();
     }
 
     /// Whether no request is pending and every sequenced entry is durable.

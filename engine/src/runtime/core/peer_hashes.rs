@@ -71,7 +71,7 @@ impl CoreState {
         let pending = Rc::new(PendingHash::default());
         self.peer_hashes.pending.borrow_mut().insert(number, Rc::clone(&pending));
         let request = PeerMessage::Request { number, request: Request::HashKv { revision } };
-        self.send_to_peers(vec![(id, request)], None);
+        self.send_to_peers(vec![(id, request)], false);
         timeout(PEER_HASH_TIMEOUT, pending.has_outcome.lowered()).await;
         self.peer_hashes.pending.borrow_mut().remove(&number);
         match pending.outcome.take() {
@@ -112,6 +112,6 @@ impl CoreState {
         } else {
             Err(StoreError::TooManyRequests)
         };
-        self.send_to_peers(vec![(to, PeerMessage::Answer { number, outcome, index: 0 })], None);
+        self.send_to_peers(vec![(to, PeerMessage::Answer { number, outcome, index: 0 })], false);
     }
 }

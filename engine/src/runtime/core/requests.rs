@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::task::{Poll, Waker};
 
 use bytes::Bytes;
+use mainstay_runtime::timing::{self, Stage};
 
 use super::CoreState;
 use crate::auth_version::AuthVersion;
@@ -44,9 +45,12 @@ impl CoreState {
         self.next_request_id.set(request_id + 1);
         self.slots.borrow_mut().insert(request_id, Slot::default());
         let _forget = ForgetSlot { core: self, request_id };
-        self.drive(|replica, out| {
-            replica.authorized_request(request_id, request, auth, monotonic_ms(), out)
+        let _stage = timing::enter(if may_write { Stage::Commit } else { Stage::Store });
+        let read_round = self.drive(|replica, out| {
+            replica.authorized_request(request_id, request, auth, monotonic_ms(), out);
+            replica.read_round_of(request_id)
         });
+        read_round.into_iter().for_each(|round| self.time_read_round(round));
         if is_range {
             self.run_read_of(request_id);
         }

@@ -8,15 +8,10 @@ use super::buffer::AlignedBuffer;
 use super::condition::Condition;
 use super::error::DiskError;
 use super::fs::{self, Access, File, FileHandle};
+use crate::limits::BACKGROUND_URGENT_STEP_BYTES;
 use crate::log::frame::{BLOCK_BYTES, HEADER_BYTES, frame_bytes};
 use crate::log::packed::{self, Footer, Unpacked};
 use crate::log::segment::{SegmentBytes, file_name, parse_file_name};
-
-/// Size of each write when zero-filling a segment.
-const FILL_BYTES: usize = 1 << 20;
-/// Write size when the fill is not urgent. A WAL sync waits for zeros that were submitted before
-/// it.
-const GENTLE_FILL_BYTES: usize = 64 << 10;
 
 /// Reads of at least this size count as sequential.
 const AHEAD_FROM_BYTES: usize = 1 << 20;
@@ -217,24 +212,27 @@ pub(super) fn supports_direct(directory: &Path) -> io::Result<bool> {
 }
 
 /// Creates a zero-filled file. The zeros are really written: overwriting allocated blocks needs no
-/// metadata update, which halves the latency of a durable write. `is_urgent` receives the progress,
-/// from 0 to 1.
+/// metadata update, which halves the latency of a durable write. `before_step` receives the progress,
+/// from 0 to 1, may wait, and returns how much to write.
 pub(super) fn create_zeroed(
     path: &Path,
     capacity: u64,
     direct: bool,
-    is_urgent: impl Fn(f64) -> bool,
+    mut before_step: impl FnMut(f64) -> io::Result<usize>,
 ) -> io::Result<()> {
     assert!(capacity.is_multiple_of(BLOCK_BYTES as u64));
     let file = fs::open(path, Access { direct, ..Access::CREATE })?;
-    let zeros = AlignedBuffer::zeroed(FILL_BYTES.min(capacity as usize));
+    let zeros = AlignedBuffer::zeroed(BACKGROUND_URGENT_STEP_BYTES.min(capacity as usize));
     let mut offset = 0;
     while offset < capacity {
         let done = offset as f64 / capacity as f64;
-        let most = if is_urgent(done) { FILL_BYTES } else { GENTLE_FILL_BYTES };
+        let most = before_step(done)?.min(zeros.bytes().len());
         let length = (capacity - offset).min(most as u64);
         file.write_all_at(&zeros.bytes()[..length as usize], offset)?;
         offset += length;
+        if !direct && most < zeros.bytes().len() {
+            file.sync_data()?;
+        }
     }
     file.sync_all()
 }

@@ -57,6 +57,7 @@ mod kernel;
 pub mod lineage;
 pub mod offline;
 mod recovery;
+mod scheduler;
 mod snapshot;
 mod wal;
 
@@ -77,6 +78,8 @@ pub(super) use recovery::durable::DurableFile;
 pub(super) use recovery::reader::{ReadWal, WalFiles, WalReader};
 pub(super) use recovery::remove_unused_log;
 pub use recovery::{Log, Recovery};
+#[doc(hidden)]
+pub use scheduler::{DiskJob, Urgency};
 pub use snapshot::{
     Draft, Incoming, IncomingEntries, Outgoing, Partial, SnapshotFile, SnapshotFolder, load,
 };

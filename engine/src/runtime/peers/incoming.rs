@@ -96,6 +96,7 @@ impl Inner {
             self.link_of(peer.identity.member_id, &peer.peer_urls).ok_or(ConnectionError::Over)?;
         let (number, lost) = link.incoming_opened();
         self.bounce(peer.identity.member_id, lost, &StoreError::LeaderChanged);
+        self.handler.connected();
         let ended = self.receive_messages(&link, number, &peer, &mut stream, &mut session).await;
         let lost = link.incoming_closed(number);
         self.bounce(peer.identity.member_id, lost, &StoreError::LeaderChanged);

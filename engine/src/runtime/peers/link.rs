@@ -188,6 +188,7 @@ impl Inner {
                 Ok((stream, session)) => {
                     backoff.reset();
                     last_warning.clear();
+                    self.handler.connected();
                     (self.run_connection(&link, stream, session).await, true)
                 }
                 Err(ended) => (ended, false),

@@ -54,6 +54,10 @@ pub trait Handler {
 
     /// The connection to `peer` was lost.
     fn lost(&self, _peer: u64) {}
+
+    /// A connection to or from a peer has opened.
+    #[doc(hidden)]
+    fn connected(&self) {}
 }
 
 /// Connections to all other members, open until [`stop`](Peers::stop).

@@ -24,7 +24,7 @@ rules:
 struct Audited {
     client: Connection,
     log: PathBuf,
-    _server: Server,
+    server: Server,
 }
 
 impl Audited {
@@ -40,7 +40,7 @@ impl Audited {
             &format!("--audit-log-path={}", log.display()),
         ];
         let server = Server::start_in(directory, &flags);
-        Audited { client: server.api.connect(), log, _server: server }
+        Audited { client: server.api.connect(), log, server }
     }
 
     /// The annotations of a request's event, which is written before the response is sent.
@@ -180,4 +180,35 @@ fn a_mutating_webhook_that_denies_is_recorded_in_the_text_of_kube_apiserver() {
         audited.post(&path, &map).1["mutation.webhook.admission.k8s.io/round_0_index_0"],
         r#"{"configuration":"w","webhook":"mutating.example.com","mutated":false}"#
     );
+}
+
+#[test]
+fn a_slow_webhook_is_named_in_the_log_and_timed_in_the_event() {
+    let mut audited = Audited::start();
+    let webhook = Webhook::start(&["127.0.0.1"], |_, review| {
+        std::thread::sleep(std::time::Duration::from_millis(1500));
+        verdict(review, true, &json!({}))
+    });
+    for (kind, plural) in [("mutating", "configmaps"), ("validating", "secrets")] {
+        register(&mut audited.client, kind, &webhook, &[plural]);
+        let object = json!({"metadata": {"name": "slow"}, "data": {"a": "c2VjcmV0"}});
+        let response = audited.client.post(&format!("{CORE}/{plural}"), &object);
+        for name in [&format!("{kind}-webhook"), "total"] {
+            let time = &audited.of(&response)[format!("apiserver.latency.k8s.io/{name}")];
+            let seconds = time.as_str().and_then(|time| time.strip_suffix('s')?.parse().ok());
+            assert!(seconds >= Some(1.0), "{name}: {time}");
+        }
+        let (id, process) = (response.header("audit-id").unwrap(), &audited.server.process);
+        process.wait_for_log(&id);
+        let log = process.stderr();
+        let line = log.lines().find(|line| line.contains(&id)).unwrap();
+        for field in [
+            &format!("stages={kind}_webhook:"),
+            &format!("webhooks={kind}.example.com:"),
+            "key=slow",
+        ] {
+            assert!(line.contains(field), "{line}");
+        }
+        assert!(!log.contains("c2VjcmV0"));
+    }
 }

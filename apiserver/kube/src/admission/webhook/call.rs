@@ -1,7 +1,9 @@
 //! Calls one webhook.
 
 use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_machinery::status::{ApiError, quoted};
+use mainstay_net::request::latency;
 
 use super::hook::{Hook, Kind};
 use super::metrics;
@@ -64,7 +66,11 @@ pub(super) async fn call(
     let begun_us = timer::monotonic_us();
     let new_uid = request.admission().network.random().uuid();
     let mut uid = new_uid.clone();
+    // Validating webhooks run together, in one stage.
+    let _stage = matches!(kind, Kind::Mutating).then(|| timing::enter(Stage::MutatingWebhook));
+    let end_call = latency::begin_webhook(&hook.name);
     let verdict = send_review(hook, kind, request, versioned, &mut uid).await;
+    end_call();
     if uid != new_uid {
         // The first attempt of this write has made the call.
         return verdict;

@@ -1,6 +1,9 @@
 //! Calls validating webhooks concurrently.
 
+use std::pin::pin;
+
 use futures_util::future::join_all;
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_machinery::status::ApiError;
 use mainstay_request::Section;
 
@@ -28,7 +31,7 @@ pub async fn run(
         // Boxed because the call's future is large.
         section.run(Box::pin(invoke(index, hook, request, versioned)).as_mut()).await
     });
-    let results = join_all(calls).await;
+    let results = timing::waiting(Stage::ValidatingWebhook, pin!(join_all(calls))).await;
     results.into_iter().try_for_each(|result| result.map_err(interruption::fail)?)
 }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_channel::oneshot;
 use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::timing::{self, Stage};
 
 use super::objects::Objects;
 use crate::limits::{
@@ -105,6 +106,7 @@ impl Resource {
             state.waiting.push((revision, sender));
             arrival
         };
+        let _stage = timing::enter(Stage::ReadIndex);
         timer::timeout(timeout, arrival).await?.ok()
     }
 

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::request::RequestScope;
 use mainstay_request::Section;
@@ -113,6 +114,7 @@ impl<'a> Attempts<'a> {
     }
 
     async fn take_permits(&mut self, keys: &[SharedKey], shares: bool) -> Result<(), ApiError> {
+        let _stage = timing::enter(Stage::Contention);
         let Some(queues) = self.queues else { return Ok(()) };
         let number = *self.number.get_or_insert_with(|| queues.next_number());
         let names: Vec<&str> = keys.iter().map(SharedKey::queue).collect();

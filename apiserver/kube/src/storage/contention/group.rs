@@ -15,6 +15,7 @@ use futures_channel::oneshot;
 use futures_util::FutureExt as _;
 use futures_util::future::Shared;
 use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::timing::{self, Stage};
 
 use super::lock;
 use super::queue::QueueEntry;
@@ -123,6 +124,7 @@ impl Group {
 
     /// Waits for the end of the commit.
     pub(super) async fn outcomes(&self, positions: Range<usize>) -> Outcomes {
+        let _stage = timing::enter(Stage::Commit);
         match self.outcomes.clone().await {
             Ok(all) => all[positions].to_vec(),
             Err(oneshot::Canceled) => {

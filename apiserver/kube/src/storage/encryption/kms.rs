@@ -10,6 +10,7 @@ use mainstay_encryption::config::Service;
 use mainstay_encryption::envelope::check_key_id;
 use mainstay_encryption::kms::{DecryptRequest as Question, Encrypted};
 use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::timing::{self, Stage};
 use prost::Message;
 
 use crate::random::Random;
@@ -70,6 +71,7 @@ async fn call<A: Message + Default>(
     method: &'static str,
     request: &impl Message,
 ) -> Result<A, CipherError> {
+    let _stage = timing::enter(Stage::Kms);
     let path = PathBuf::from(&service.path);
     let timeout = service.timeout.as_deref().and_then(|text| duration::parse(text).ok());
     let timeout = timeout.filter(|timeout| !timeout.is_zero()).unwrap_or(TIMEOUT);

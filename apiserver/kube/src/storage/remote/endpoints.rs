@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 
 use bytes::Bytes;
 use http::{HeaderName, HeaderValue};
+use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
@@ -130,6 +131,7 @@ impl Endpoints {
         needs_leader: bool,
         response_bytes: usize,
     ) -> Result<R, Status> {
+        let _stage = timing::enter(Stage::Store);
         let (index, member) = self.pick();
         let calls = if needs_leader { &member.with_leader } else { &member.local };
         self.while_healthy(index, calls.unary_up_to(path, request, REMOTE_TIMEOUT, response_bytes))

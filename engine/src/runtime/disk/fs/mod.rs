@@ -3,12 +3,14 @@
 //! A path belongs to the operating system, unless the thread runs a simulated process. The
 //! io_uring WAL writer uses the same files, through [`FileHandle::os_file`].
 
+mod last_reference;
 mod os;
 
 use std::fmt::Debug;
 use std::io;
 use std::path::{Path, PathBuf};
 
+pub(super) use self::last_reference::is_last_reference;
 use crate::runtime::simulated;
 
 /// How a file is opened.

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use super::HistoryReader;
 use super::index::Cut;
-use super::pack::{Selection, write_packed};
+use super::pack::{Selection, Step, write_packed};
 use crate::log::frame::FrameHeader;
 use crate::log::outline::read_start;
 use crate::log::segment::{file_name, parse_file_name};
@@ -34,7 +34,7 @@ pub(crate) fn extract_next(
     wal: &Path,
     history: &HistoryReader,
     index: u64,
-    is_stopping: &dyn Fn() -> bool,
+    step: Step<'_>,
 ) -> io::Result<Option<Arc<SegmentFile>>> {
     let next = history.lock_index().oldest_before(index);
     let Some((sequence, end)) = next else { return Ok(None) };
@@ -48,7 +48,7 @@ pub(crate) fn extract_next(
     let path = history_file(&extent.file.path);
     let draft = path.with_extension("history.tmp");
     let selection = Selection::History(end.index, end.revision);
-    let file = write_packed(&extent, history.salt, selection, &draft, is_stopping)?;
+    let file = write_packed(&extent, history, selection, &draft, step)?;
     fs::rename(&draft, &path)?;
     let file = Arc::new(file.renamed(path.clone()));
     let segment = fs::sync_directory(wal).map(|()| history.lock_index().replace_file(&file));

@@ -31,6 +31,7 @@ use self::index::{Extent, HistoryIndex, Outline};
 use self::shared_reads::SharedReads;
 use super::file::SegmentFile;
 use super::fs;
+use super::scheduler::DiskScheduler;
 use crate::effect::{Batch, SharedBatch};
 use crate::log::decode::decode;
 use crate::log::error::LogError;
@@ -69,11 +70,16 @@ pub struct HistoryReader {
     pub(super) index: Arc<Mutex<HistoryIndex>>,
     pub(super) salt: u64,
     reads: Arc<SharedReads>,
+    pub(in crate::runtime) scheduler: Arc<DiskScheduler>,
 }
 
 impl HistoryReader {
-    pub(super) fn new(index: Arc<Mutex<HistoryIndex>>, salt: u64) -> HistoryReader {
-        HistoryReader { index, salt, reads: Arc::new(SharedReads::new()) }
+    pub(super) fn new(
+        index: Arc<Mutex<HistoryIndex>>,
+        salt: u64,
+        scheduler: Arc<DiskScheduler>,
+    ) -> HistoryReader {
+        HistoryReader { index, salt, reads: Arc::new(SharedReads::new()), scheduler }
     }
 
     pub(super) fn lock_index(&self) -> MutexGuard<'_, HistoryIndex> {

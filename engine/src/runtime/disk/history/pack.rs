@@ -12,7 +12,7 @@ use std::sync::Arc;
 use super::HistoryReader;
 use super::frames::Frames;
 use super::index::Extent;
-use crate::limits;
+use crate::limits::{self, BACKGROUND_STEP_BYTES};
 use crate::log::frame::{BLOCK_BYTES, FrameHeader, HEADER_BYTES};
 use crate::log::outline::read_start;
 use crate::log::packed::{Footer, Packer};
@@ -24,6 +24,9 @@ use crate::runtime::timer::monotonic_ms;
 
 /// Bytes that are written and synced at once. A WAL sync may have to wait for them.
 const WRITE_BYTES: usize = 1 << 20;
+
+/// Waits until this many bytes may be read. It fails with `Interrupted` if the work is to be given up.
+pub(crate) type Step<'a> = &'a mut dyn FnMut(u64) -> io::Result<()>;
 
 /// Finds the segments to pack, and remembers those that were left alone.
 #[derive(Default)]
@@ -43,24 +46,21 @@ pub(crate) enum Packed {
 }
 
 impl Packing {
-    /// Packs the oldest segment that is waiting. Gives up if `is_stopping` says so.
-    pub(crate) fn pack_next(
-        &mut self,
-        history: &HistoryReader,
-        is_stopping: &dyn Fn() -> bool,
-    ) -> Packed {
+    /// Packs the oldest segment that is waiting.
+    pub(crate) fn pack_next(&mut self, history: &HistoryReader, step: Step<'_>) -> Packed {
         let (sealed, now_ms) = (history.lock_index().sealed_unpacked(), monotonic_ms());
         self.postponed.retain(|sequence, _| sealed.binary_search(sequence).is_ok());
         let is_due = |sequence: &u64| self.postponed.get(sequence).is_none_or(|&at| at <= now_ms);
         let Some(sequence) = sealed.into_iter().find(is_due) else { return Packed::Nothing };
-        match pack(history, sequence, is_stopping) {
+        match pack(history, sequence, step) {
             Ok(packed) => {
                 self.postponed.insert(sequence, u64::MAX);
                 packed
             }
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => Packed::Done,
             Err(error) => {
                 let retry_ms = now_ms + limits::PACK_RETRY_MS;
-                if self.postponed.insert(sequence, retry_ms).is_none() && !is_stopping() {
+                if self.postponed.insert(sequence, retry_ms).is_none() {
                     tracing::warn!(
                         "WAL segment {sequence:016x} cannot be packed: {error}. It stays as it is \
                          and is tried again later"
@@ -72,18 +72,14 @@ impl Packing {
     }
 }
 
-fn pack(
-    history: &HistoryReader,
-    sequence: u64,
-    is_stopping: &dyn Fn() -> bool,
-) -> io::Result<Packed> {
+fn pack(history: &HistoryReader, sequence: u64, step: Step<'_>) -> io::Result<Packed> {
     if !is_worth_packing(history, sequence)? {
         return Ok(Packed::Done);
     }
     let whole = history.outlined(|index| Ok(index.whole(sequence))).map_err(io::Error::other)?;
     let Some(extent) = whole else { return Ok(Packed::Done) };
     let (path, draft) = (extent.file.path.clone(), extent.file.path.with_extension("packed.tmp"));
-    let packed = write_packed(&extent, history.salt, Selection::All, &draft, is_stopping)?;
+    let packed = write_packed(&extent, history, Selection::All, &draft, step)?;
     let kept_old = match fs::exchange(&draft, &path) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == io::ErrorKind::Unsupported => {
@@ -100,7 +96,7 @@ fn pack(
         return Ok(Packed::Freed(draft));
     }
     if kept_old {
-        fs::remove_file(&draft)?;
+        history.scheduler.delete(&draft)?;
     }
     Ok(Packed::Done)
 }
@@ -144,12 +140,13 @@ impl Selection {
 /// file if that fails.
 pub(super) fn write_packed(
     extent: &Extent,
-    salt: u64,
+    history: &HistoryReader,
     selection: Selection,
     draft: &Path,
-    is_stopping: &dyn Fn() -> bool,
+    step: Step<'_>,
 ) -> io::Result<SegmentFile> {
-    let write = || {
+    let salt = history.salt;
+    let mut write = || {
         let output = Output { file: fs::open(draft, Access::CREATE)?, offset: 0 };
         let mut packer = Packer::new(BufWriter::with_capacity(WRITE_BYTES, output))?;
         let mut footer = Footer {
@@ -162,7 +159,7 @@ pub(super) fn write_packed(
                 Selection::History(index, revision) => Some((index, revision)),
             },
         };
-        let written = copy(extent, salt, selection, is_stopping, |offset, header, frame| {
+        let written = copy(extent, salt, selection, step, |offset, header, frame| {
             if header.kind.is_entry() && header.revision_after == header.revision_before {
                 footer.revisionless_bytes += frame.len() as u64;
             }
@@ -171,13 +168,13 @@ pub(super) fn write_packed(
         packer.finish(&footer)?;
         let packed = Arc::new(SegmentFile::open_packed(draft, extent.file.sequence)?);
         let whole = Extent::of(&packed, 0, extent.end);
-        if copy(&whole, salt, selection, is_stopping, |_, _, _| Ok(()))? != written {
+        if copy(&whole, salt, selection, step, |_, _, _| Ok(()))? != written {
             return Err(io::Error::other("the packed file does not read back as it was written"));
         }
         drop(whole);
         Ok(Arc::into_inner(packed).expect("nobody else has it"))
     };
-    write().inspect_err(|_| drop(fs::remove_file(draft)))
+    write().inspect_err(|_| drop(history.scheduler.delete(draft)))
 }
 
 /// Passes on the selected frames, and returns a checksum of them and their offsets.
@@ -185,17 +182,14 @@ fn copy(
     extent: &Extent,
     salt: u64,
     selection: Selection,
-    is_stopping: &dyn Fn() -> bool,
+    step: Step<'_>,
     mut add: impl FnMut(u64, &FrameHeader, &[u8]) -> io::Result<()>,
 ) -> io::Result<u32> {
     let (mut frames, mut hasher) = (Frames::of(extent, salt), crc32fast::Hasher::new());
     let mut checked = 0;
     while let Some((offset, read)) = frames.next().map_err(io::Error::other)? {
-        if offset >= checked + WRITE_BYTES as u64 {
-            checked = offset;
-            if is_stopping() {
-                return Err(io::ErrorKind::Interrupted.into());
-            }
+        if offset >= checked + BACKGROUND_STEP_BYTES as u64 {
+            step(offset - std::mem::replace(&mut checked, offset))?;
         }
         if !selection.includes(&read.header) {
             continue;

@@ -19,10 +19,11 @@ use super::file::{OpenMode, SegmentFile, SegmentReader, create_zeroed, install, 
 use super::fs::{self, sync_directory};
 use super::history::HistoryReader;
 use super::history::index::HistoryIndex;
-use super::wal::prepare::{Files, Preparer, Work};
+use super::wal::prepare::{Preparer, Work};
 use super::wal::priority::realtime_is_permitted;
 use super::wal::probe::{Free, synced_writes_are_faster};
 use super::wal::simulated_writer::SimulatedWriter;
+use super::wal::spares::Files;
 use super::wal::staged::Stager;
 use super::wal::state::{Shared, Start, State};
 use super::wal::worker;
@@ -154,7 +155,8 @@ impl ReadWal {
             replayed.end.stale_segments = false;
         }
         let mode = choose_mode(wal, &replayed.end, &options, direct).map_err(&failed)?;
-        let files = Files::open(wal, mode, options.segment_bytes).map_err(&failed)?;
+        let scheduler = Arc::default();
+        let files = Files::open(wal, mode, options.segment_bytes, &scheduler).map_err(&failed)?;
         let mut segments = Segments::open(wal, mode, &replayed.end, &found.sequences)?;
         // That format promises a WAL, whose first frame may not have been durable until now.
         if found.is_clustered && position > 0 {
@@ -179,10 +181,11 @@ impl ReadWal {
             reached: replayed.reached,
             terms: replayed.terms.clone(),
             prepared: segments.prepared,
+            scheduler: Arc::clone(&scheduler),
             segment_bytes: options.segment_bytes,
         };
         let history = Arc::new(Mutex::new(found.history));
-        let reader = HistoryReader::new(Arc::clone(&history), start.salt);
+        let reader = HistoryReader::new(Arc::clone(&history), start.salt, scheduler);
         warnings.extend(super::history::files::adopt(wal, &reader).map_err(&failed)?);
         let commands = mpsc::channel();
         let state = State::new(start, commands.0.clone());
@@ -194,6 +197,7 @@ impl ReadWal {
             history: reader.clone(),
             format: directory.format(),
             root: directory.path().to_owned(),
+            progress: Default::default(),
         };
         let preferred = options.prefer_threads && realtime_is_permitted();
         let (preparer, threads, simulated) = if simulated::is_entered() {
@@ -295,7 +299,7 @@ fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<
         fs::remove_file(&wal.join(file_name(sequence)))?;
     }
     let draft = wal.join("first.tmp");
-    create_zeroed(&draft, bytes, direct, |_| true)?;
+    create_zeroed(&draft, bytes, direct, |_| Ok(usize::MAX))?;
     install(&draft, wal, 1)
 }
 

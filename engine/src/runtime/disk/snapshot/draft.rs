@@ -8,11 +8,13 @@ use mainstay_raft::Membership;
 
 use super::file::{Extent, SnapshotFile};
 use super::folder::SnapshotFolder;
+use crate::limits::BACKGROUND_STEP_BYTES;
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::fs::{self, Access, File};
+use crate::runtime::disk::scheduler::DiskScheduler;
 use crate::snapshot::{Encoder, End, Header, Slice, SnapshotError};
 
-/// Size of each write and verification read.
+/// Size of each write and verification read, unless the scheduler asks for less.
 pub(super) const IO_BYTES: usize = 1 << 20;
 
 /// An unfinished snapshot. Dropping it removes its file.
@@ -25,6 +27,8 @@ pub struct Draft {
     encoder: Option<Encoder>,
     buffer: AlignedBuffer,
     written: u64,
+    /// The size of the next writes, in whole blocks.
+    pub(in crate::runtime) write_bytes: usize,
 }
 
 impl Draft {
@@ -41,6 +45,7 @@ impl Draft {
             encoder,
             buffer: AlignedBuffer::default(),
             written: 0,
+            write_bytes: IO_BYTES,
         })
     }
 
@@ -60,18 +65,26 @@ impl Draft {
         Ok(self.written)
     }
 
+    /// Like dropping it, but lets `scheduler` free the blocks.
+    pub(in crate::runtime) fn abandon(self, scheduler: &Arc<DiskScheduler>) {
+        let _tried_again_by_the_drop = scheduler.delete(&self.path);
+    }
+
     fn encoder(&mut self) -> &mut Encoder {
         self.encoder.as_mut().expect("only completing takes it")
     }
 
     fn write_pending(&mut self) -> io::Result<()> {
-        while self.encoder().pending().len() >= IO_BYTES {
-            self.buffer.resize(IO_BYTES);
+        while self.encoder().pending().len() >= self.write_bytes {
+            self.buffer.resize(self.write_bytes);
             let encoder = self.encoder.as_mut().expect("just used");
-            self.buffer.bytes_mut().copy_from_slice(&encoder.pending()[..IO_BYTES]);
-            encoder.take(IO_BYTES);
+            self.buffer.bytes_mut().copy_from_slice(&encoder.pending()[..self.write_bytes]);
+            encoder.take(self.write_bytes);
             self.file.write_all_at(self.buffer.bytes(), self.written)?;
-            self.written += IO_BYTES as u64;
+            self.written += self.write_bytes as u64;
+            if !self.folder.direct() {
+                self.file.sync_data()?;
+            }
         }
         Ok(())
     }
@@ -117,7 +130,7 @@ pub(crate) struct Verification {
 
 impl Verification {
     pub(crate) fn new(file: Arc<SnapshotFile>) -> Verification {
-        let extents = file.extents(0..file.layout().blocks().len(), IO_BYTES as u64);
+        let extents = file.extents(0..file.layout().blocks().len(), BACKGROUND_STEP_BYTES as u64);
         Verification { file, extents: extents.into_iter(), buffer: AlignedBuffer::default() }
     }
 
@@ -130,13 +143,22 @@ impl Verification {
     }
 
     pub(super) fn finish(mut self) -> Result<(), SnapshotError> {
-        while self.next()?.is_some() {}
+        while self.next(IO_BYTES)?.is_some() {}
         Ok(())
     }
 
-    /// Verifies the next extent and returns its size; `None` when done.
-    pub(crate) fn next(&mut self) -> Result<Option<u64>, SnapshotError> {
-        let Some(extent) = self.extents.next() else { return Ok(None) };
+    /// Verifies about `bytes` with one read, and returns their number; `None` when done.
+    pub(crate) fn next(&mut self, bytes: usize) -> Result<Option<u64>, SnapshotError> {
+        let join = |all: Extent, next: Extent| Extent {
+            end: next.end,
+            blocks: all.blocks.start..next.blocks.end,
+            ..all
+        };
+        let Some(extent) =
+            self.extents.by_ref().take(bytes.div_ceil(BACKGROUND_STEP_BYTES)).reduce(join)
+        else {
+            return Ok(None);
+        };
         self.file.read_extent(&extent, &mut self.buffer)?;
         let layout = self.file.layout();
         for number in extent.blocks.clone() {

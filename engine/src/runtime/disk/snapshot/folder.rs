@@ -2,6 +2,7 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use super::draft::Draft;
 use super::file::SnapshotFile;
@@ -10,6 +11,7 @@ use crate::runtime::disk::error::DiskError;
 use crate::runtime::disk::file::supports_direct;
 use crate::runtime::disk::format::DirectoryFormat;
 use crate::runtime::disk::fs::{self, Access, sync_directory};
+use crate::runtime::disk::scheduler::DiskScheduler;
 use crate::snapshot::format::{HEADER_BYTES, file_name, parse_file_name};
 use crate::snapshot::{Header, Owner, SnapshotError};
 
@@ -118,6 +120,16 @@ impl SnapshotFolder {
     /// Deletes a snapshot, durably.
     pub fn delete(&self, index: u64) -> io::Result<()> {
         fs::remove_file(&self.file(index))?;
+        self.sync()
+    }
+
+    /// Like [`delete`](Self::delete), and lets `scheduler` free the blocks.
+    pub(in crate::runtime) fn delete_with(
+        &self,
+        scheduler: &Arc<DiskScheduler>,
+        index: u64,
+    ) -> io::Result<()> {
+        scheduler.delete(&self.file(index))?;
         self.sync()
     }
 

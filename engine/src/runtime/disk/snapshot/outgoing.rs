@@ -5,11 +5,13 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use mainstay_raft::EntriesWanted;
+use mainstay_runtime::timing::background::Kind;
 
 use super::deletable::DeletableFile;
 use super::draft::Verification;
 use super::file::SnapshotFile;
 use super::folder::SnapshotFolder;
+use crate::runtime::disk::Urgency;
 use crate::runtime::disk::fs::{self, Access, File};
 use crate::runtime::disk::history::HistoryReader;
 use crate::runtime::disk::history::entries::EntriesRead;
@@ -35,9 +37,16 @@ impl Outgoing {
         history: &HistoryReader,
         folder: &SnapshotFolder,
     ) -> io::Result<Outgoing> {
+        let mut job = history.scheduler.job(Kind::CatchUp);
+        let verify = |mut verification: Verification| {
+            while let Some(bytes) = verification.next(job.step_bytes(Urgency::Awaited))? {
+                job.step_blocking(bytes, Urgency::Awaited);
+            }
+            Ok(())
+        };
         // The receiver would find damage only at the end, and ask for the same file again.
         Verification::reopen(folder, &snapshot)
-            .and_then(Verification::finish)
+            .and_then(verify)
             .inspect_err(|_| snapshot.condition.suspect())
             .map_err(io::Error::other)?;
         let entries = unlinked_file(folder)?;
@@ -55,6 +64,7 @@ impl Outgoing {
                 entries.write_all_at(&header, entries_bytes)?;
                 entries.write_all_at(&entry.payload, entries_bytes + header.len() as u64)?;
                 entries_bytes += (header.len() + entry.payload.len()) as u64;
+                job.step_blocking(entry.payload.len() as u64, Urgency::Awaited);
                 next = entry.index + 1;
             }
         }

@@ -159,7 +159,7 @@ fn every_reader_reports_damage_with_its_offset() {
         let expected = format!("{} is damaged at byte {}", path.display(), block.offset);
         let mut verification = Verification::new(std::sync::Arc::new(folder.read(9).unwrap()));
         let error = loop {
-            match verification.next() {
+            match verification.next(1 << 20) {
                 Ok(Some(_)) => {}
                 Ok(None) => panic!("the damage at byte {offset} was not seen"),
                 Err(error) => break error.to_string(),

@@ -1,39 +1,33 @@
 //! The thread that preallocates segments, indexes and packs full ones, removes released
 //! ones and raises the format of the directory.
 //!
-//! A released segment becomes a spare (`NAME.spare`) and is later renamed to be the next segment.
-//! So does the old file of a packed one. Its blocks are already allocated, and its old frames are invalid under the new sequence number.
+//! Filling and packing take their steps from the [scheduler](crate::runtime::disk::scheduler). Between two
+//! steps the thread carries out other commands, so the next segment never waits for a packing.
 
-use std::collections::VecDeque;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::mem::{replace, take};
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 use std::thread::JoinHandle;
-use std::time::Duration;
 
+use mainstay_runtime::timing::background::Kind;
+
+use super::spares::{Files, RETRY_INTERVAL};
 use super::state::{Shared, State};
-use crate::log::segment::{SegmentBytes, file_name};
-use crate::runtime::disk::DirectoryFormat;
+use crate::limits::BACKGROUND_STEP_BYTES;
+use crate::log::segment::file_name;
 use crate::runtime::disk::directory::FORMAT_MEMBERS;
 use crate::runtime::disk::error::LogFailure;
-use crate::runtime::disk::file::{OpenMode, SegmentFile, create_zeroed, install, is_packed};
-use crate::runtime::disk::fs::{self, sync_directory};
+use crate::runtime::disk::file::{SegmentFile, create_zeroed, install};
 use crate::runtime::disk::history::HistoryReader;
-use crate::runtime::disk::history::files::{extract_next, history_file};
-use crate::runtime::disk::history::keys::key_file;
+use crate::runtime::disk::history::files::extract_next;
 use crate::runtime::disk::history::pack::{Packed, Packing};
 use crate::runtime::disk::recovery::newest;
+use crate::runtime::disk::{DirectoryFormat, DiskJob, Urgency, fs};
 use crate::runtime::local::AbortOnPanic;
 use crate::runtime::simulated;
 use crate::space::Space;
-
-/// Delay before retrying to release or pack a segment.
-const RETRY_INTERVAL: Duration = Duration::from_secs(30);
-
-/// Maximum number of spare segments.
-const SPARES: usize = 2;
 
 pub(crate) enum Command {
     Prepare {
@@ -76,28 +70,37 @@ pub(crate) struct Work {
     pub(in crate::runtime) format: DirectoryFormat,
     /// The data directory.
     pub(crate) root: PathBuf,
+    pub(crate) progress: Progress,
+}
+
+#[derive(Default)]
+pub(crate) struct Progress {
+    packing: Packing,
+    /// The segments whose entries all precede this index leave the WAL for history files.
+    history_before: u64,
+    /// A segment is being copied, so none may be released, and no other be copied.
+    is_shrinking: bool,
+    has_stop: bool,
 }
 
 impl Work {
     fn run(mut self) {
         while let Some(command) = self.next_command() {
-            if matches!(command, Command::Stop) {
-                return self.carry_out_and_release(command);
-            }
             self.carry_out(command);
         }
+        while self.release_next() {}
+        self.shared.scheduler.finish_deletions();
     }
 
-    /// Returns the next command, and does the work that can wait while there is none. `None` when
-    /// the channel is closed.
+    /// Returns the next command, and does the work that can wait while there is none. `None` at the end.
     fn next_command(&mut self) -> Option<Command> {
-        loop {
+        while !self.progress.has_stop {
             match self.commands.try_recv() {
                 Ok(command) => return Some(command),
                 Err(TryRecvError::Disconnected) => return None,
                 Err(TryRecvError::Empty) => {}
             }
-            if !self.files.release_next() && !self.shrink_next() {
+            if !self.release_next() && !self.shrink_next() && !self.progress.has_stop {
                 match self.commands.recv_timeout(RETRY_INTERVAL) {
                     // An idle store needs no spares.
                     Err(RecvTimeoutError::Timeout) => self.files.delete_spares(),
@@ -105,41 +108,85 @@ impl Work {
                 }
             }
         }
+        None
+    }
+
+    /// Waits until `job` may take a step, and carries out commands meanwhile.
+    fn step(&mut self, job: &mut DiskJob, bytes: u64, urgency: impl Fn(&Shared) -> Urgency) {
+        // On a full disk the next segment may need the space that a packing frees.
+        while !self.shared.scheduler.is_low_on_space()
+            && let Some(command) = self.try_receive()
+        {
+            self.carry_out(command);
+        }
+        self.release_next();
+        while let Err(wait) = job.try_step(bytes, urgency(&self.shared))
+            && !simulated::is_entered()
+        {
+            if let Ok(command) = self.commands.recv_timeout(wait) {
+                self.carry_out(command);
+            }
+        }
+    }
+
+    fn release_next(&mut self) -> bool {
+        !self.progress.is_shrinking && self.files.release_next()
     }
 
     /// Makes one sealed segment take less space. Returns false if none is waiting.
     fn shrink_next(&mut self) -> bool {
-        let Work { shared, files, history, .. } = self;
-        let is_stopping = || shared.lock().stopping;
-        if !self.format.is_dense() || is_stopping() {
+        if !self.format.is_dense()
+            || self.shared.lock().stopping
+            || replace(&mut self.progress.is_shrinking, true)
+        {
             return false;
         }
-        match extract_next(&files.wal, history, files.history_before, &is_stopping) {
-            Ok(Some(segment)) => {
-                files.released.push_back(segment);
-                return true;
+        let has_worked = self.extract_next() || self.pack_next();
+        self.progress.is_shrinking = false;
+        has_worked
+    }
+
+    /// The steps of copying a segment. A release interrupts them: it frees more, and often that segment.
+    fn copying_steps(&mut self) -> impl FnMut(u64) -> io::Result<()> {
+        let (mut job, released) = (None, self.files.released.len());
+        move |bytes| {
+            let job = job.get_or_insert_with(|| self.shared.scheduler.job(Kind::Packing));
+            self.step(job, bytes, |_| Urgency::Routine);
+            match self.shared.lock().stopping || self.files.released.len() > released {
+                true => Err(io::ErrorKind::Interrupted.into()),
+                false => Ok(()),
             }
-            Ok(None) => {}
+        }
+    }
+
+    fn extract_next(&mut self) -> bool {
+        let (wal, history, before) =
+            (self.files.wal.clone(), self.history.clone(), self.progress.history_before);
+        let extracted = extract_next(&wal, &history, before, &mut self.copying_steps());
+        match extracted {
+            Ok(segment) => segment.map(|segment| self.files.released.push_back(segment)).is_some(),
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => true,
             Err(error) => {
                 // The next snapshot asks again.
-                files.history_before = 0;
-                if !is_stopping() {
-                    tracing::warn!(
-                        "WAL entries that change no revision cannot be released: {error}. It is \
-                         tried again after the next snapshot; until then the WAL grows"
-                    );
-                }
+                self.progress.history_before = 0;
+                tracing::warn!(
+                    "WAL entries that change no revision cannot be released: {error}. It is \
+                     tried again after the next snapshot; until then the WAL grows"
+                );
+                false
             }
         }
-        match files.packing.pack_next(history, &is_stopping) {
-            Packed::Nothing => return false,
-            Packed::Done => {}
-            Packed::Freed(old) => {
-                // If this fails, the next start deletes the file.
-                let _ = files.recycle_packed(&old, history.newest_segment());
-            }
+    }
+
+    fn pack_next(&mut self) -> bool {
+        let (mut packing, history) = (take(&mut self.progress.packing), self.history.clone());
+        let packed = packing.pack_next(&history, &mut self.copying_steps());
+        self.progress.packing = packing;
+        if let Packed::Freed(old) = &packed {
+            // If this fails, the next start deletes the file.
+            let _ = self.files.recycle_packed(old);
         }
-        true
+        !matches!(packed, Packed::Nothing)
     }
 
     /// Prepares a segment. On a full disk, first makes space by packing others.
@@ -148,20 +195,68 @@ impl Work {
         sequence: u64,
         sizes: (u64, u64),
     ) -> Result<Arc<SegmentFile>, LogFailure> {
+        let path = self.files.wal.join(file_name(sequence));
+        let failed = |error| LogFailure::new(&path, 0, "preparing the next segment", &error);
         loop {
-            let prepared = self.files.prepare(sequence, sizes, &self.shared);
+            let prepared = self.make(sequence, sizes).map(Arc::new).map_err(failed);
             let is_full = prepared.as_ref().is_err_and(|failure| failure.out_of_space);
-            if !is_full || !(self.files.release_next() || self.shrink_next()) {
+            if !is_full || !(self.release_next() || self.shrink_next()) {
                 return prepared;
             }
         }
+    }
+
+    fn make(&mut self, sequence: u64, sizes: (u64, u64)) -> io::Result<SegmentFile> {
+        let draft = match self.files.take_spare(sizes.1) {
+            Some(spare) => spare,
+            None => self.fill(sequence, sizes)?,
+        };
+        install(&draft, &self.files.wal, sequence)?;
+        newest::record(&self.files.wal, sequence)?;
+        SegmentFile::open(&self.files.wal, sequence, self.files.mode)
+    }
+
+    /// Writes a new file for a segment, and returns its temporary name.
+    fn fill(&mut self, sequence: u64, (wanted, needed): (u64, u64)) -> io::Result<PathBuf> {
+        let capacity =
+            self.measure()?.segment_bytes(wanted, needed).ok_or(io::ErrorKind::StorageFull)?;
+        let draft = self.files.wal.join(format!("{}.tmp", file_name(sequence)));
+        let (mut job, direct) = (self.shared.scheduler.job(Kind::ZeroFill), self.files.mode.direct);
+        let before_step = |done| {
+            let urgency = |shared: &Shared| match shared.lock().outruns_preparing(done) {
+                true => Urgency::Overdue,
+                false => Urgency::Routine,
+            };
+            self.step(&mut job, BACKGROUND_STEP_BYTES as u64, urgency);
+            if self.progress.has_stop {
+                Err(io::ErrorKind::Interrupted.into())
+            } else {
+                Ok(job.step_bytes(urgency(&self.shared)))
+            }
+        };
+        // If the partial file stays, the next start deletes it.
+        create_zeroed(&draft, capacity, direct, before_step).inspect_err(|error| {
+            match error.kind() {
+                io::ErrorKind::Interrupted => drop(job.delete(&draft)),
+                _ => drop(fs::remove_file(&draft)),
+            }
+        })?;
+        self.measure().map(|_| draft)
+    }
+
+    /// Spares must not make a disk full.
+    fn measure(&mut self) -> io::Result<Space> {
+        if self.shared.scheduler.is_low_on_space() {
+            self.files.delete_spares();
+        }
+        self.shared.measure(&self.files.wal)
     }
 
     fn carry_out(&mut self, command: Command) {
         let shared = Arc::clone(&self.shared);
         match command {
             // The next segment meets the same error, and reports it.
-            Command::Measure => drop(self.files.measure(&shared)),
+            Command::Measure => drop(self.measure()),
             Command::Prepare { sequence, capacity, needed } => {
                 match self.prepare(sequence, (capacity, needed)) {
                     Ok(segment) => shared.add_prepared(segment),
@@ -170,7 +265,7 @@ impl Work {
             }
             Command::IndexKeys { sequence } => self.history.write_keys(sequence),
             Command::Release(segment) => self.files.released.push_back(segment),
-            Command::KeepOnlyHistory { before } => self.files.history_before = before,
+            Command::KeepOnlyHistory { before } => self.progress.history_before = before,
             Command::RaiseFormat => match self.format.raise(FORMAT_MEMBERS) {
                 Ok(()) => shared.change(State::format_raised),
                 Err(error) => {
@@ -179,7 +274,7 @@ impl Work {
                     shared.change(|state| state.fail(failure));
                 }
             },
-            Command::Stop => {}
+            Command::Stop => self.progress.has_stop = true,
         }
     }
 
@@ -246,181 +341,6 @@ pub(crate) fn has_time(used: f64, done: f64) -> bool {
     const HEAD_START: f64 = 0.3;
     const READY: f64 = 0.75;
     (START..HEAD_START + (READY - HEAD_START) * done).contains(&used)
-}
-
-/// An earlier attempt may have completed this step.
-fn ignore_not_found(result: io::Result<()>) -> io::Result<()> {
-    match result {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        result => result,
-    }
-}
-
-/// Segment files outside the WAL.
-pub(crate) struct Files {
-    wal: PathBuf,
-    mode: OpenMode,
-    /// The size of spare segments.
-    segment_bytes: u64,
-    spares: Vec<PathBuf>,
-    /// Segments to release, oldest first. The order ensures that a crash leaves no gap in the WAL.
-    released: VecDeque<Arc<SegmentFile>>,
-    /// The last release failed and a warning was logged.
-    release_failed: bool,
-    packing: Packing,
-    /// The segments whose entries all precede this index leave the WAL for history files.
-    history_before: u64,
-}
-
-impl Files {
-    /// Releases the oldest segment, and returns whether it did. A failure only leaves the WAL larger; it is retried later and
-    /// at the next start.
-    fn release_next(&mut self) -> bool {
-        let Some(segment) = self.released.pop_front() else { return false };
-        match self.release(&segment) {
-            Ok(()) => {
-                self.release_failed = false;
-                true
-            }
-            Err(error) => {
-                if !self.release_failed {
-                    tracing::warn!(
-                        "{} is no longer needed but cannot be removed: {error}. It \
-                         is retried every {} seconds; until then the log grows",
-                        segment.path.display(),
-                        RETRY_INTERVAL.as_secs()
-                    );
-                }
-                self.release_failed = true;
-                self.released.push_front(segment);
-                false
-            }
-        }
-    }
-
-    /// Adopts the spares of an earlier run, and deletes temporary files and orphaned key indexes.
-    pub(crate) fn open(wal: &Path, mode: OpenMode, segment_bytes: u64) -> io::Result<Files> {
-        let mut files = Files {
-            wal: wal.to_owned(),
-            mode,
-            segment_bytes,
-            spares: Vec::new(),
-            released: VecDeque::new(),
-            release_failed: false,
-            packing: Packing::default(),
-            history_before: 0,
-        };
-        for path in fs::list(wal)? {
-            let is = |extension| path.extension().is_some_and(|found| found == extension);
-            if is("spare") {
-                files.keep_or_delete(path)?;
-            } else if (is("tmp") && !newest::is_marker(&path))
-                || (is("keys")
-                    && !fs::exists(&path.with_extension("log"))
-                    && !fs::exists(&history_file(&path)))
-            {
-                fs::remove_file(&path)?;
-            }
-        }
-        Ok(files)
-    }
-
-    pub(crate) fn prepare(
-        &mut self,
-        sequence: u64,
-        sizes: (u64, u64),
-        shared: &Shared,
-    ) -> Result<Arc<SegmentFile>, LogFailure> {
-        let path = self.wal.join(file_name(sequence));
-        let prepared = self.make(sequence, sizes, shared);
-        prepared
-            .map(Arc::new)
-            .map_err(|error| LogFailure::new(&path, 0, "preparing the next segment", &error))
-    }
-
-    fn delete_spares(&mut self) {
-        self.spares.retain(|spare| ignore_not_found(fs::remove_file(spare)).is_err());
-    }
-
-    /// Spares must not make a disk full.
-    fn measure(&mut self, shared: &Shared) -> io::Result<Space> {
-        if shared.is_low_on_space.load(Ordering::Relaxed) {
-            self.delete_spares();
-        }
-        shared.measure(&self.wal)
-    }
-
-    fn make(
-        &mut self,
-        sequence: u64,
-        (wanted, needed): (u64, u64),
-        shared: &Shared,
-    ) -> io::Result<SegmentFile> {
-        let spare = if needed <= self.segment_bytes { self.spares.pop() } else { None };
-        let draft = match spare {
-            Some(spare) => spare,
-            None => {
-                let capacity = self
-                    .measure(shared)?
-                    .segment_bytes(wanted, needed)
-                    .ok_or(io::ErrorKind::StorageFull)?;
-                let draft = self.wal.join(format!("{}.tmp", file_name(sequence)));
-                let is_urgent = |done| shared.lock().outruns_preparing(done);
-                if let Err(error) = create_zeroed(&draft, capacity, self.mode.direct, is_urgent) {
-                    // Free the space of the partial file.
-                    let _ = fs::remove_file(&draft);
-                    return Err(error);
-                }
-                self.measure(shared)?;
-                draft
-            }
-        };
-        install(&draft, &self.wal, sequence)?;
-        newest::record(&self.wal, sequence)?;
-        SegmentFile::open(&self.wal, sequence, self.mode)
-    }
-
-    fn release(&mut self, segment: &Arc<SegmentFile>) -> io::Result<()> {
-        if segment.is_history() || !fs::exists(&history_file(&segment.path)) {
-            // The key index may not exist.
-            let _ = fs::remove_file(&key_file(&segment.path));
-        }
-        // The history index dropped its reference, so no new reader can appear.
-        if Arc::strong_count(segment) == 1 && !segment.is_packed() {
-            let spare = segment.path.with_extension("spare");
-            ignore_not_found(fs::rename(&segment.path, &spare))?;
-            if fs::exists(&spare) {
-                self.keep_or_delete(spare)?;
-            }
-        } else {
-            // It is too small to reuse, or a reader still has it open.
-            ignore_not_found(fs::remove_file(&segment.path))?;
-        }
-        sync_directory(&self.wal)
-    }
-
-    /// Makes the old file of a packed segment the spare for the one after `newest`, unless that has
-    /// its file already.
-    fn recycle_packed(&mut self, old: &Path, newest: u64) -> io::Result<()> {
-        if !self.spares.is_empty() || fs::exists(&self.wal.join(file_name(newest + 1))) {
-            return fs::remove_file(old);
-        }
-        let spare = old.with_extension("").with_extension("spare");
-        fs::rename(old, &spare)?;
-        self.keep_or_delete(spare)
-    }
-
-    fn keep_or_delete(&mut self, spare: PathBuf) -> io::Result<()> {
-        let standard = fs::metadata(&spare)?.length == self.segment_bytes && !is_packed(&spare)?;
-        if standard && self.spares.contains(&spare) {
-            return Ok(());
-        }
-        if standard && self.spares.len() < SPARES {
-            self.spares.push(spare);
-            return Ok(());
-        }
-        fs::remove_file(&spare)
-    }
 }
 
 #[cfg(test)]

@@ -129,7 +129,7 @@ impl Stager {
                 if state.prepare_failure.is_some() {
                     return None;
                 }
-                state.want_prepared(0);
+                state.await_prepared(0);
             }
             thread::sleep(POLL_INTERVAL);
         }

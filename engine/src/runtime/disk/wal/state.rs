@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
@@ -29,6 +29,7 @@ use crate::runtime::disk::file::SegmentFile;
 use crate::runtime::disk::format::DirectoryFormat;
 use crate::runtime::disk::fs::free_bytes;
 use crate::runtime::disk::history::index::HistoryIndex;
+use crate::runtime::disk::scheduler::DiskScheduler;
 use crate::runtime::simulated;
 use crate::space::{NextSnapshot, Space};
 
@@ -112,6 +113,8 @@ pub(crate) struct State {
     segment: Arc<SegmentFile>,
     prepared: VecDeque<Arc<SegmentFile>>,
     preparing: bool,
+    /// A write waits for the segment that is being prepared.
+    is_segment_awaited: bool,
     /// The staged frame in the first prepared segment.
     staged: Option<Staged>,
     staged_number: u64,
@@ -131,6 +134,7 @@ pub(crate) struct State {
     needs_format: Option<u64>,
     is_raising_format: bool,
     prepare: Sender<Command>,
+    scheduler: Arc<DiskScheduler>,
     /// The size of new segments.
     segment_bytes: u64,
     /// The number of appends so far.
@@ -153,7 +157,7 @@ pub(crate) struct State {
 }
 
 pub(crate) struct Shared {
-    pub(crate) is_low_on_space: AtomicBool,
+    pub(super) scheduler: Arc<DiskScheduler>,
     /// See [`Space::reserve`].
     pub(crate) reserve_bytes: AtomicU64,
     /// The latency of the most recent durable write.
@@ -173,7 +177,7 @@ impl Shared {
             segment_locks.add(segment)?;
         }
         Ok(Shared {
-            is_low_on_space: AtomicBool::new(false),
+            scheduler: Arc::clone(&state.scheduler),
             reserve_bytes: AtomicU64::new(simulated::disk_reserve_bytes()),
             write_us: AtomicU64::new(0),
             state: Mutex::new(state),
@@ -190,6 +194,7 @@ impl Shared {
     /// Records the completion of a write and wakes its waiters.
     pub(super) fn complete(&self, mut group: Group, elapsed_us: u64, result: io::Result<()>) {
         self.write_us.store(elapsed_us, Ordering::Relaxed);
+        self.scheduler.flush_completed(group.length, elapsed_us);
         if let Err(error) = result {
             let (path, offset) = (&group.file.path, group.offset());
             let failure = LogFailure::new(path, offset, "a durable write", &error);
@@ -210,7 +215,7 @@ impl Shared {
         state.is_measuring = false;
         state.measured =
             Space { reserve, free: free?, snapshot: state.next_snapshot, ..Space::default() };
-        self.is_low_on_space.store(state.measured.is_low(), Ordering::Relaxed);
+        self.scheduler.set_low_on_space(state.measured.is_low());
         Ok(state.measured)
     }
 
@@ -280,6 +285,7 @@ pub(crate) struct Start {
     pub(crate) reached: LogPosition,
     pub(crate) terms: Terms,
     pub(crate) prepared: Option<Arc<SegmentFile>>,
+    pub(crate) scheduler: Arc<DiskScheduler>,
     /// The size of new segments.
     pub(crate) segment_bytes: u64,
 }
@@ -297,6 +303,8 @@ impl State {
             segment: start.segment,
             prepared: start.prepared.into_iter().collect(),
             preparing: false,
+            is_segment_awaited: false,
+            scheduler: start.scheduler,
             staged: None,
             staged_number: 0,
             prepare_failure: None,
@@ -358,6 +366,7 @@ impl State {
         }
         let last_position = self.appender.position();
         self.in_flight.push_back(InFlight { last_position, written: None });
+        self.scheduler.flush_begun();
         Some(Group { file: Arc::clone(&self.segment), frames, length, last_position })
     }
 
@@ -422,7 +431,7 @@ impl State {
         let needed = frame_bytes + BLOCK_BYTES as u64;
         let Some(next) = self.prepared.pop_front() else {
             self.blocked = Some(needed);
-            self.want_prepared(needed);
+            self.await_prepared(needed);
             return None;
         };
         self.blocked = None;
@@ -586,6 +595,15 @@ impl State {
         self.preparing = self.prepare.send(Command::Prepare { sequence, capacity, needed }).is_ok();
     }
 
+    /// Like [`want_prepared`](Self::want_prepared), for a write that cannot go on without it.
+    pub(super) fn await_prepared(&mut self, needed: u64) {
+        if !std::mem::replace(&mut self.is_segment_awaited, true) && self.preparing {
+            // Any command ends the preparer's pause.
+            self.want_measured();
+        }
+        self.want_prepared(needed);
+    }
+
     fn queued_bytes(&self) -> u64 {
         self.waiting
             .iter()
@@ -612,7 +630,7 @@ impl State {
     /// Whether segment preparation, at progress `done`, is behind schedule.
     pub(crate) fn outruns_preparing(&self, done: f64) -> bool {
         let used = self.appender.offset() as f64 / self.segment.capacity as f64;
-        self.blocked.is_some() || self.closing || self.stopping || !has_time(used, done)
+        self.is_segment_awaited || self.closing || self.stopping || !has_time(used, done)
     }
 
     pub(crate) fn next_staged_number(&mut self) -> u64 {
@@ -643,6 +661,7 @@ impl State {
     fn add_prepared(&mut self, segment: Arc<SegmentFile>) {
         self.preparing = false;
         self.prepare_failure = None;
+        self.is_segment_awaited = false;
         self.prepared.push_back(segment);
     }
 

@@ -482,6 +482,7 @@ impl LogWriter {
 impl Drop for LogWriter {
     fn drop(&mut self) {
         self.shared.lock().stopping = true;
+        self.shared.scheduler.stop();
         self.join_threads();
         self.ring = None;
         self.shared.segment_locks.release();
