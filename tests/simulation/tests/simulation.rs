@@ -34,7 +34,7 @@ fn fresh_seeds_find_no_contradiction() {
 #[test]
 fn histories_of_a_single_node_reach_every_path_and_fault() {
     let mut total = Report::default();
-    for seed in 0..180 {
+    for seed in 0..200 {
         total += simulation::run(seed, 400, None)
             .unwrap_or_else(|failure| panic!("{}\nagain: {}", failure.reason, failure.command()));
     }
@@ -100,13 +100,9 @@ mod clusters {
         assert!(total.answered > 0 && total.elections > 0 && faults.crashes > 0);
     }
 
-    /// The leader is lost while a follower has no room for its snapshot. The next leader needs that
-    /// follower's vote, and then gives it the snapshot.
     #[test]
     fn member_without_room_for_a_snapshot_still_votes() {
-        let (report, faults) = check(Scenario { seed: 1_003_878, ..Scenario::default() });
-        let history = (faults.full_disks, faults.one_way, report.installed);
-        assert_eq!(history, (1, 1, 1), "the seed has another history");
+        scripted(3, &[Drill::SnapshotAfter(64 << 10), Drill::VoteWithoutRoom]);
     }
 
     /// Runs a script with a few seeds. Every drill checks that its situation arose.

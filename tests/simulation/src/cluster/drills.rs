@@ -86,6 +86,8 @@ pub enum Drill {
     LoseDiskTwice,
     /// The leader falls silent while a follower's requests are on their way to it.
     SilenceLeader,
+    /// An election needs the vote of a member that has no room for a snapshot.
+    VoteWithoutRoom,
 }
 
 /// A planted bug that only a drill can show.
@@ -198,6 +200,7 @@ pub fn run_drills(
                 drill,
                 Drill::FillDisks
                     | Drill::FillFollower
+                    | Drill::VoteWithoutRoom
                     | Drill::DamageLeader
                     | Drill::LaggingFollower
                     | Drill::SlowLeader

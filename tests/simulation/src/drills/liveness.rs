@@ -5,7 +5,7 @@ use mainstay_engine::cluster::MemberChange;
 use mainstay_engine::message::{Outcome, Request};
 use mainstay_engine::request::{DeleteRange, KeyRange, Operation, Put, Transaction};
 use mainstay_engine::shared::Shared;
-use mainstay_raft::Node;
+use mainstay_raft::{Node, PeerState};
 
 use super::operator::{ELECTION_US, STEP_US};
 use crate::swarm::peer_url;
@@ -73,6 +73,8 @@ impl World {
     /// A follower stops for lack of room. Then the operator compacts, or the other followers fail.
     pub(super) fn fill_follower(&mut self, leader: u64, followers: &[u64]) {
         let id = followers[0];
+        // A member that has installed a snapshot has no history before it.
+        let compacted = self.shared(id).map_or(0, Shared::compacted_revision);
         self.shrink_disk(id);
         let is_stuck = (0..WRITES_MAX).any(|_| {
             let outcome = self.put(leader, "large".to_owned(), 20_000);
@@ -84,7 +86,8 @@ impl World {
         });
         assert!(is_stuck, "member {id} does not say that it is stuck");
         assert!(
-            self.shared(id).expect("it is up").compacted_revision() <= self.truth.model.compacted,
+            self.shared(id).expect("it is up").compacted_revision()
+                <= self.truth.model.compacted.max(compacted),
             "member {id} discards history"
         );
         if self.random.chance(50) {
@@ -96,6 +99,35 @@ impl World {
         self.expect_caught_up(id, index);
         let leader = self.any_leader();
         self.compact_all(leader);
+    }
+
+    /// The leader is lost while a follower has no room for its snapshot. The next leader needs that
+    /// follower's vote.
+    pub(super) fn vote_without_room(&mut self, leader: u64, id: u64) {
+        self.crash(id);
+        let lacked = self.commit_a_write();
+        (0..60).for_each(|key| drop(self.put(leader, format!("large/{key}"), 20_000)));
+        // A leader keeps the entries that it knows a follower to lack.
+        self.end_and_restart(leader, Ending::PowerLoss, 1_000);
+        let leader = self.wait_for("the entries are released", |world| {
+            let leader = world.any_leader();
+            world.put(leader, "large/0".to_owned(), 20_000);
+            world.compact_all(leader);
+            world.node(leader, |node| node.term_at(lacked).is_none())?.then_some(leader)
+        });
+        let (installed, disk) = (self.report.installed, &self.member(id).disk);
+        disk.set_capacity(Some(disk.used_bytes() + 200_000));
+        self.start(id);
+        self.run_for(10 * ELECTION_US);
+        assert_eq!(self.node(leader, |node| node.peers()[&id].state), Some(PeerState::Snapshot));
+        self.crash(leader);
+        self.wait_for("a leader with its vote", |world| {
+            world.node(id, Node::leader).filter(|next| ![0, leader].contains(next))
+        });
+        assert_eq!(self.report.installed, installed, "member {id} had room");
+        self.member(id).disk.set_capacity(None);
+        let index = self.commit_a_write();
+        self.expect_caught_up(id, index);
     }
 
     /// A follower needs an entry that is damaged on the running leader, and no other member has a copy.

@@ -45,6 +45,7 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::CutLearnerOff
         | Drill::LoseDiskEarly => voters < VOTERS_MAX,
         Drill::FillFollower
+        | Drill::VoteWithoutRoom
         | Drill::DamageLeader
         | Drill::AddVoterAndLosePower
         | Drill::SlowLeader
@@ -127,6 +128,7 @@ impl World {
             Drill::SnapshotAfter(bytes) => self.snapshot_after(bytes, &voters),
             Drill::Traffic => self.serve_traffic(),
             Drill::FillDisks => self.fill_all_disks(&voters),
+            Drill::VoteWithoutRoom => self.vote_without_room(leader, followers[0]),
             Drill::FillFollower => self.fill_follower(leader, &followers),
             Drill::DamageLeader => self.damage_running_leader(leader, &followers),
             Drill::AddVoterAndLosePower => self.add_voter_and_lose_power(leader, &followers),
