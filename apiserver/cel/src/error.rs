@@ -133,7 +133,8 @@ impl EvaluationError {
 
     pub(crate) fn too_deep() -> EvaluationError {
         EvaluationError::new(format!(
-            "a value may nest at most {} deep",
+            "{}: a value may nest at most {} deep",
+            crate::limits::OWN_LIMIT,
             crate::limits::VALUE_NESTING
         ))
     }

@@ -25,7 +25,11 @@ pub fn compile(source: &str, environment: &Environment) -> Result<Program, Compi
     check::check(&mut tree, environment).map_err(wrong)?;
     let depth = tree.value_nesting().max(tree.depth.into());
     if depth > limits::PROGRAM_DEPTH {
-        let message = format!("values may nest at most {} deep", limits::PROGRAM_DEPTH);
+        let message = format!(
+            "{}: values may nest at most {} deep",
+            limits::OWN_LIMIT,
+            limits::PROGRAM_DEPTH
+        );
         return Err(wrong(vec![Issue { position: None, message }]));
     }
     let max_cost = cost::estimate(&tree, environment);

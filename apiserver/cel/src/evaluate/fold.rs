@@ -9,6 +9,8 @@ use crate::value::{Map, Outcome, Value};
 enum Range<'a> {
     List(crate::value::List<'a>),
     Map(Map<'a>, Vec<crate::value::Key<'a>>),
+    /// In Kubernetes, a loop over a policy's `variables` visits their values, and not their names.
+    Fields(Map<'a>, Vec<&'a str>),
 }
 
 impl<'a> Range<'a> {
@@ -16,6 +18,7 @@ impl<'a> Range<'a> {
         match self {
             Range::List(list) => list.len(),
             Range::Map(_, keys) => keys.len(),
+            Range::Fields(_, names) => names.len(),
         }
     }
 
@@ -29,6 +32,10 @@ impl<'a> Range<'a> {
                     true => (Ok(Value::Int(index as i64)), element),
                     false => (element, Ok(Value::Null)),
                 }
+            }
+            Range::Fields(map, names) => {
+                let value = map.field(names[index]).transpose().unwrap_or_else(missing);
+                (value, Err(EvaluationError::no_such_overload()))
             }
             Range::Map(map, keys) => {
                 let Some(key) = keys.get(index) else { return (missing(), missing()) };
@@ -54,6 +61,10 @@ impl<'a> Evaluation<'a, '_> {
     fn fold_in_scope(&mut self, fold: &'a Comprehension) -> Outcome<'a> {
         let range = match self.value(&fold.range)? {
             Value::List(list) => Range::List(list),
+            Value::Map(Map::Fields(fields)) => {
+                let names = fields.names();
+                Range::Fields(Map::Fields(fields), names)
+            }
             Value::Map(map) => {
                 let keys = map.keys();
                 Range::Map(map, keys)

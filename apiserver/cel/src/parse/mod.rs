@@ -183,7 +183,11 @@ impl<'a> Parser<'a> {
     fn expression(&mut self, others: &[&'static str]) -> Parsed<Expression> {
         self.nesting += 1;
         if self.nesting > limits::NESTING {
-            let message = format!("expression recursion limit exceeded: {}", limits::NESTING);
+            let message = format!(
+                "expression recursion limit exceeded: {} ({})",
+                limits::NESTING,
+                limits::OWN_LIMIT
+            );
             self.issues.push(Issue { position: None, message });
             return Err(Stop);
         }

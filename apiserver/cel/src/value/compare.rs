@@ -112,6 +112,9 @@ impl Comparison<'_> {
     }
 
     fn maps<'a>(&mut self, one: &Map<'a>, two: &Map<'a>) -> Result<bool, EvaluationError> {
+        if matches!(one, Map::Fields(_)) != matches!(two, Map::Fields(_)) {
+            return Ok(false);
+        }
         if one.len() != two.len() {
             return Ok(false);
         }

@@ -26,6 +26,12 @@ pub enum Map<'a> {
 pub trait Fields<'a>: fmt::Debug {
     /// `None` when there is no such field.
     fn field(&self, name: &str) -> Option<Outcome<'a>>;
+
+    /// The names of all fields, for `size` and loops.
+    #[doc(hidden)]
+    fn names(&self) -> Vec<&'a str> {
+        Vec::new()
+    }
 }
 
 /// A map key.
@@ -113,7 +119,7 @@ impl<'a> Map<'a> {
         match self {
             Map::Json(json) | Map::Typed(json, _) => json.len(),
             Map::Made(made) => made.len(),
-            Map::Fields(_) => 0,
+            Map::Fields(fields) => fields.names().len(),
         }
     }
 

@@ -5,7 +5,7 @@ use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
 use super::{MAPS, metric, peak_bytes};
-use crate::support::Server;
+use crate::support::{Server, patch};
 
 const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
 const BINDINGS: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings";
@@ -95,6 +95,23 @@ fn variables_that_read_each_other_do_not_overflow_the_stack() {
     ] {
         enforce(&mut client, name, &variables, &rules);
         expect_denial(&mut client, name, reason);
+        let ignore = json!({"spec": {"failurePolicy": "Ignore"}});
+        let path = format!("{POLICIES}/{name}");
+        assert_eq!(patch(&mut client, &path, "application/merge-patch+json", &ignore).status, 200);
+        expect_denial(&mut client, name, reason);
+    }
+}
+
+#[test]
+fn a_loop_over_the_variables_visits_their_values() {
+    let (_server, mut client) = start();
+    for (name, rule) in [
+        ("all", "dyn(variables).all(value, value < 2)"),
+        ("map", "dyn(variables).map(value, value) != [1, 2]"),
+        ("size", "size(dyn(variables)) != 2"),
+    ] {
+        enforce(&mut client, name, &["1", "2"].map(str::to_owned), &[rule.to_owned()]);
+        expect_denial(&mut client, name, "is false");
     }
 }
 

@@ -96,6 +96,12 @@ impl<'a> Inputs<'a> {
     }
 }
 
+/// Whether `failurePolicy: Ignore` applies to an error. Beyond a limit that kube-apiserver does not have, it
+/// could admit what that denies.
+pub(crate) fn can_be_ignored(error: &str) -> bool {
+    !error.contains(limits::OWN_LIMIT)
+}
+
 /// The inputs together with a policy's own variables.
 #[derive(Debug)]
 pub struct Activation<'a>(Rc<Shared<'a>>);
@@ -172,7 +178,10 @@ impl<'a> Shared<'a> {
     fn check_depth(&self, more: u32) -> Result<u32, EvaluationError> {
         let (depth, limit) = (self.depth.get() + more, limits::PROGRAM_DEPTH);
         if depth > limit {
-            let reason = format!("an expression and its variables may nest at most {limit} deep");
+            let reason = format!(
+                "{}: an expression and its variables may nest at most {limit} deep",
+                limits::OWN_LIMIT
+            );
             return Err(EvaluationError::Failed(reason));
         }
         self.deepest.update(|deepest| deepest.max(depth));
@@ -185,6 +194,11 @@ impl<'a> Shared<'a> {
 struct PolicyVariables<'a>(Rc<Shared<'a>>);
 
 impl<'a> Fields<'a> for PolicyVariables<'a> {
+    fn names(&self) -> Vec<&'a str> {
+        mainstay_request::steps(self.0.definitions.len() / 4);
+        self.0.definitions.iter().map(|(name, _)| name.as_str()).collect()
+    }
+
     fn field(&self, name: &str) -> Option<Outcome<'a>> {
         let shared = &self.0;
         if let Some((known, depth)) = shared.known.borrow().get(name) {

@@ -4,6 +4,7 @@ use mainstay_cel::{Budget, Value, limits};
 use mainstay_resources::expressions::ExpressionError;
 
 use super::definition::{Policy, Validation};
+use crate::admission::extension::activation::can_be_ignored;
 use crate::admission::extension::activation::{Activation, Inputs};
 
 /// The maximum length of an evaluated message, in bytes.
@@ -43,7 +44,7 @@ impl Results {
 
 /// The decision for an evaluation error, according to the failure policy.
 fn error_decision(policy: &Policy, cause: String) -> Decision {
-    match policy.fails_open {
+    match policy.fails_open && can_be_ignored(&cause) {
         true => Decision::Allowed,
         false => Decision::Denied { message: cause, reason: String::new() },
     }

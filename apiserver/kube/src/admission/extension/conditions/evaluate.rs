@@ -2,6 +2,7 @@
 
 use super::super::activation::{Activation, Inputs};
 use super::{Conditions, Programs};
+use crate::admission::extension::activation::can_be_ignored;
 use mainstay_cel::{Budget, Value, limits};
 use mainstay_resources::expressions::{Expression, ExpressionError};
 
@@ -45,7 +46,8 @@ impl Conditions {
                 }
             }
         }
-        match (problems.as_slice(), self.fails) {
+        let fails = self.fails || !problems.iter().all(|problem| can_be_ignored(problem));
+        match (problems.as_slice(), fails) {
             ([], _) => Ok(true),
             (_, false) => Ok(false),
             ([one], true) => Err(one.clone()),
