@@ -10,6 +10,7 @@ pub mod alarms;
 #[doc(hidden)]
 pub mod auth_version;
 pub mod cluster;
+mod compare_cache;
 mod compat;
 mod directories;
 pub mod durability;

@@ -481,3 +481,10 @@ pub const RESPONSE_RECORD_BYTES: usize = 128;
 /// The intervals of keys in a transaction that a core evaluates itself. Only nesting allows more, unless
 /// `--max-txn-ops` is raised.
 pub(crate) const INTERVALS_ON_A_CORE: usize = 3 * 128;
+
+/// The copies of keys that writes on other shards compare: those of about 6,000 namespaces. Beyond it, some
+/// of those writes go through the coordinator.
+pub(crate) const COMPARE_CACHE_BYTES: usize = 8 << 20;
+
+/// What such a copy takes beside its key and record.
+pub(crate) const COMPARE_CACHE_ENTRY_BYTES: usize = 192;

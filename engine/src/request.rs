@@ -220,6 +220,18 @@ pub struct Transaction {
 }
 
 impl Transaction {
+    /// Visits every set of keys that either branch may change.
+    pub(crate) fn visit_written_ranges(&self, visit: &mut dyn FnMut(&KeyRange)) {
+        for operation in self.success.iter().chain(&self.failure) {
+            match operation {
+                Operation::Range(_) | Operation::Past(_) => {}
+                Operation::Put(put) => visit(&KeyRange::Single(put.key.clone())),
+                Operation::DeleteRange(delete) => visit(&delete.range),
+                Operation::Transaction(nested) => nested.visit_written_ranges(visit),
+            }
+        }
+    }
+
     /// A transaction of one unconditional operation.
     pub fn of(operation: Operation) -> Transaction {
         Transaction { compares: Vec::new(), success: vec![operation], failure: Vec::new() }

@@ -16,6 +16,7 @@ use footprint::LeaseView;
 use freeze::{Access, FreezeTable, Waiting};
 pub use restoring::Restoring;
 
+use crate::compare_cache::CompareCache;
 #[doc(hidden)]
 pub use crate::compat::shard::*;
 use crate::directories::DirectoryOwners;
@@ -79,6 +80,7 @@ pub struct Shard {
     attachments: Attachments,
     freezes: FreezeTable,
     endings: VecDeque<BulkDeletion>,
+    compare_cache: Arc<CompareCache>,
 }
 
 impl Shard {
@@ -92,8 +94,14 @@ impl Shard {
         &self.attachments
     }
 
-    /// Keeps `owners` informed of the directories of this shard, which is that of `core`.
-    pub(crate) fn publish_directories(&mut self, owners: &Arc<DirectoryOwners>, core: usize) {
+    /// Makes this the shard of `core`, which keeps its store's tables informed.
+    pub(crate) fn attach(
+        &mut self,
+        owners: &Arc<DirectoryOwners>,
+        compare_cache: &Arc<CompareCache>,
+        core: usize,
+    ) {
+        self.compare_cache = Arc::clone(compare_cache);
         self.mvcc.directories.publish(owners, core);
     }
 
@@ -120,7 +128,45 @@ impl Shard {
         Outcome::Deferred
     }
 
+    /// Like [`evaluate`](Self::evaluate), for a transaction that also compares keys of other shards. Returns
+    /// it unchanged unless copies confirm those compares, and its own keys are not frozen.
+    pub(crate) fn evaluate_with_copies(
+        &mut self,
+        mut transaction: Transaction,
+        is_own: impl Fn(&KeyRange) -> bool,
+        committed: impl FnOnce() -> Revision,
+        take: TakeRevision<'_>,
+    ) -> Result<Outcome, Transaction> {
+        let cache = Arc::clone(&self.compare_cache);
+        cache.invalidate(&transaction);
+        let copies = cache.read();
+        let compares = std::mem::take(&mut transaction.compares);
+        transaction.compares.extend(compares.iter().filter(|one| !copies.confirm(one)).cloned());
+        let access = || Access::exclusive(Footprint::of(&transaction));
+        if !transaction.compares.iter().all(|compare| is_own(&compare.range))
+            || (!self.freezes.is_empty() && self.freezes.blocks(&access(), &self.lease_view()))
+        {
+            return Err(Transaction { compares, ..transaction });
+        }
+        // The committed revision is read under the lock, so it is not older than a copy.
+        let mut outcome = self.evaluate_and_install(transaction, committed(), take);
+        if let Outcome::UnknownLease { transaction, .. } = &mut outcome {
+            transaction.compares = compares;
+        }
+        Ok(outcome)
+    }
+
     fn evaluate_now(
+        &mut self,
+        transaction: Transaction,
+        committed: Revision,
+        take: TakeRevision<'_>,
+    ) -> Outcome {
+        self.compare_cache.invalidate(&transaction);
+        self.evaluate_and_install(transaction, committed, take)
+    }
+
+    fn evaluate_and_install(
         &mut self,
         transaction: Transaction,
         committed: Revision,

@@ -4,8 +4,11 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering, fence};
 
+use mainstay_runtime::counters::Counter;
+
 use crate::admission::Admission;
 use crate::alarms::Alarms;
+use crate::compare_cache::CompareCache;
 #[doc(hidden)]
 pub use crate::compat::shared::*;
 use crate::directories::DirectoryOwners;
@@ -30,6 +33,10 @@ use crate::watch::{PrefixFilter, SharedFilter, Summary};
 pub struct Shared {
     placement: Placement,
     directories: Arc<DirectoryOwners>,
+    compare_cache: Arc<CompareCache>,
+    coordinated_transactions: CacheLine<Counter>,
+    /// By their sender.
+    core_messages: Box<[CacheLine<Counter>]>,
     uncommitted: CacheLine<Uncommitted>,
     committed: CacheLine<Committed>,
     /// The index of the newest snapshot installed from another member.
@@ -160,6 +167,9 @@ impl Shared {
         Shared {
             placement: Placement::on_all(cores),
             directories: DirectoryOwners::new(),
+            compare_cache: Arc::default(),
+            coordinated_transactions: CacheLine(Counter::new()),
+            core_messages: (0..cores).map(|_| CacheLine(Counter::new())).collect(),
             uncommitted: CacheLine(Uncommitted {
                 revision: revision.into(),
                 bytes: 0.into(),
@@ -219,6 +229,19 @@ impl Shared {
 
     pub(crate) fn directories(&self) -> &Arc<DirectoryOwners> {
         &self.directories
+    }
+
+    pub(crate) fn compare_cache(&self) -> &Arc<CompareCache> {
+        &self.compare_cache
+    }
+
+    pub(crate) fn coordinated_transactions(&self) -> &Counter {
+        &self.coordinated_transactions.0
+    }
+
+    /// The messages that `core` has sent to other cores.
+    pub(crate) fn messages_of(&self, core: usize) -> &Counter {
+        &self.core_messages[core].0
     }
 
     /// Raises the newest assigned revision to `revision`.

@@ -256,7 +256,8 @@ impl EtcdServer {
                     .set_alarms(&self.options.alarms.list(&self.store, AlarmType::None));
                 endpoint::metrics(
                     request.headers(),
-                    metrics::render(&self.store.status(), disk_bytes),
+                    metrics::render(&self.store.status(), disk_bytes)
+                        + &metrics::render_cores(&self.store),
                 )
             }
             View::StatusPage => endpoint::status_page(),

@@ -166,7 +166,7 @@ pub(crate) fn deciding_record(compare: &Compare, records: &[Record]) -> Option<R
     records.iter().find(|record| !holds_for(compare, Some(record))).or(records.first()).cloned()
 }
 
-fn holds_for(compare: &Compare, record: Option<&Record>) -> bool {
+pub(crate) fn holds_for(compare: &Compare, record: Option<&Record>) -> bool {
     let number = |of: fn(&Record) -> i64| record.map_or(0, of);
     let order = match &compare.target {
         CompareTarget::Version(version) => number(Record::version).cmp(version),

@@ -2,7 +2,6 @@
 
 use super::write::collect::Collecting;
 use super::{GlobalRequestId, Outbox, Output, Replica};
-use crate::error::StoreError;
 use crate::message::{Message, Response};
 use crate::watch::Summary;
 
@@ -11,14 +10,7 @@ impl Replica {
         match message {
             Message::Evaluate { token: request_id, transaction, reign: epoch } => {
                 let requester = GlobalRequestId { core: from, token: request_id };
-                if epoch > self.epoch {
-                    self.take_lead(epoch);
-                }
-                if epoch == self.epoch {
-                    self.evaluate(requester, transaction, out);
-                } else {
-                    self.refuse(requester, StoreError::LeaderChanged, out);
-                }
+                self.receive_transaction(requester, transaction, epoch, out);
             }
             Message::Evaluated { token: request_id, outcome, due: condition }
             | Message::Forwarded { token: request_id, outcome, due: condition } => {

@@ -140,7 +140,7 @@ impl Replica {
             controller.coordinator = Coordinator::new(placement);
             controller.introduce(&shared);
         }
-        shard.publish_directories(shared.directories(), core);
+        shard.attach(shared.directories(), shared.compare_cache(), core);
         let epoch = LeadershipEpoch::from(!shared.is_clustered());
         Replica {
             core,
@@ -509,11 +509,11 @@ impl Replica {
             Verdict::Waits => return self.forward(request_id, Request::Transact(transaction), out),
             Verdict::Refused => return,
         }
-        match owner::of_transaction(&transaction, self.placement) {
-            Owner::One(core) if core == self.core && !self.is_large(&transaction) => {
+        match self.evaluator_of(&transaction) {
+            Owner::One(core) if core == self.core => {
                 self.evaluate(GlobalRequestId { core, token: request_id }, transaction, out);
             }
-            Owner::One(core) if core != self.core => {
+            Owner::One(core) => {
                 let epoch = self.epoch;
                 self.send(
                     core,
@@ -521,7 +521,7 @@ impl Replica {
                     out,
                 );
             }
-            _ => self.forward(request_id, Request::Transact(transaction), out),
+            Owner::Many => self.forward(request_id, Request::Transact(transaction), out),
         }
     }
 

@@ -16,9 +16,26 @@ pub(super) fn of_transaction(transaction: &Transaction, placement: Placement) ->
     if placement.cores() == 1 {
         return Owner::One(0);
     }
+    of_ranges(placement, |visit| visit_ranges(transaction, visit))
+}
+
+/// The core that can evaluate a write alone, given copies of what it compares.
+pub(super) fn of_operations(transaction: &Transaction, placement: Placement) -> Owner {
+    match placement.cores() > 1 && writes(transaction) {
+        true => of_ranges(placement, |visit| visit_operations(transaction, visit)),
+        false => Owner::Many,
+    }
+}
+
+/// Whether `range` is one key of `core`.
+pub(super) fn is_on(core: usize, range: &KeyRange, placement: Placement) -> bool {
+    matches!(range, KeyRange::Single(key) if placement.owner_of(key) == core)
+}
+
+fn of_ranges(placement: Placement, ranges: impl FnOnce(&mut dyn FnMut(&KeyRange))) -> Owner {
     let mut owner = None;
     let mut one = true;
-    visit_ranges(transaction, &mut |range| {
+    ranges(&mut |range| {
         let KeyRange::Single(key) = range else {
             one = false;
             return;
@@ -51,6 +68,10 @@ pub(super) fn visit_ranges(transaction: &Transaction, visit: &mut dyn FnMut(&Key
     for compare in &transaction.compares {
         visit(&compare.range);
     }
+    visit_operations(transaction, visit);
+}
+
+fn visit_operations(transaction: &Transaction, visit: &mut dyn FnMut(&KeyRange)) {
     for operation in transaction.success.iter().chain(&transaction.failure) {
         match operation {
             Operation::Range(request) => visit(&request.range),
@@ -69,18 +90,6 @@ pub(super) fn has_many_intervals(transaction: &Transaction) -> bool {
         count += usize::from(!matches!(range, KeyRange::Single(_)))
     });
     count > crate::limits::INTERVALS_ON_A_CORE
-}
-
-/// Every set of keys that a transaction may change, both branches.
-pub(super) fn visit_written_ranges(transaction: &Transaction, visit: &mut dyn FnMut(&KeyRange)) {
-    for operation in transaction.success.iter().chain(&transaction.failure) {
-        match operation {
-            Operation::Range(_) | Operation::Past(_) => {}
-            Operation::Put(put) => visit(&KeyRange::Single(put.key.clone())),
-            Operation::DeleteRange(delete) => visit(&delete.range),
-            Operation::Transaction(nested) => visit_written_ranges(nested, visit),
-        }
-    }
 }
 
 /// Whether a transaction could change anything.

@@ -213,6 +213,19 @@ impl Store {
         self.submit(request).await
     }
 
+    /// The transactions that the coordinator has evaluated so far.
+    #[doc(hidden)]
+    pub fn coordinated_transactions(&self) -> u64 {
+        self.core().shared().coordinated_transactions().get()
+    }
+
+    /// The messages from one core to another so far, without the commits that all cores read.
+    #[doc(hidden)]
+    pub fn core_messages(&self) -> u64 {
+        let shared = self.core().shared();
+        (0..shared.cores()).map(|core| shared.messages_of(core).get()).sum()
+    }
+
     /// Compacts history up to and including `revision` and returns the store's revision. With
     /// `physical`, waits until the memory is freed.
     pub async fn compact(

@@ -25,7 +25,7 @@ pub struct Restoring {
 impl Restoring {
     /// Continues from an empty shard or one loaded from a snapshot.
     pub fn new(shard: Shard) -> Restoring {
-        let Shard { mvcc, attachments, freezes, endings } = shard;
+        let Shard { mvcc, attachments, freezes, endings, compare_cache: _ } = shard;
         assert!(
             freezes.is_empty() && endings.is_empty(),
             "nobody uses a shard before it is restored"

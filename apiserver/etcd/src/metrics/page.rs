@@ -240,6 +240,16 @@ fn operation(page: &mut Encoder, status: &StoreStatus) {
     checks(page);
 }
 
+/// Renders what the cores of a store do for each other.
+pub(crate) fn render_cores(store: &mainstay_engine::Store) -> String {
+    let mut page = Encoder::default();
+    let help = "Messages from one core to another, without the commits that all cores read.";
+    page.counter("mainstay_core_messages_total", help, store.core_messages());
+    let help = "Transactions that froze their keys, because they span cores or are large.";
+    page.counter("mainstay_coordinated_transactions_total", help, store.coordinated_transactions());
+    page.finish()
+}
+
 /// Scheduled backups, if there are any.
 fn backups(page: &mut Encoder) {
     let server = of_server();

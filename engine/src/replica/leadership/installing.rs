@@ -112,7 +112,7 @@ impl Replica {
         controller.publish_auth_version(&self.shared);
         // A read at the snapshot's revision must not skip a core that has yet to receive its share.
         for (core, shard) in shards.iter_mut().enumerate() {
-            shard.publish_directories(self.shared.directories(), core);
+            shard.attach(self.shared.directories(), self.shared.compare_cache(), core);
         }
         self.shared.set_installed_index(reached.index);
         self.shared.set_compacted(reached.revision);

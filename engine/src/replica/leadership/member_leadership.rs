@@ -57,6 +57,7 @@ impl StoreController {
         *missing -= 1;
         if *missing == 0 {
             shared.reset_uncommitted();
+            shared.compare_cache().clear();
             self.compact_requested = shared.compacted_revision();
             self.cluster.phase = Phase::Following;
             self.cluster.raft_pending = true;

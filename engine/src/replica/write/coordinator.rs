@@ -19,6 +19,7 @@ use crate::message::{Gather, Gathered, Message, Outcome, RangeDeletion, Response
 use crate::mvcc::{self, Evaluation};
 use crate::placement::Placement;
 use crate::record::{LeaseId, Record, Revision};
+use crate::replica::owner::Owner;
 use crate::replica::thresholds::Threshold;
 use crate::replica::{GlobalRequestId, Outbox, owner};
 use crate::request::{KeyRange, Transaction};
@@ -212,7 +213,7 @@ impl Coordinator {
                 by_shard.entry(shard).or_insert_with(fresh).ranges.push(range.clone());
             }
         }
-        owner::visit_written_ranges(transaction, &mut |range| {
+        transaction.visit_written_ranges(&mut |range| {
             by_shard.range_mut(shards_of(range)).for_each(|(_, gather)| gather.hold = true);
         });
         if by_shard.is_empty() {
@@ -243,6 +244,8 @@ impl Coordinator {
         let results = &mut current.results;
         match &mut current.work {
             Work::Transact { requester, transaction } => {
+                shared.coordinated_transactions().add_own(1);
+                shared.compare_cache().invalidate(transaction);
                 let records: usize = gathered.iter().map(|(_, part)| part.records()).sum();
                 let view = view(Footprint::of(transaction), gathered, leases, shared);
                 let committed = shared.visible_revision();
@@ -272,6 +275,13 @@ impl Coordinator {
                 });
                 let Evaluation { result, changes, visible_at } = match view {
                     Some(view) => {
+                        if owner::of_operations(transaction, self.placement) != Owner::Many {
+                            shared.compare_cache().fill(
+                                transaction,
+                                &view,
+                                shared.committed_revision(),
+                            );
+                        }
                         mvcc::evaluate(&view, committed, || shared.take_revision(), transaction)
                     }
                     None => Evaluation {

@@ -9,6 +9,7 @@ pub(super) mod coordinator;
 pub(super) mod forwarding;
 pub(super) mod offloaded;
 pub(super) mod responses;
+mod routing;
 #[cfg(test)]
 mod stalled_tests;
 mod unapplied;

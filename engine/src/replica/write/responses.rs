@@ -38,6 +38,9 @@ impl Replica {
             let done = Done { result: Err(error), effect: None, visible_at: 0 };
             return self.finish_done(requester, done, out);
         }
+        if self.compares_other_shards(&transaction) {
+            return self.evaluate_with_copies(requester, transaction, out);
+        }
         if self.shared.may_lack_space() && self.lacks_space(&transaction) {
             return self.finish(requester, shard::Outcome::Refused(StoreError::NoSpace), out);
         }

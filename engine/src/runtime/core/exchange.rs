@@ -104,6 +104,7 @@ impl CoreState {
             }
             message => Envelope::Message(message),
         };
+        self.shared.messages_of(self.number).add_own(1);
         self.mesh.send_quietly(core, envelope);
         let can_wait = if core != 0 {
             visible_at > 0 && self.shared.defer_wake_up(core, visible_at)

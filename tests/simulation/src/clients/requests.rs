@@ -35,6 +35,7 @@ pub(crate) struct Requests<'a> {
 impl Requests<'_> {
     pub(crate) fn draw(&mut self) -> Request {
         match self.random.weighted(&self.swarm.request_weights) {
+            0 if self.random.chance(30) => Request::Transact(self.guarded_put()),
             0 => Request::Transact(Transaction::of(self.put())),
             1 => {
                 let range = KeyRange::Single(self.key());
@@ -89,6 +90,23 @@ impl Requests<'_> {
         };
         let success = (from..to).map(put).collect();
         Request::Transact(Transaction { compares: vec![], success, failure: vec![] })
+    }
+
+    /// A put that depends on a few keys or an empty directory, as a creation does on its namespace.
+    fn guarded_put(&mut self) -> Transaction {
+        let compare = |requests: &mut Self| Compare {
+            range: match requests.random.below(4) {
+                3 => KeyRange::prefix(b"k/1/"),
+                number => KeyRange::Single(numbered_key(number)),
+            },
+            comparison: Comparison::Less,
+            // It holds until the key changes.
+            target: CompareTarget::Mod(
+                requests.committed + 1 - requests.random.pick(&[0, 0, 5, 50]),
+            ),
+        };
+        let compares = (0..=self.random.below(2)).map(|_| compare(self)).collect();
+        Transaction { compares, ..Transaction::of(self.put()) }
     }
 
     fn serializable_transaction(&mut self) -> Transaction {
