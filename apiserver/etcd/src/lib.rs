@@ -233,20 +233,32 @@ impl EtcdServer {
         request: Request<RequestBody>,
         connection: Rc<ConnectionInfo>,
     ) -> Response<BoxedBody> {
-        let origin = match self.access.check(&request, &connection) {
-            Verdict::Serve(origin) => origin,
-            Verdict::Respond(response) => return *response,
-        };
-        let mut response = self.route(request, connection).await;
-        access::allow_origin(&mut response, origin);
-        response
+        self.handle_boxed(Box::new(request), connection).await
+    }
+
+    /// Like [`handle`](Self::handle), with a future that is small, because a listener moves it several times.
+    #[doc(hidden)]
+    pub async fn handle_boxed(
+        self: Rc<EtcdServer>,
+        request: Box<Request<RequestBody>>,
+        connection: Rc<ConnectionInfo>,
+    ) -> Response<BoxedBody> {
+        match self.access.check(&request, &connection) {
+            Verdict::Serve(None) => self.route(request, connection).await,
+            Verdict::Serve(origin) => {
+                let mut response = self.route(request, connection).await;
+                access::allow_origin(&mut response, origin);
+                response
+            }
+            Verdict::Respond(response) => *response,
+        }
     }
 
     /// Selects the handler. Each kind of request is boxed separately, so that the few large futures
     /// do not enlarge the many small ones.
     fn route(
         self: Rc<EtcdServer>,
-        mut request: Request<RequestBody>,
+        mut request: Box<Request<RequestBody>>,
         connection: Rc<ConnectionInfo>,
     ) -> ResponseFuture {
         let is_grpc = grpc::is_grpc(request.headers());
@@ -259,7 +271,7 @@ impl EtcdServer {
         let caller = Caller::new(request.headers(), connection, at_gateway);
         let caller = Rc::new(caller.restricted(restriction));
         if at_gateway {
-            return Box::pin(gateway::handle(self, caller, request));
+            return Box::pin(gateway::handle(self, caller, *request));
         }
         let is_endpoint = !is_grpc && !is_service_path(request.uri().path());
         if is_endpoint {

@@ -8,6 +8,7 @@ use bytes::{Buf, BufMut, Bytes};
 use futures_util::TryFutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use http::Response;
+use mainstay_engine::runtime::classes::Class;
 use mainstay_engine::runtime::thread::offload;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::request::latency::{self, Api};
@@ -122,6 +123,7 @@ impl Unary {
         if !Q::WAITS {
             latency::begin(Api::Etcd, None, call.begun_us);
         }
+        Class::Ordinary.begin(call.begun_us).await;
         let received = &call;
         let request_bytes = server.options.request_bytes;
         let response = async move |bytes: Bytes| {

@@ -373,10 +373,35 @@ pub mod slices {
     pub use crate::time_slicer::{Slice, TimeSlicer as Slices};
 }
 
-impl crate::time_slicer::TimeSlicer {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `acquire`")]
-    pub async fn turn(&self) -> crate::time_slicer::Slice<'_> {
-        self.acquire().await
+/// The server's long work is paced by the runtime's scheduling classes.
+pub mod time_slicer {
+    use futures_util::lock::{Mutex, MutexGuard};
+
+    /// Lets one task at a time do a slice of long work.
+    #[derive(Debug, Default)]
+    pub struct TimeSlicer(Mutex<()>);
+
+    /// Permission to work until it is dropped.
+    pub struct Slice<'a> {
+        _guard: MutexGuard<'a, ()>,
+    }
+
+    impl TimeSlicer {
+        pub fn of_a_core() -> TimeSlicer {
+            TimeSlicer::default()
+        }
+
+        /// Waits for the caller's slice.
+        pub async fn acquire(&self) -> Slice<'_> {
+            let slice = Slice { _guard: self.0.lock().await };
+            mainstay_engine::runtime::pacer::pace().await;
+            slice
+        }
+
+        #[doc(hidden)]
+        #[deprecated(note = "renamed to `acquire`")]
+        pub async fn turn(&self) -> Slice<'_> {
+            self.acquire().await
+        }
     }
 }

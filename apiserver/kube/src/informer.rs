@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::pin::pin;
 
 use futures_util::future::{join_all, select};
+use mainstay_engine::runtime::pacer::Pacer;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -13,7 +14,6 @@ use crate::catalog::Entry;
 use crate::lister::Lister;
 use crate::storage::informers::Informers;
 use crate::storage::{Change, Stored, informer};
-use crate::time_slicer::Pace;
 
 #[doc(hidden)]
 pub use crate::compat::controllers::{read_all, run_informers as run};
@@ -56,9 +56,9 @@ impl dyn Lister + '_ {
             Ok(())
         })
         .await?;
-        let (mut objects, mut pace) = (Vec::new(), self.slicer().pace());
+        let (mut objects, mut pacer) = (Vec::new(), Pacer::default());
         for stored in records {
-            objects.push(self.decode_in_turn(&mut pace, entry, &stored).await?);
+            objects.push(self.decode_in_turn(&mut pacer, entry, &stored).await?);
         }
         Ok(objects)
     }
@@ -66,11 +66,11 @@ impl dyn Lister + '_ {
     /// Decodes one of many objects.
     async fn decode_in_turn(
         &self,
-        pace: &mut Pace<'_>,
+        pacer: &mut Pacer,
         entry: &Entry,
         stored: &Stored,
     ) -> Result<Object, ApiError> {
-        match pace.attempt(stored.value.len(), || self.decode(entry, stored)).await {
+        match pacer.attempt(stored.value.len(), || self.decode(entry, stored)).await {
             Some(result) => result,
             None => self.decode_elsewhere(entry, stored).await,
         }
@@ -104,12 +104,12 @@ async fn deliver(
     names: &mut Names,
     apply: impl Fn(Event<'_>),
 ) -> Result<(), ApiError> {
-    let mut pace = lister.slicer().pace();
+    let mut pacer = Pacer::default();
     match event {
         informer::Event::Listing => names.clear(),
         informer::Event::Listed(items) => {
             for stored in items {
-                let object = lister.decode_in_turn(&mut pace, entry, &stored).await?;
+                let object = lister.decode_in_turn(&mut pacer, entry, &stored).await?;
                 names.insert((
                     object::namespace(&object).to_owned(),
                     object::name(&object).to_owned(),
@@ -123,7 +123,7 @@ async fn deliver(
                 let exists = value.is_some();
                 let Some(value) = value.or(previous) else { continue };
                 let stored = Stored { key, value, revision, stale: false, first: false };
-                let object = lister.decode_in_turn(&mut pace, entry, &stored).await?;
+                let object = lister.decode_in_turn(&mut pacer, entry, &stored).await?;
                 apply(if exists { Event::Set(&object) } else { Event::Removed(&object) });
             }
         }

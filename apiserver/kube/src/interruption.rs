@@ -6,10 +6,13 @@ use std::sync::Arc;
 use http::StatusCode;
 use mainstay_engine::runtime::cache::{Slot, SlotCache};
 use mainstay_engine::runtime::context::ServerLocal;
+use mainstay_engine::runtime::{is_executor, thread};
 use mainstay_machinery::status::{ApiError, Origin};
 use mainstay_net::request::{self, Purpose, RequestScope, RequestState};
 use mainstay_request::{Section, Stop};
 use mainstay_resources::Features;
+
+use crate::limits::{WIDE_BYTES, WIDE_VALUES};
 
 /// The result of work, or why it was interrupted before it had any effect.
 pub(crate) type Attempt<T> = Result<Result<T, ApiError>, Stop>;
@@ -41,6 +44,23 @@ pub(crate) async fn limited<T>(work: Pin<&mut impl Future<Output = T>>) -> Resul
         return Ok(work.await);
     }
     scope_for(Purpose::Read).run(std::pin::pin!(Section::LIMITED.run(work))).await.map_err(fail)
+}
+
+/// Runs work that takes too long for an executor on another thread.
+pub(crate) async fn offload<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    if !is_executor() {
+        return work();
+    }
+    scope_for(Purpose::Read).run(Box::pin(thread::offload(work)).as_mut()).await
+}
+
+/// Whether a stored object takes long to decode, by its punctuation. It is only for decisions that cannot
+/// wait for a measurement.
+#[inline]
+pub(crate) fn is_wide(stored: &[u8]) -> bool {
+    let marks =
+        || b",[{".map(|mark| memchr::memchr_iter(mark, stored).count()).iter().sum::<usize>();
+    stored.len() > WIDE_BYTES && (!stored.starts_with(b"{") || marks() > WIDE_VALUES)
 }
 
 /// The value of a slot that many requests need, such as compiled rules. It is made within the limits of a

@@ -8,7 +8,7 @@ use regex::Regex;
 
 /// The top-level modules from the bottom up, a layer per line. Each may import only those before it.
 const ORDER: &str = "
-    limits journal interruption random backoff time_slicer executors plugin depth detached identity config_file egress projection pod_references options kubelets
+    limits journal interruption random backoff executors plugin depth detached identity config_file egress projection pod_references options kubelets
     storage compaction
     write_context webhook remotes crd catalog encoding metadata
     lister informer services client

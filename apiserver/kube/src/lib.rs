@@ -58,7 +58,6 @@ mod services;
 mod shared_caches;
 pub mod storage;
 mod tasks;
-pub mod time_slicer;
 pub mod watch;
 pub mod webhook;
 pub mod write_context;
@@ -66,6 +65,6 @@ pub mod write_context;
 #[doc(hidden)]
 pub use compat::{
     allocate as released_allocator, callout, chain, cors, deadline, dispatch, documents, external,
-    health, lists, shape, slices,
+    health, lists, shape, slices, time_slicer,
 };
 pub use server::{Kube, KubeOptions};

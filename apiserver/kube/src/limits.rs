@@ -239,11 +239,6 @@ pub(crate) const LIST_COPIED_BYTES: usize = 4 << 20;
 /// List items decoded before the core runs other tasks: a few milliseconds.
 pub(crate) const LIST_DECODED_AT_ONCE: usize = 100;
 
-/// How long a loop over objects works before other work has its turn, and the bytes after which it
-/// looks at the clock. An object counts as at least an eighth of them, for the sake of long selectors.
-pub(crate) const PACE_US: u64 = 400;
-pub(crate) const PACE_BYTES: usize = 64 * 1024;
-
 /// List bytes buffered per socket write. With frame and record headers, this is what TLS and the
 /// kernel accept at once.
 pub(crate) const LIST_CHUNK_BYTES: usize = 63 * 1024;
@@ -323,9 +318,10 @@ pub(crate) const SELECTED_AT_ONCE: usize = 64;
 /// thousand pods. Larger lists are cached in part.
 pub(crate) const CACHED_MESSAGE_BYTES: usize = 48 * 1024 * 1024;
 
-/// A large memory budget raises that to one byte in so many, up to four times the size.
-pub(crate) const BUDGET_PER_CACHED_MESSAGE_BYTE: u64 = 128;
-pub(crate) const CACHED_MESSAGE_BYTES_MAX: usize = 4 * CACHED_MESSAGE_BYTES;
+/// A large memory budget raises that to one byte in so many, up to what holds 150,000 pods. Transcoding
+/// them for each list would take a quarter of the CPU time of such a cluster.
+pub(crate) const BUDGET_PER_CACHED_MESSAGE_BYTE: u64 = 24;
+pub(crate) const CACHED_MESSAGE_BYTES_MAX: usize = 1 << 30;
 
 /// The OpenAPI documents of aggregated servers may take the budget divided by this, as the schemas of CRDs may.
 pub(crate) const AGGREGATED_OPENAPI_SHARE: u64 = 8;
@@ -424,18 +420,6 @@ pub(crate) const FEED_BACKFILL_CHANGES: usize = 64 << 10;
 pub(crate) const FEED_BACKFILL_BYTES: usize = 256 << 20;
 pub(crate) const FEED_BACKFILL_BUDGET_PARTS: u64 = 16;
 
-/// Watches that a core starts before its other tasks run: a few milliseconds of work, and fewer than the
-/// default seats of the nodes' priority level, whose queues would otherwise overflow.
-pub(crate) const WATCH_STARTS_PER_ROUND: usize = 64;
-
-/// The longest that the controllers of a new server wait for an idle core: the time in which its clients
-/// reconnect.
-pub(crate) const CONTROLLERS_START_WAIT_US: u64 = 30_000_000;
-
-/// The longest that a background list waits for an idle core before each page. A million objects then take
-/// less than the default compaction interval.
-pub(crate) const BACKGROUND_PAGE_WAIT_US: u64 = 50_000;
-
 /// After this long a backfill is abandoned, and its watches read the store themselves.
 pub(crate) const FEED_BACKFILL_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -456,7 +440,7 @@ pub(crate) const GATHERING_WATCHES_MIN: usize = 64;
 pub(crate) const GATHER_PER_PASS: u32 = 3;
 
 /// The longest that it gathers. kube-proxy applies changes once a second.
-pub(crate) const GATHER_MAX: Duration = Duration::from_millis(500);
+pub(crate) const GATHER_MAX: Duration = Duration::from_secs(1);
 
 /// How often it checks meanwhile whether its feed waits for it.
 pub(crate) const GATHER_STEP: Duration = Duration::from_millis(5);

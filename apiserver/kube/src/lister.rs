@@ -17,7 +17,6 @@ use crate::interruption::limited;
 use crate::storage::contention::Group;
 use crate::storage::informer::Informer;
 use crate::storage::{Change, LocalFuture, Page, Stored};
-use crate::time_slicer::TimeSlicer;
 
 /// Where a read is served.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,9 +77,6 @@ pub(crate) type Listed<'a, T> = LocalFuture<'a, Result<T, ApiError>>;
 /// Records are in the version of the entry that they are read with.
 pub(crate) trait Lister {
     fn catalog(&self) -> &Catalog;
-
-    /// This core's time slicing for long work.
-    fn slicer(&self) -> &TimeSlicer;
 
     /// The record at a key of `entry`.
     fn record<'a>(

@@ -52,8 +52,7 @@ use crate::shared_caches::SharedCaches;
 use crate::storage::cache::Versions;
 use crate::storage::encryption::Transformer;
 use crate::storage::{Codec, Storage, encryption};
-use crate::time_slicer::TimeSlicer;
-use crate::watch::{Feeds, StartQueue};
+use crate::watch::Feeds;
 use crate::{admission, authz, fairness, remotes};
 
 #[doc(hidden)]
@@ -158,7 +157,6 @@ pub struct Kube {
     pub(crate) keys: OnceCell<Arc<Condition>>,
     /// Writes in flight, including those whose client has disconnected.
     pub writes_in_flight: Cell<usize>,
-    pub(crate) watch_starts: Rc<StartQueue>,
     /// This core's flow control.
     pub fairness: Rc<Fairness>,
 }
@@ -213,7 +211,6 @@ impl Kube {
                     move || own.upgrade().filter(|own| own.core().is_none()),
                     shutdown.clone(),
                 )),
-                slicer: Rc::new(TimeSlicer::of_a_core()),
             }
         });
         let setup = Setup {
@@ -271,7 +268,6 @@ impl Kube {
             drain: Drain::default(),
             keys: Default::default(),
             writes_in_flight: Cell::new(0),
-            watch_starts: Rc::default(),
         })
     }
 

@@ -5,14 +5,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::{join, select};
-use mainstay_engine::runtime::{give_way, spawn_local, timer, yield_now};
+use mainstay_engine::runtime::{spawn_local, timer};
 
 use crate::admission::extension::programs;
 use crate::audit::OwnRequests;
-use crate::limits::{
-    AUDIT_FLUSH_TIMEOUT, BY_NODE_STARTUP_WAIT, CONTROLLERS_START_WAIT_US, STARTUP_POLL,
-    STARTUP_WAIT,
-};
+use crate::limits::{AUDIT_FLUSH_TIMEOUT, BY_NODE_STARTUP_WAIT, STARTUP_POLL, STARTUP_WAIT};
 use crate::server::{Kube, startup};
 use crate::storage::contention::claims;
 use crate::storage::encryption;
@@ -264,8 +261,6 @@ impl Kube {
                 timer::sleep(2 * STARTUP_POLL).await;
                 // In a large cluster it takes seconds, which the returning nodes need first.
                 kube.prepare_for_nodes().await;
-                yield_now().await;
-                give_way(CONTROLLERS_START_WAIT_US).await;
                 let options = &kube.options.controllers;
                 let run = || async {
                     // They must not overlook custom objects.

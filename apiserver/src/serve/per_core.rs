@@ -106,7 +106,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
                     (None, Some(tracer)) => {
                         telemetry::etcd_call(tracer, etcd, request, connection).boxed_local()
                     }
-                    (None, None) => return Either::Left(etcd.handle(request, connection)),
+                    (None, None) => {
+                        return Either::Left(etcd.handle_boxed(Box::new(request), connection));
+                    }
                 })
             },
         );

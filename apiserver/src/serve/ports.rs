@@ -91,17 +91,16 @@ impl Endpoint {
 impl Serves {
     /// The error response for a request that this listener does not serve.
     pub(super) fn refuse(self, request: &Request<RequestBody>) -> Option<Response<BoxedBody>> {
-        match (self, grpc::is_grpc(request.headers())) {
-            (Serves::Everything | Serves::Monitoring, _)
-            | (Serves::Grpc, true)
-            | (Serves::Http, false) => None,
-            (Serves::Grpc, false) => {
+        match self {
+            Serves::Everything | Serves::Monitoring => None,
+            _ if grpc::is_grpc(request.headers()) == (self == Serves::Grpc) => None,
+            Serves::Grpc => {
                 let text = "only gRPC is served here; HTTP is on --listen-client-http-urls\n";
                 let mut response = Response::new(BoxedBody::full(text));
                 *response.status_mut() = StatusCode::NOT_FOUND;
                 Some(response)
             }
-            (Serves::Http, true) => {
+            Serves::Http => {
                 let text = "only HTTP is served here; gRPC is on --listen-client-urls";
                 Some(grpc::refuse(&Status::new(Code::Unimplemented, text)))
             }

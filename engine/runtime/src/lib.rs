@@ -15,6 +15,8 @@ pub mod busy_time;
 #[doc(hidden)]
 pub mod cache;
 #[doc(hidden)]
+pub mod classes;
+#[doc(hidden)]
 pub mod context;
 pub mod counters;
 pub mod huge_pages;

@@ -116,12 +116,33 @@ pub(crate) const CACHE_ENTRY_BYTES: usize = 96;
 /// The part of a cache that a scan cannot displace. New entries wait for their first hit in the rest.
 pub(crate) const CACHE_PROTECTED_PART: f64 = 0.75;
 
-/// How long long work runs before it pauses, and how long at most where a round of the other tasks is slow.
-pub(crate) const SLICE_US: u64 = 400;
-pub(crate) const SLICE_US_MAX: u64 = 5000;
+/// What the urgent, ordinary and bulk classes get of each period. A write waits for about three periods, and
+/// shorter ones would cost throughput, because fewer requests share a flush and a send.
+pub(crate) const CLASS_SHARES_US: [u64; 3] = [2000, 1500, 500];
 
-/// How long it then waits for a busy core to become idle: enough to pass a write from its socket to the log.
-pub(crate) const PAUSE_US_MAX: u64 = 1000;
+/// What the work outside slices gets: enough to pass a write from its socket to the log.
+pub(crate) const UNCLASSIFIED_SHARE_US: u64 = 1000;
+
+/// The most by which a period grows where that work takes longer.
+pub(crate) const PERIOD_SCALE_MAX: u64 = 10;
+
+/// The most that a class owes for slices that ran over. A longer one has probably waited for a CPU.
+pub(crate) const CLASS_DEBT_US: u64 = 10_000;
+
+/// The flows into which a class hashes its users. With one each, thousands of nodes would leave a list
+/// almost no time.
+pub(crate) const CLASS_USER_FLOWS: usize = 16;
+
+/// The server's own loops count as so many flows, since the users' lists and watches wait for its indexes.
+pub(crate) const SERVER_FLOW_WEIGHT: u64 = 4;
+
+/// What a waiting slice counts for in its flow until it has run: a get, or the start of a watch.
+pub(crate) const QUEUED_SLICE_US: u64 = 50;
+
+/// How long a loop works in one slice, and the bytes of objects after which it looks at the clock. An object
+/// counts as at least an eighth of them, for the sake of long selectors.
+pub(crate) const SLICE_US: u64 = 400;
+pub(crate) const PACE_BYTES: usize = 64 << 10;
 
 /// A silent TCP connection is probed after this long, and then at this interval, as in etcd. The
 /// kernel closes it after nine probes without a response.

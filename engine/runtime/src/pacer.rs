@@ -1,91 +1,131 @@
-//! Divides a core's time between long work, such as a list or the fan-out of a watch event, and
-//! everything else.
-//!
-//! A request takes several rounds of the scheduler: it is read, ordered, made durable and responded to.
-//! If each round also had a slice of the long work, the request would wait for all of them. So that work
-//! pauses until the core is idle. On a core that never is, it gets about a third of the time.
+//! Cuts long work, such as a list or the fan-out of a watch event, into slices of the
+//! [bulk class](Class::Bulk).
 
 use std::cell::Cell;
+use std::rc::Rc;
 
-use crate::limits::{PAUSE_US_MAX, SLICE_US, SLICE_US_MAX};
-use crate::poller::give_way;
+use mainstay_request::Section;
+
+use crate::classes::{Class, Flow};
+use crate::limits::{PACE_BYTES, SLICE_US};
+use crate::poller::with_classes;
 use crate::timer::monotonic_us;
-use crate::yield_now;
+use crate::{simulated, spawn_local, yield_now};
 
-/// The time of one piece of long work, or of several that run one after the other.
+/// Precedes each step of a long loop. Waits for a new slice if the task has none, or has used it up.
+pub async fn pace() {
+    if simulated::is_entered() {
+        return yield_now().await;
+    }
+    let now_us = monotonic_us();
+    let begun_us = with_classes(|queues| queues.slice_begun_us()).flatten();
+    if begun_us.is_none_or(|begun_us| now_us >= begun_us + SLICE_US) {
+        Class::Bulk.slice(Flow::Loops, now_us).await;
+    }
+}
+
+/// Calls [`pace`] for a loop over objects, but not for each small one, and not at all in a short loop.
 #[derive(Debug, Default)]
 pub struct Pacer {
-    /// Since the last pause.
-    worked_us: Cell<u64>,
-    /// The length of that pause.
-    paused_us: Cell<u64>,
+    /// Since the last call.
+    bytes: usize,
 }
 
 impl Pacer {
-    fn slice_us(&self) -> u64 {
-        (self.paused_us.get() / 2).clamp(SLICE_US, SLICE_US_MAX)
-    }
-
-    pub fn worked_since(&self, begun_us: u64) {
-        self.worked_us.set(self.worked_us.get() + monotonic_us().saturating_sub(begun_us));
-    }
-
-    /// Lets the other tasks run if the work has used up its slice.
-    pub async fn pause_if_due(&self) {
-        if self.worked_us.get() >= self.slice_us() {
-            self.pause().await;
+    /// Precedes an object of this size.
+    #[inline]
+    pub async fn step(&mut self, bytes: usize) {
+        self.bytes += bytes.max(PACE_BYTES / 8);
+        if self.bytes >= PACE_BYTES {
+            self.bytes = 0;
+            pace().await;
         }
     }
 
-    async fn pause(&self) {
-        let begun_us = monotonic_us();
-        give_way(PAUSE_US_MAX).await;
-        self.paused_us.set(monotonic_us().saturating_sub(begun_us));
-        self.worked_us.set(0);
+    /// Does the work for an object of this size. `None` if it takes too long for this executor, and is to be
+    /// repeated in the background.
+    pub async fn attempt<T>(&mut self, bytes: usize, work: impl FnOnce() -> T) -> Option<T> {
+        self.step(bytes).await;
+        Section::attempt(work)
     }
 }
 
-/// Calls `wake` until it returns that no tasks are left. Most of the work is done by the woken tasks, so
-/// `wake` is told how many shortest slices they may take.
+/// Calls `wake` until it returns that no tasks are left. The woken tasks do most of the work, so `wake` is
+/// told how many slices they may take. The first call does not wait.
 pub async fn fan_out(mut wake: impl FnMut(usize) -> bool) {
-    let pacer = Pacer::default();
-    while wake((pacer.slice_us() / SLICE_US) as usize) {
+    let mut has_more = wake(1);
+    if has_more {
         yield_now().await;
-        pacer.pause().await;
+    }
+    while has_more {
+        Class::Bulk.slice(|_| Flow::FanOuts, monotonic_us()).await;
+        let credit_us = with_classes(|queues| queues.credit_us(Class::Bulk)).unwrap_or(0);
+        // Tasks run in the order of their wake-ups, so the woken ones come between these two.
+        let begun_us = Rc::new(Cell::new(u64::MAX));
+        let of_first = begun_us.clone();
+        spawn_local(async move {
+            yield_now().await;
+            of_first.set(monotonic_us());
+        });
+        has_more = wake((credit_us / SLICE_US).max(1) as usize);
+        yield_now().await;
+        let took_us = monotonic_us().saturating_sub(begun_us.get());
+        with_classes(|queues| queues.charge(Class::Bulk, took_us));
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::rc::Rc;
+    use std::time::Duration;
 
     use super::*;
+    use crate::limits::CLASS_DEBT_US;
     use crate::scheduler::on_each_backend;
 
-    #[test]
-    fn slices_grow_with_the_pauses_up_to_a_limit() {
-        let after =
-            |paused_us: u64| Pacer { paused_us: paused_us.into(), ..Pacer::default() }.slice_us();
-        assert_eq!([0, 2000, u64::MAX].map(after), [SLICE_US, 1000, SLICE_US_MAX]);
+    /// Starts a task that is always runnable, and returns its count of rounds.
+    fn count_rounds() -> Rc<Cell<usize>> {
+        let rounds = Rc::new(Cell::new(0));
+        let counted = rounds.clone();
+        spawn_local(async move {
+            loop {
+                counted.update(|rounds| rounds + 1);
+                yield_now().await;
+            }
+        });
+        rounds
+    }
+
+    fn work() {
+        std::thread::sleep(Duration::from_micros(CLASS_DEBT_US));
     }
 
     #[test]
     fn a_busy_core_gets_rounds_between_slices_and_does_not_starve_them() {
         on_each_backend(|| async {
-            let (rounds, mut seen) = (Rc::new(Cell::new(0)), Vec::new());
-            let counted = rounds.clone();
-            crate::spawn_local(async move {
-                loop {
-                    counted.set(counted.get() + 1);
-                    yield_now().await;
-                }
-            });
-            fan_out(|_| {
+            let (rounds, mut seen) = (count_rounds(), Vec::new());
+            for _ in 0..5 {
+                pace().await;
                 seen.push(rounds.get());
-                seen.len() < 10
+                work();
+            }
+            assert!(seen.windows(2).all(|pair| pair[1] >= pair[0] + 2), "{seen:?}");
+        });
+    }
+
+    #[test]
+    fn a_fan_out_pays_for_the_tasks_that_it_wakes() {
+        on_each_backend(|| async {
+            let (rounds, mut seen) = (count_rounds(), Vec::new());
+            fan_out(|_| {
+                spawn_local(async {
+                    yield_now().await;
+                    work();
+                });
+                seen.push(rounds.get());
+                seen.len() < 6
             })
             .await;
-            assert!(seen.windows(2).all(|pair| pair[1] >= pair[0] + 2), "{seen:?}");
+            assert!(seen[1..].windows(2).all(|pair| pair[1] >= pair[0] + 2), "{seen:?}");
         });
     }
 }

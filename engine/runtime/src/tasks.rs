@@ -19,7 +19,7 @@ use futures_util::future::LocalBoxFuture;
 use rustix::event::{EventfdFlags, eventfd};
 use slab::Slab;
 
-use super::{meter, scheduler, simulated, standby, watchdog};
+use super::{classes, meter, scheduler, simulated, standby, watchdog};
 
 thread_local! {
     static INBOX: OnceCell<Arc<Inbox>> = const { OnceCell::new() };
@@ -196,7 +196,7 @@ pub(crate) fn task<F: Future + Unpin>(mut future: F) -> impl Future<Output = F::
         });
         let poll = || future.poll_unpin(&mut Context::from_waker(&relay.into()));
         let _owner = standby::enter(is_serving);
-        watchdog::watch(|| meter::poll_task(&mut own_meter, poll))
+        watchdog::watch(|| meter::poll_task(&mut own_meter, || classes::poll_task(poll)))
     })
 }
 

@@ -11,7 +11,6 @@ use std::time::Duration;
 use futures_channel::oneshot;
 
 use super::affinity::unpin_and_lower_priority;
-use super::local::AbortOnPanic;
 use super::simulated::{self, JobKind};
 use crate::context::Context;
 use crate::limits::{BLOCKING_THREADS, OFFLOADING_USERS};
@@ -199,17 +198,6 @@ pub fn spawn_executor(name: &'static str, first: impl AsyncFnOnce() + Send + 'st
         .unwrap_or_else(log);
     };
     spawn(name, run).map_or_else(log, drop);
-}
-
-/// Runs the store's `work` on a new thread.
-pub async fn on_a_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    let guarded = move || {
-        // A panic could leave the store's state half updated.
-        let _guard = AbortOnPanic::begin();
-        work()
-    };
-    let result = run_blocking(guarded).await;
-    result.expect("the store cannot run if no thread can be started")
 }
 
 /// Runs `work` on a new thread. The caller bounds their number. The work continues if the future

@@ -163,8 +163,14 @@ impl Payload {
     }
 }
 
+#[cold]
+fn on_heap(written: &[u8], more: &[u8]) -> Place {
+    Place::Heap([written, more].concat())
+}
+
 impl Sink for Payload {
-    #[inline]
+    // Most callers write a few bytes of a known length, which then take no call.
+    #[inline(always)]
     fn extend_from_slice(&mut self, bytes: &[u8]) {
         match &mut self.0 {
             Place::Heap(heap) => heap.extend_from_slice(bytes),
@@ -173,9 +179,7 @@ impl Sink for Payload {
                     room.copy_from_slice(bytes);
                     *end += bytes.len();
                 }
-                None => {
-                    self.0 = Place::Heap([&lease.bytes_mut()[HEADER_BYTES..*end], bytes].concat());
-                }
+                None => self.0 = on_heap(&lease.bytes_mut()[HEADER_BYTES..*end], bytes),
             },
         }
     }

@@ -17,12 +17,12 @@ use super::disk::{
     Base, DirectoryFormat, DiskJob, Draft, Incoming, Partial, SnapshotFile, SnapshotFolder,
     SnapshotThread, Urgency, Verification,
 };
+use super::local::AbortOnPanic;
 use super::local::exit_after;
 use super::restore::load_incoming;
 use super::scrub::Scrubber;
 use super::simulated;
 use super::start::SnapshotSetup;
-use super::thread::on_a_thread;
 use super::timer::{monotonic_ms, sleep, timeout, until_tick};
 use super::transfers::{SnapshotSet, damaged_up_to, serve};
 use super::wal::WalHandle;
@@ -592,7 +592,8 @@ impl SnapshotManager {
         let (folder, cores) = (self.folder.clone(), self.core.shared().cores());
         let expected = install.snapshot.clone();
         self.make_room(expected.index, partial.state().map_or(0, |(_, bytes)| bytes)).await;
-        let (mut partial, read) = on_a_thread(move || {
+        let (mut partial, read) = blocking(move || {
+            let _guard = AbortOnPanic::begin();
             let read = read_incoming(&partial, &folder, &expected, cores);
             (partial, read)
         })

@@ -52,7 +52,6 @@ use crate::authz::node::{LEASE_NAMESPACE, node_of};
 use crate::authz::{Attributes, Authorization};
 use crate::catalog::Target;
 use crate::lister::Lister;
-use crate::time_slicer::TimeSlicer;
 use crate::webhook::Network;
 use crate::write_context::WriteContext;
 
@@ -75,7 +74,6 @@ pub struct Admission {
     pub(crate) authorization: Rc<Authorization>,
     pub(crate) lister: Rc<dyn Lister>,
     pub(crate) network: Rc<dyn Network>,
-    pub(crate) slicer: Rc<TimeSlicer>,
     pub(crate) quota_counts: Arc<quota::Counts>,
 }
 

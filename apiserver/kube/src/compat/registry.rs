@@ -103,7 +103,7 @@ impl Registry {
             },
             feeds: feeds.share(),
             by_node: reader.indexes.as_ref().map(Indexes::share),
-            slices: reader.slicer.like(),
+            slices: TimeSlicer::default(),
         }
     }
 
@@ -121,7 +121,6 @@ impl Registry {
                 routes_to_endpoints: false,
                 cache: Default::default(),
                 indexes: self.by_node.as_ref().map(Indexes::share),
-                slicer: Rc::new(self.slices.like()),
             };
             let setup = Setup {
                 quota_counts: Default::default(),

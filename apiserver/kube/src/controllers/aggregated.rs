@@ -14,6 +14,7 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::client::Bounds;
 
 use super::identity::{self, Identified};
+use crate::interruption::offload;
 use crate::limits::{
     AGGREGATED_PAGE_BYTES, AGGREGATED_PAGE_OBJECTS, AGGREGATED_PAGES, AGGREGATED_TIMEOUT,
 };
@@ -191,7 +192,7 @@ impl Resource {
             _ if method != Method::GET => Ok(Some(Value::Null)),
             _ => {
                 let decode = move || serde_json::from_slice(response.body()).map(Some);
-                let decoding = std::pin::pin!(client.inner.lister().slicer().offload(decode));
+                let decoding = std::pin::pin!(offload(decode));
                 crate::interruption::limited(decoding)
                     .await?
                     .map_err(|error| failed(error.to_string()))

@@ -16,6 +16,7 @@ use super::queue::Task;
 use super::write;
 use crate::catalog::Target;
 use crate::client::Client;
+use crate::interruption::offload;
 
 const GROUP: &str = "rbac.authorization.k8s.io";
 const MANAGER: &str = "clusterrole-aggregation-controller";
@@ -30,7 +31,7 @@ pub(super) async fn work(manager: &Manager) -> Result<Next, ApiError> {
     let client = manager.client(Controller::RoleAggregation);
     let all = write::target(client, GROUP, "clusterroles", "")?;
     let roles = client.lister().read_all(&all.entry).await?;
-    for (name, role) in client.lister().slicer().offload(move || outdated(&roles)).await {
+    for (name, role) in offload(move || outdated(&roles)).await {
         save(client, &all, &name, &role).await?;
     }
     Ok(Next::Done)

@@ -11,8 +11,9 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
+use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{timer, yield_now};
+use mainstay_engine::runtime::timer;
 use mainstay_machinery::feature;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::readiness::Condition;
@@ -249,7 +250,7 @@ impl Manager {
                     self.notice_all(event);
                 }
                 // Many tasks in a row may find all that they need in memory.
-                Some(Event::Worked) => yield_now().await,
+                Some(Event::Worked) => pace().await,
                 None => {}
                 Some(Event::Stop) => return Ok(()),
             }

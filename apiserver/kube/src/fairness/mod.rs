@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use mainstay_engine::Store;
+use mainstay_engine::runtime::classes::Class;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_fairness::classify::{RequestAttributes, RequestTarget, flow_hash};
@@ -51,6 +52,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The maximum queue wait. The usual limit is a quarter of the request's timeout.
 const LONGEST_WAIT: Duration = Duration::from_secs(60);
+
+/// The priority levels whose requests come first on a busy core. Only a flow schema leads there.
+const URGENT_LEVELS: [&str; 2] = ["node-high", "leader-election"];
 
 /// A configuration object's name, UID and spec.
 pub struct Configured<T> {
@@ -152,6 +156,18 @@ impl Fairness {
         user: &User,
         deadline: Duration,
     ) -> Result<(), HttpResponse> {
+        self.admit_by(self.classify(&call.info, user).0, reader, call, user, deadline).await
+    }
+
+    /// Like [`admit`](Self::admit), for a request that is [classified](Self::classify).
+    pub(crate) async fn admit_by(
+        self: &Rc<Self>,
+        mut schema: Rc<Schema>,
+        reader: &ObjectReader,
+        call: &Rc<RequestContext>,
+        user: &User,
+        deadline: Duration,
+    ) -> Result<(), HttpResponse> {
         let info = &call.info;
         if is_long_running(info) && info.verb != "watch" {
             return Ok(());
@@ -160,7 +176,9 @@ impl Fairness {
             return if self.count(call, user) { Ok(()) } else { Err(rejection(1)) };
         }
         let attributes = attributes_of(info, user);
-        let schema = self.classify(&attributes);
+        if !self.plan.borrow().schemas.iter().any(|current| Rc::ptr_eq(current, &schema)) {
+            schema = self.schema_of(&attributes);
+        }
         let level = &schema.level;
         let _first = call.flow_control().flow.set([schema.uid.clone(), level.uid.borrow().clone()]);
         let widest = level.bounds.get().widest;
@@ -203,7 +221,18 @@ impl Fairness {
         rejection(level.retry.borrow_mut().refused(now_seconds))
     }
 
-    fn classify(&self, requested: &RequestAttributes<'_>) -> Rc<Schema> {
+    /// A request's flow schema, and its scheduling class.
+    pub(crate) fn classify(&self, info: &RequestInfo, user: &User) -> (Rc<Schema>, Class) {
+        let schema = self.schema_of(&attributes_of(info, user));
+        let class = match info.verb {
+            "list" | "watch" | "deletecollection" => Class::Bulk,
+            _ if URGENT_LEVELS.contains(&schema.level.name.as_str()) => Class::Urgent,
+            _ => Class::Ordinary,
+        };
+        (schema, class)
+    }
+
+    fn schema_of(&self, requested: &RequestAttributes<'_>) -> Rc<Schema> {
         let plan = self.plan.borrow();
         let matching = plan.schemas.iter().find(|schema| requested.matches(&schema.spec));
         let fallback = || plan.schemas.iter().rfind(|schema| schema.name == CATCH_ALL);
@@ -369,3 +398,6 @@ fn attributes_of<'a>(info: &'a RequestInfo, user: &'a User) -> RequestAttributes
     };
     RequestAttributes { user: &user.name, groups: &user.groups, verb: info.verb, about }
 }
+
+#[cfg(test)]
+mod tests;

@@ -12,6 +12,7 @@ use futures_util::future::LocalBoxFuture;
 use http::{HeaderValue, Request};
 use http_body::Body;
 use http_body_util::BodyExt as _;
+use mainstay_engine::runtime::classes::Class;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_machinery::feature;
@@ -31,7 +32,6 @@ use crate::metrics::{Labels, Running};
 use crate::options::cors::CorsRequest;
 use crate::response::{AUDIT_ID, HttpResponse, websocket};
 use crate::server::{Kube, startup};
-use crate::watch::StartQueue;
 use crate::{aggregation, authn, authz, handlers, metrics, proxy, response};
 
 pub use crate::request_context::RequestContext;
@@ -97,10 +97,7 @@ where
     };
     let mut response = match result {
         Ok(response) => response,
-        Err(error) => {
-            let (slicer, representation) = (&kube.reader.slicer, call.error_representation());
-            Box::pin(response::large::error(slicer, error, representation)).await
-        }
+        Err(error) => Box::pin(response::large::error(error, call.error_representation())).await,
     };
     drop(running);
     let labels = Labels::of(&call, &kube.reader.catalog);
@@ -151,8 +148,8 @@ where
     let longest = kube.options.serving().longest_request;
     let limit = deadline::of(call, longest)?;
     // Before the large future below is allocated, because very many watches may wait.
-    if call.info.verb == "watch" && StartQueue::applies_to(connection) {
-        kube.watch_starts.enter().await;
+    if call.info.verb == "watch" {
+        Class::Bulk.begin(timer::monotonic_us()).await;
     }
     // Boxed, so that the next request can reuse the memory while this one waits.
     let replying =
@@ -238,20 +235,20 @@ where
     charge(call, &user.name);
     caught_up?;
     super::memory::admit(&call.info, &user)?;
-    let admitted = timing::waiting(
-        Stage::FlowControl,
-        pin!(kube.fairness.admit(&kube.reader, call, &user, limit)),
-    )
-    .await;
+    let (schema, class) = kube.fairness.classify(&call.info, &user);
+    if call.info.verb != "watch" {
+        class.begin(timer::monotonic_us()).await;
+    }
+    let admitted = {
+        let admitting = pin!(kube.fairness.admit_by(schema, &kube.reader, call, &user, limit));
+        class.after(pin!(timing::waiting(Stage::FlowControl, admitting))).await
+    };
     if let Err(rejection) = admitted {
         return Ok(Reply::Now(rejection));
     }
     let decision = authorization.decide_on(Some(connection), &user, &attributes).await;
     call.audit().decided(&decision);
     authz::judge(&user, &attributes, &decision)?;
-    if call.info.verb == "watch" {
-        StartQueue::register(connection);
-    }
     if proxy::is_connection(&call.info) {
         if proxy::needs_create(&call.info)
             && call.gates().has(feature!(AuthorizePodWebsocketUpgradeCreatePermission))
@@ -287,7 +284,10 @@ where
         }
         return Ok(Reply::Now(response));
     }
-    let body = timing::waiting(Stage::Receive, pin!(read_body(body))).await?;
+    let body = {
+        let reading = pin!(read_body(body));
+        class.after(pin!(timing::waiting(Stage::Receive, reading))).await?
+    };
     let body = mainstay_net::client_memory::charged(body);
     usage::add(Cost::ReceivedBytes, body.len());
     let write = (super::memory::reserve(call).await?, WriteInFlight::begin(kube.clone())?);

@@ -9,6 +9,7 @@ use futures_channel::oneshot;
 use futures_util::future::select;
 use futures_util::{FutureExt as _, StreamExt as _};
 use http::StatusCode;
+use mainstay_engine::runtime::classes::Class;
 use mainstay_engine::runtime::spawn_local;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
@@ -49,7 +50,7 @@ impl ResourceRequest<'_> {
         {
             return None;
         }
-        let core = kube.handover.helper(kube.writes_in_flight.get())?;
+        let core = kube.handover.helper(kube.writes_in_flight.get() + Class::Ordinary.waiting())?;
         let (job, handed) = self.job(body);
         kube.handover.send(core, job).then_some(handed)
     }
@@ -109,6 +110,7 @@ impl Kube {
 }
 
 pub(super) async fn run(kube: Rc<Kube>, job: Box<Job>, counter: &'static Counter<2>) {
+    Class::Ordinary.resume().await;
     let Job { head, info, query, audit, user, body, scope, definition: served, reply } = *job;
     let (warnings, flow_control) = Default::default();
     let call = Rc::new(RequestContext {

@@ -16,10 +16,10 @@ use super::ObjectReader;
 use super::encoding_cache::EncodingCache;
 use super::lengths::Lengths;
 use crate::catalog::Entry;
+use crate::interruption::is_wide;
 use crate::limits::{CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
 use crate::storage::Stored;
 use crate::storage::cache::segments::SegmentCache;
-use crate::time_slicer::is_wide;
 
 /// The caches of one core.
 pub(crate) struct ObjectCache {

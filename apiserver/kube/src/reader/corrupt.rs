@@ -1,6 +1,7 @@
 //! Finds the objects that cannot be decrypted or decoded, for the gate `AllowUnsafeMalformedObjectDeletion`.
 
 use http::StatusCode;
+use mainstay_engine::runtime::pacer::Pacer;
 use mainstay_json::json;
 use mainstay_machinery::feature;
 use mainstay_machinery::object::into_object;
@@ -55,9 +56,9 @@ impl ObjectReader {
             let page = reading.await.map_err(storage_error)?;
             let last = page.items.last().filter(|_| page.remaining > 0);
             let next = last.map(|last| [&last.key[..], b"\0"].concat());
-            let mut pace = self.slicer.pace();
+            let mut pacer = Pacer::default();
             for record in page.items.into_iter().filter(is_listed) {
-                pace.step(record.value.len()).await;
+                pacer.step(record.value.len()).await;
                 let key = record.key.clone();
                 let Err(error) = self.storage.open(record).await else { continue };
                 let cause = corruption(&storage_error(error)).unwrap_or_default().to_owned();

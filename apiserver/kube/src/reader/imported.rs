@@ -1,14 +1,15 @@
 //! Converts the objects that kube-apiserver stored as protobuf before a client asks for them, so that the
 //! first list after a migration or a restart costs no more than later ones. The store is not changed.
 
+use mainstay_engine::runtime::pacer::Pacer;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::value::PROTOBUF_PREFIX;
 
 use super::ObjectReader;
 use super::selectable::SelectableFields;
+use crate::interruption::is_wide;
 use crate::limits::{EARLY_CONVERSION_INTERVAL, EARLY_CONVERSION_SHARE, LIST_CHUNK_RECORDS};
 use crate::storage::{Storage, StorageError};
-use crate::time_slicer::is_wide;
 
 impl ObjectReader {
     /// Runs on one core. An external etcd is left alone, because all its data would have to be fetched.
@@ -37,12 +38,12 @@ impl ObjectReader {
             let mut next = Some(directory.clone());
             while let Some(start) = next {
                 let page = raw.range_recent(&directory, &start, LIST_CHUNK_RECORDS, 0).await?;
-                let mut pace = self.slicer.pace();
+                let mut pacer = Pacer::default();
                 for stored in &page.items {
                     if room_bytes == 0 {
                         return Ok(());
                     }
-                    pace.step(0).await;
+                    pacer.step(0).await;
                     if stored.value.starts_with(PROTOBUF_PREFIX)
                         && !is_wide(&stored.value)
                         && let Some(value) = self.storage.open_early(stored)

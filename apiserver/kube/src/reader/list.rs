@@ -5,6 +5,7 @@ use std::hash::Hash;
 use std::ops::Range;
 use std::rc::Rc;
 
+use mainstay_engine::runtime::pacer::Pacer;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::request::options::{ListOptions, VersionMatch};
 use mainstay_machinery::status::ApiError;
@@ -24,7 +25,6 @@ use crate::limits::{
 };
 use crate::storage::continue_token::ContinueToken;
 use crate::storage::{StorageError, Stored, records_after, storage_error};
-use crate::time_slicer::Pace;
 
 static EXAMINED: Counter<2> = Counter::new(
     &REGISTRY,
@@ -286,17 +286,17 @@ impl ListReader {
             .then(|| cache.id(entry, format!("{selector:?}")));
         let is_last =
             |one: &Stored| id.is_none_or(|id| id.of_key(&one.key).is_multiple_of(SELECTED_AT_ONCE));
-        let (mut pace, mut matches, mut examined) = (self.reader.slicer.pace(), Vec::new(), 0);
+        let (mut pacer, mut matches, mut examined) = (Pacer::default(), Vec::new(), 0);
         for run in items.split_inclusive(is_last) {
             let (first, key) = (matches.len(), &run[0].key);
             let slot = id
                 .map(|id| (id, Version { key, value: b"", revision: id.of_versions(run) as i64 }));
             if let Some(known) = slot.and_then(|(id, version)| cache.get(id, version)) {
-                pace.step(0).await;
+                pacer.step(0).await;
                 matches.extend(known.iter().map(|flag| *flag != 0));
             } else {
                 for stored in run {
-                    matches.push(self.selects(&mut pace, stored).await?);
+                    matches.push(self.selects(&mut pacer, stored).await?);
                 }
                 examined += run.len() as u64;
                 if let Some((id, version)) = slot {
@@ -317,9 +317,9 @@ impl ListReader {
     }
 
     /// Whether the list includes an object. A large one is examined on another thread.
-    async fn selects(&self, pace: &mut Pace<'_>, stored: &Stored) -> Result<bool, ApiError> {
+    async fn selects(&self, pacer: &mut Pacer, stored: &Stored) -> Result<bool, ApiError> {
         let here = || self.selection.matches_stored(&self.reader, stored);
-        if let Some(result) = pace.attempt(stored.value.len(), here).await {
+        if let Some(result) = pacer.attempt(stored.value.len(), here).await {
             return result;
         }
         let (selector, stored) = (self.selection.selector.clone(), stored.clone());

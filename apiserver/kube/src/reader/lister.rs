@@ -19,7 +19,6 @@ use crate::storage::informer::Informer;
 use crate::storage::{
     Change, LocalFuture, Page, Stored, catch_up, forget_read_index, list_each, storage_error,
 };
-use crate::time_slicer::TimeSlicer;
 use crate::webhook::{Network, ServiceAddress};
 
 impl ObjectReader {
@@ -51,10 +50,6 @@ impl ObjectReader {
 impl Lister for ObjectReader {
     fn catalog(&self) -> &Catalog {
         &self.catalog
-    }
-
-    fn slicer(&self) -> &TimeSlicer {
-        &self.slicer
     }
 
     fn record<'a>(

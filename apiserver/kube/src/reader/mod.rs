@@ -33,7 +33,6 @@ use crate::executors::Role;
 use crate::lister::Read;
 use crate::random::Random;
 use crate::storage::{Storage, Stored, storage_error};
-use crate::time_slicer::TimeSlicer;
 
 pub(crate) use self::cache::ObjectCache;
 pub(crate) use self::lengths::Lengths;
@@ -53,8 +52,6 @@ pub struct ObjectReader {
     pub(crate) cache: ObjectCache,
     /// The label and field indexes.
     pub(crate) indexes: Option<index::Indexes>,
-    /// Time slicing for long work.
-    pub(crate) slicer: Rc<TimeSlicer>,
     /// Unset outside a running server, where all work is done in place.
     pub(crate) role: OnceCell<Role>,
     pub(crate) own: Weak<ObjectReader>,

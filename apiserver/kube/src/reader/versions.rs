@@ -4,6 +4,7 @@
 use std::rc::Rc;
 
 use bytes::Bytes;
+use mainstay_engine::runtime::pacer::Pacer;
 use mainstay_json::parser::glance_at_text;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, Origin};
@@ -39,15 +40,14 @@ impl ObjectReader {
         if entry.conversion().is_none() {
             return Ok(());
         }
-        let mut pace = self.slicer.pace();
+        let mut pacer = Pacer::default();
         for stored in values.iter_mut().filter(|stored| lacks_own_defaults(entry, stored)) {
             let value = stored.clone();
-            **stored = match pace.attempt(value.len(), || completed(entry, &value)).await {
+            **stored = match pacer.attempt(value.len(), || completed(entry, &value)).await {
                 Some(result) => result?,
                 None => self.in_background(entry, move |_, entry| completed(entry, &value)).await?,
             };
         }
-        drop(pace);
         let as_it_is = format!(
             "{{\"kind\":\"{}\",\"apiVersion\":\"{}\",",
             entry.resource.kind, entry.api_version

@@ -120,7 +120,7 @@ impl GenericRegistry {
 
 fn deletions_in_flight(chunk: &[Stored]) -> usize {
     if chunk.len() <= ORDERED_DELETIONS
-        || chunk.iter().any(|one| crate::time_slicer::is_wide(&one.value))
+        || chunk.iter().any(|one| crate::interruption::is_wide(&one.value))
     {
         return 1;
     }

@@ -101,7 +101,6 @@ impl GenericRegistry {
             lister: reader.clone(),
             network: reader.clone(),
             quota_counts,
-            slicer: reader.slicer.clone(),
         };
         let allocator = Allocator {
             records: reader.clone(),

@@ -69,7 +69,6 @@ impl World {
             routes_to_endpoints: false,
             cache: Default::default(),
             indexes: None,
-            slicer: Default::default(),
         };
         let registry = GenericRegistry::new(Rc::new_cyclic(reader), setup);
         let world = World(Rc::new(registry));

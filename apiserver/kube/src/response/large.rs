@@ -12,9 +12,9 @@ use mainstay_request::Section;
 use super::shape::IncludeObject;
 use super::{HttpResponse, lists};
 use crate::catalog::Entry;
+use crate::interruption::offload;
 use crate::reader::ObjectReader;
 use crate::storage::Stored;
-use crate::time_slicer::TimeSlicer;
 
 /// A response that is not streamed, in a form that can cross threads.
 pub(crate) fn detach(response: HttpResponse) -> Response<bytes::Bytes> {
@@ -43,14 +43,10 @@ pub(crate) async fn stored(
 }
 
 /// Like [`error`](super::error), for one that may name every field of a large object.
-pub(crate) async fn error(
-    slicer: &TimeSlicer,
-    error: ApiError,
-    representation: Representation,
-) -> HttpResponse {
+pub(crate) async fn error(error: ApiError, representation: Representation) -> HttpResponse {
     if let Some(response) = Section::attempt(|| super::error(&error, representation)) {
         return response;
     }
-    let responding = slicer.offload(move || detach(super::error(&error, representation)));
+    let responding = offload(move || detach(super::error(&error, representation)));
     responding.await.map(BoxedBody::full)
 }

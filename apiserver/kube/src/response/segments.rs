@@ -10,6 +10,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use flate2::write::DeflateEncoder;
 use flate2::{Compression, Crc};
+use mainstay_engine::runtime::pacer::pace;
 use mainstay_machinery::status::ApiError;
 
 use super::gzip_parts::{self, uncompressed_blocks};
@@ -50,7 +51,7 @@ impl Segments {
             let (count, mut plain) = (objects.len(), Crc::new());
             let bytes = encode(objects, is_first).await.ok()?;
             plain.update(&bytes);
-            let bytes = if gzip { deflate(reader, &bytes).await } else { bytes };
+            let bytes = if gzip { deflate(&bytes).await } else { bytes };
             // A copy, because shrinking may keep the spare capacity.
             cache.insert(key, Segment { bytes: bytes[..].into(), objects: count, plain })
         };
@@ -58,7 +59,7 @@ impl Segments {
             let (mut chunks, mut all) = (chunks.clone(), Vec::new());
             let (mut objects, mut bytes) = (Vec::new(), 0);
             while let Some(chunk) = chunks.next_chunk().await.ok()? {
-                drop(reader.slicer.acquire().await);
+                pace().await;
                 for stored in chunk {
                     bytes += stored.value.len();
                     let is_last = bytes >= 4 * LIST_SEGMENT_BYTES
@@ -105,10 +106,10 @@ impl Segments {
     }
 }
 
-async fn deflate(reader: &ObjectReader, plain: &[u8]) -> Vec<u8> {
+async fn deflate(plain: &[u8]) -> Vec<u8> {
     let mut encoder = DeflateEncoder::new(Vec::new(), Compression::fast());
     for chunk in plain.chunks(LIST_CHUNK_BYTES) {
-        let _slice = reader.slicer.acquire().await;
+        pace().await;
         encoder.write_all(chunk).expect("writing to memory works");
     }
     gzip_parts::blocks(encoder)

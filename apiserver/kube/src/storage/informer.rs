@@ -3,14 +3,12 @@
 use std::fmt::Display;
 use std::rc::Rc;
 
-use mainstay_engine::runtime::{give_way, timer, yield_now};
+use mainstay_engine::runtime::pacer::pace;
+use mainstay_engine::runtime::timer;
 
 use super::{Change, ChangeStream, LocalFuture, Page, Storage, StorageError, Stored};
 use crate::backoff::Backoff;
-use crate::limits::{
-    BACKGROUND_PAGE_WAIT_US, LIST_CHUNK_RECORDS, RELIST_BACKOFF, REMOTE_PAGE_BYTES,
-    REMOTE_PAGE_RECORDS,
-};
+use crate::limits::{LIST_CHUNK_RECORDS, RELIST_BACKOFF, REMOTE_PAGE_BYTES, REMOTE_PAGE_RECORDS};
 
 /// What an [`Informer`] delivers: `Listing`, any number of `Listed`, `Synced`, and then `Changed` until
 /// an error starts the sequence again.
@@ -181,11 +179,12 @@ impl Informer {
             (self.storage.clone(), self.prefix.clone(), self.revision);
         let yields = self.yields && revision > 0;
         State::Listing(Box::pin(async move {
+            let page =
+                storage.range_part([prefix.as_bytes(), &start], limit, revision, false).await;
             if yields {
-                yield_now().await;
-                give_way(BACKGROUND_PAGE_WAIT_US).await;
+                pace().await;
             }
-            storage.range_part([prefix.as_bytes(), &start], limit, revision, false).await
+            page
         }))
     }
 

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use futures_util::TryFutureExt as _;
-use mainstay_engine::runtime::yield_now;
+use mainstay_engine::runtime::pacer::pace;
 use mainstay_request::Section;
 
 use super::cache::Versions;
@@ -109,7 +109,7 @@ async fn open_page(
         copied_bytes += value.len();
         count += 1;
         if count % LIST_DECODED_AT_ONCE == 0 || value.len() > INLINE_BODY_BYTES {
-            yield_now().await;
+            pace().await;
         }
     }
     page.remaining += page.items.drain(length..).len();

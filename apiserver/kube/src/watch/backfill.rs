@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::select;
+use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{spawn_local, timer, yield_now};
+use mainstay_engine::runtime::{spawn_local, timer};
 
 use super::event::{Event, convert_changes};
 use super::feed::{Feed, Gap};
@@ -79,7 +80,7 @@ async fn read(feed: &Feed, reader: &ObjectReader, gap: &Gap) -> Option<Vec<Event
         if events.len() > gap.room.0 || bytes > gap.room.1 || !charge.resize(bytes) {
             return None;
         }
-        yield_now().await;
+        pace().await;
     }
     watch_cache::count(&CHANGES, &feed.entry, events.len());
     Some(events)

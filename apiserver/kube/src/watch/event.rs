@@ -9,12 +9,12 @@ use mainstay_machinery::request::negotiation::{Encoding, Shape};
 use mainstay_machinery::status::ApiError;
 
 use crate::catalog::Entry;
+use crate::interruption::is_wide;
 use crate::limits::EVENT_GROWTH_BYTES;
 use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
 use crate::reader::selection::Selector;
 use crate::storage::Change;
-use crate::time_slicer::is_wide;
 
 /// Converts changes to the version of `entry` if that needs a webhook. The previous value of an update
 /// matters only `for_selectors`.

@@ -2,7 +2,6 @@
 //! its events and `bookmarks` schedules its bookmarks. A `feed` shares each `event` among a
 //! resource's watches on all cores, `feeds` assigns each feed to a core, `filler` fills it there after
 //! `preparation`, and `backfill` extends it into the past. Equal watches of a core form a `group`, and
-//! `start_queue` lets other requests pass while many watches start.
 
 mod backfill;
 mod backfill_state;
@@ -19,13 +18,11 @@ mod group;
 mod gzip;
 mod index;
 mod preparation;
-mod start_queue;
 mod stream;
 
 pub use feed::{Feed, Interest};
 pub(crate) use feeds::FeedTable;
 pub use feeds::Feeds;
-pub(crate) use start_queue::StartQueue;
 pub use stream::WatchRequest;
 pub(crate) use stream::start;
 

@@ -13,6 +13,7 @@ use futures_util::future::LocalBoxFuture;
 use futures_util::stream::Stream;
 use futures_util::{FutureExt as _, stream};
 use http::StatusCode;
+use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_machinery::clock::Now;
@@ -509,7 +510,7 @@ impl Watch {
         let values = batch.changes.iter().flat_map(|one| [&one.value, &one.previous]).flatten();
         if values.map(Bytes::len).sum::<usize>() >= WATCH_BATCH_BYTES / 2 {
             // A watch that is far behind, and selects nothing, never waits for its client.
-            yield_now().await;
+            pace().await;
         }
         let (mut writer, mut changes, mut bytes) = (self.writer(), batch.changes.into_iter(), 0);
         while bytes < 2 * WATCH_BATCH_BYTES
@@ -583,7 +584,7 @@ impl Watch {
             let (mut objects, mut out) = (objects.into_iter(), Vec::new());
             while objects.len() > 0 {
                 writer.initial(&mut objects, out.len() + LIST_CHUNK_BYTES, &mut out).await?;
-                yield_now().await;
+                pace().await;
             }
             Ok(out)
         };
@@ -606,6 +607,7 @@ impl Watch {
                 initial.rest = chunks.next_chunk().await?.unwrap_or_default().into_iter();
                 watch_cache::count(&INITIAL_EVENTS, &self.request.target.entry, initial.rest.len());
             }
+            pace().await;
             let mut writer = self.writer();
             if initial.rest.len() > 0 {
                 let bytes: usize = initial.rest.as_slice().iter().map(|one| one.value.len()).sum();

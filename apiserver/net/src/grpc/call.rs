@@ -14,7 +14,7 @@ use mainstay_runtime::timer;
 use mainstay_runtime::timing::{self, Stage};
 use prost::Message;
 
-use super::frame::{Messages, encode, too_busy, unknown_outcome};
+use super::frame::{Messages, encode_sized, too_busy, unknown_outcome};
 use super::status::{Code, Status};
 use crate::client_memory::Pressure;
 use crate::{BoxError, BoxedBody, client_memory, limits};
@@ -258,17 +258,20 @@ fn whole<A: Message>(
     pressure: Pressure,
     no_room: fn() -> Status,
 ) -> Response<BoxedBody> {
-    match result {
-        Ok(message)
-            if pressure == Pressure::Over && message.encoded_len() > limits::PENDING_BYTES_FREE =>
-        {
-            refuse(&no_room())
-        }
-        Ok(message) => match check_sent(message.encoded_len()) {
-            Err(status) => refuse(&status),
-            Ok(()) => respond(BoxedBody::with_trailers(encode(&message), Status::ok_trailers())),
-        },
+    let message = match result {
+        Ok(message) => message,
+        Err(status) => return refuse(&status),
+    };
+    let bytes = message.encoded_len();
+    if pressure == Pressure::Over && bytes > limits::PENDING_BYTES_FREE {
+        return refuse(&no_room());
+    }
+    match check_sent(bytes) {
         Err(status) => refuse(&status),
+        Ok(()) => respond(BoxedBody::with_trailers(
+            encode_sized(&message, bytes, &[]),
+            Status::ok_trailers(),
+        )),
     }
 }
 
@@ -292,7 +295,7 @@ fn check_sent(bytes: usize) -> Result<(), Status> {
     Err(Status::new(Code::ResourceExhausted, text))
 }
 
-/// A streaming response of messages encoded with [`encode`]. The end of the stream means success,
+/// A streaming response of messages encoded with [`encode`](super::encode). The end of the stream means success,
 /// and an error ends the call with that status. The stream is polled only while the client reads.
 pub fn stream<S>(messages: S) -> Response<BoxedBody>
 where
@@ -325,7 +328,7 @@ pub fn refuse(status: &Status) -> Response<BoxedBody> {
 
 fn respond(body: BoxedBody) -> Response<BoxedBody> {
     let mut response = Response::new(body);
-    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(GRPC));
+    response.headers_mut().insert(CONTENT_TYPE, const { HeaderValue::from_static(GRPC) });
     response
 }
 

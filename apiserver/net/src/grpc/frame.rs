@@ -26,7 +26,12 @@ pub fn encode(message: &impl Message) -> Bytes {
 
 /// Like [`encode`], and appends already encoded fields.
 pub fn encode_with(message: &impl Message, fields: &[u8]) -> Bytes {
-    let length = message.encoded_len() + fields.len();
+    encode_sized(message, message.encoded_len(), fields)
+}
+
+/// Like [`encode_with`], for a message whose encoded length is known to be `bytes`.
+pub(super) fn encode_sized(message: &impl Message, bytes: usize, fields: &[u8]) -> Bytes {
+    let length = bytes + fields.len();
     let mut buffer = Vec::with_capacity(PREFIX_BYTES + length);
     buffer.put_u8(0);
     // Unary responses are size-checked earlier, and streamed messages are built to a bounded size.

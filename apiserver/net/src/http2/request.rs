@@ -36,6 +36,8 @@ pub(super) struct Collector {
     list_bytes: usize,
     malformed: bool,
     has_long_target: bool,
+    /// Saves the lookup in a gRPC call or a GET, which have none.
+    has_content_length: bool,
 }
 
 impl Collector {
@@ -66,6 +68,7 @@ impl Collector {
                 if of_http1 {
                     return Err(Malformed);
                 }
+                self.has_content_length |= name == header::CONTENT_LENGTH;
                 // A `HeaderMap` holds 32768 fields; the header list limit is reached long before.
                 self.headers.append(name, value);
                 Ok(())
@@ -108,7 +111,8 @@ impl Collector {
         if path.as_str() == "*" && method != Method::OPTIONS {
             return Outcome::Malformed;
         }
-        let Ok(content_length) = content_length(&self.headers) else {
+        let length = if self.has_content_length { content_length(&self.headers) } else { Ok(None) };
+        let Ok(content_length) = length else {
             return Outcome::Malformed;
         };
         if let Some(authority) = self.authority.filter(|authority| !authority.is_empty()) {

@@ -5,8 +5,7 @@ use std::io::Write as _;
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use mainstay_runtime::pacer::Pacer;
-use mainstay_runtime::timer::monotonic_us;
+use mainstay_runtime::pacer::pace;
 
 use super::Encoder;
 use super::protobuf::Translator;
@@ -19,18 +18,16 @@ type Chunks = Box<dyn Iterator<Item = Bytes>>;
 pub(super) fn body(page: Encoder, is_protobuf: bool, is_compressed: bool) -> BoxedBody {
     let chunks = encoded(page, is_protobuf.then(Translator::default));
     let chunks = if is_compressed { compressed(chunks) } else { chunks };
-    let next = |(mut chunks, pacer): (Chunks, Pacer)| async move {
+    let next = |mut chunks: Chunks| async move {
         loop {
-            pacer.pause_if_due().await;
-            let begun_us = monotonic_us();
+            pace().await;
             let chunk = chunks.next()?;
-            pacer.worked_since(begun_us);
             if !chunk.is_empty() {
-                return Some((Ok(chunk), (chunks, pacer)));
+                return Some((Ok(chunk), chunks));
             }
         }
     };
-    BoxedBody::stream(futures_util::stream::unfold((chunks, Pacer::default()), next))
+    BoxedBody::stream(futures_util::stream::unfold(chunks, next))
 }
 
 fn encoded(page: Encoder, mut translator: Option<Translator>) -> Chunks {

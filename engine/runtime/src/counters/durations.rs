@@ -1,6 +1,6 @@
 //! Latency histograms for metrics.
 
-use super::{Counter, add_buckets, bucket_of};
+use super::{Counter, add_buckets};
 
 /// Upper bounds of the buckets in microseconds, doubling from 50 microseconds to 3.3 seconds.
 /// Longer durations appear only in the count and sum.
@@ -48,13 +48,15 @@ impl Durations {
 
     /// Like [`record`](Durations::record), without locked instructions. Only one thread may record.
     #[doc(hidden)]
+    #[inline]
     pub fn record_own(&self, us: u64) {
         self.record_with(us, Counter::add_own);
     }
 
     fn record_with(&self, us: u64, add: impl Fn(&Counter, u64)) {
-        if let Some(bucket) = bucket_of(&BUCKETS_US, us) {
-            add(&self.buckets[bucket], 1);
+        let doublings = u64::BITS - (us.saturating_sub(1) / BUCKETS_US[0]).leading_zeros();
+        if let Some(bucket) = self.buckets.get(doublings as usize) {
+            add(bucket, 1);
         }
         add(&self.count, 1);
         add(&self.sum_us, us);

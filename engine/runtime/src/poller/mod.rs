@@ -8,14 +8,14 @@
 mod tests;
 
 use std::cell::{Cell, RefCell};
-use std::future::poll_fn;
 use std::io;
 use std::os::fd::BorrowedFd;
 use std::rc::{Rc, Weak};
 use std::sync::Arc;
-use std::task::{Poll, Waker};
+use std::task::Waker;
 use std::time::Duration;
 
+use super::classes::Queues;
 use super::limits::SPIN_US;
 use super::net::readiness::Sockets;
 use super::polling::Polling;
@@ -42,8 +42,7 @@ pub(crate) struct Poller {
     check_ring: RefCell<Option<Box<dyn Fn()>>>,
     /// When the sockets were last polled.
     polled_us: Cell<u64>,
-    /// The tasks that [give way](give_way), each with the time when it goes on at the latest.
-    giving_way: RefCell<Vec<(u64, Waker)>>,
+    classes: RefCell<Queues>,
     polling: Polling,
     /// The count of events that was last seen, and until when the core spins because of them.
     spin: Cell<(u64, u64)>,
@@ -66,7 +65,7 @@ impl Poller {
         let (inbox, wake_fd) = Inbox::install()?;
         let sockets = Rc::new(Sockets::new(ring.map(Ring::install))?);
         sockets.wake_on(Source::Inbox, std::os::fd::AsFd::as_fd(&wake_fd))?;
-        let (check_ring, polled_us, giving_way, spin) = Default::default();
+        let (check_ring, polled_us, spin) = Default::default();
         let monitor = Monitor::current();
         monitor.begin_round(monotonic_us());
         let poller = Poller {
@@ -74,7 +73,7 @@ impl Poller {
             inbox,
             check_ring,
             polled_us,
-            giving_way,
+            classes: RefCell::new(Queues::new(monotonic_us())),
             polling,
             spin,
             core,
@@ -112,12 +111,16 @@ impl Poller {
             }
             while is_idle() {
                 let (idle_us, due_us) = (now_us, timer_queue::next_due_us());
-                if self.giving_way.borrow().is_empty() {
-                    self.wait(now_us, due_us);
-                } else {
+                let has_slices = self.classes.borrow().has_waiting();
+                if has_slices {
                     self.poll_sockets(now_us);
+                } else {
+                    self.wait(now_us, due_us);
                 }
                 now_us = monotonic_us();
+                if !has_slices {
+                    self.classes.borrow_mut().restart(now_us);
+                }
                 // A wait that outlasts its timeout has had no CPU.
                 let woken_us = due_us.map_or(now_us, |due_us| due_us.clamp(idle_us, now_us));
                 watchdog::check_wake_up(now_us - woken_us);
@@ -126,8 +129,9 @@ impl Poller {
                 EVENTS_SINCE_US.set(if has_slept { woken_us } else { looked_us });
                 looked_us = now_us;
                 self.wake_ready_tasks(now_us);
-                if is_idle() {
-                    self.end_giving_way(u64::MAX);
+                while is_idle() && self.classes.borrow().has_waiting() {
+                    self.classes.borrow_mut().begin_period(now_us);
+                    self.wake_slices(now_us);
                 }
             }
             self.polled_us.set(now_us);
@@ -168,16 +172,12 @@ impl Poller {
         self.check_disk();
         self.inbox.deliver();
         timer_queue::wake_due(now_us);
-        self.end_giving_way(now_us);
+        self.wake_slices(now_us);
     }
 
-    fn end_giving_way(&self, now_us: u64) {
-        if self.giving_way.borrow().is_empty() {
-            return;
-        }
-        let mut tasks = self.giving_way.take();
-        tasks.extract_if(.., |(until_us, _)| *until_us <= now_us).for_each(|(_, task)| task.wake());
-        self.giving_way.replace(tasks);
+    fn wake_slices(&self, now_us: u64) {
+        let woken = self.classes.borrow_mut().end_round(now_us);
+        woken.into_iter().for_each(Waker::wake);
     }
 
     fn poll_sockets(&self, now_us: u64) {
@@ -219,17 +219,16 @@ pub fn watch_ring(own_ring: Option<BorrowedFd<'_>>, check: impl Fn() + 'static) 
     Ok(())
 }
 
-/// Waits until this core has nothing else to do, but begins no round after `limit_us`. Unlike
-/// [`yield_now`], it lets a request take all its steps, and the rest of the caller's task too.
-#[doc(hidden)]
-pub async fn give_way(limit_us: u64) {
-    let mut poller = CURRENT.with_borrow(Weak::upgrade);
-    poll_fn(|context| {
-        let Some(poller) = poller.take() else { return Poll::Ready(()) };
-        poller.giving_way.borrow_mut().push((monotonic_us() + limit_us, context.waker().clone()));
-        Poll::Pending
-    })
-    .await;
+/// Whether the calling thread is an executor.
+pub fn is_executor() -> bool {
+    with_classes(|_| ()).is_some()
+}
+
+/// Calls `change` with the scheduling classes of this core. `None` on another thread.
+#[inline]
+pub(crate) fn with_classes<T>(change: impl FnOnce(&mut Queues) -> T) -> Option<T> {
+    let poller = CURRENT.try_with(|current| current.borrow().upgrade()).ok()??;
+    Some(change(&mut poller.classes.borrow_mut()))
 }
 
 /// Serves ready sockets and wake-ups in rounds while they advance `progress`. Never blocks, and

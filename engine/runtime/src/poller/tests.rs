@@ -128,30 +128,6 @@ fn gathering_ends_without_events_without_progress_and_at_its_limit() {
 }
 
 #[test]
-fn giving_way_ends_when_the_core_is_idle_or_at_its_limit() {
-    on_each_backend(|| async {
-        let (rounds, most) = (Rc::new(Cell::new(0)), Rc::new(Cell::new(100_u64)));
-        let keep_busy = || {
-            let (rounds, most) = (rounds.clone(), most.clone());
-            spawn_local(async move {
-                while rounds.get() < most.get() {
-                    rounds.set(rounds.get() + 1);
-                    yield_now().await;
-                }
-            });
-        };
-        keep_busy();
-        give_way(3_600_000_000).await;
-        assert_eq!(rounds.get(), 100);
-        most.set(u64::MAX);
-        keep_busy();
-        let begun_us = monotonic_us();
-        give_way(1000).await;
-        assert!(monotonic_us() - begun_us >= 1000);
-    });
-}
-
-#[test]
 fn a_core_stops_spinning_when_no_more_events_come() {
     let test = || async {
         let cpu_ms = || {

@@ -136,17 +136,19 @@ impl Timings {
         self.counted_us.store(now_us, Relaxed);
         let ready_us = ready_us.clamp(since_us, now_us);
         let mut left_us = ready_us - since_us;
-        if last != COMMIT {
-            self.add(last, std::mem::take(&mut left_us));
-        }
         if last == COMMIT || next == COMMIT {
             let readings = commit::read(now_us);
             for (wait, before_us) in self.commit_us.iter().enumerate() {
-                let us = readings[wait].saturating_sub(before_us.load(Relaxed)).min(left_us);
+                if last == COMMIT && readings[wait] > before_us.load(Relaxed) {
+                    let us = (readings[wait] - before_us.load(Relaxed)).min(left_us);
+                    self.add(commit::WAITS[wait] as usize, us);
+                    left_us -= us;
+                }
                 before_us.store(readings[wait], Relaxed);
-                self.add(commit::WAITS[wait] as usize, us);
-                left_us -= us;
             }
+        }
+        if last != COMMIT {
+            self.add(last, std::mem::take(&mut left_us));
         }
         self.add(Stage::Queue as usize, left_us + now_us - ready_us);
     }

@@ -10,10 +10,11 @@ use super::CoreState;
 use crate::limits::TICK_MS;
 use crate::replica::{OffloadedEvaluation, StoreController};
 use crate::runtime::cache::Holding;
-use crate::runtime::thread::on_a_thread;
+use crate::runtime::local::AbortOnPanic;
+use crate::runtime::pacer::pace;
 use crate::runtime::timer::{monotonic_ms, sleep};
 use crate::runtime::wal::WalHandle;
-use crate::runtime::yield_now;
+use crate::runtime::{run_blocking, yield_now};
 
 impl CoreState {
     pub(super) async fn resume_work(self: Rc<Self>) {
@@ -40,14 +41,16 @@ impl CoreState {
 
     pub(super) async fn evaluate(self: Rc<Self>, offloaded: OffloadedEvaluation) {
         let stager = self.wal.as_ref().and_then(WalHandle::stager);
-        let done = on_a_thread(move || {
+        let done = run_blocking(move || {
+            // After a panic, the keys would stay frozen.
+            let _guard = AbortOnPanic::begin();
             let mut done = offloaded.run();
             if let (Some(payload), Some(stager)) = (done.payload(), stager) {
                 payload.staged = stager.stage(&payload.data);
             }
             done
         });
-        let done = done.await;
+        let done = done.await.expect("the store cannot run if no thread can be started");
         self.drive(|replica, out| replica.evaluated(done, monotonic_ms(), out));
     }
 
@@ -56,7 +59,7 @@ impl CoreState {
             self.compact.lowered().await;
             let _running = Kind::Compaction.begin();
             while self.drive(|replica, out| replica.compact_slice(monotonic_ms(), out)) {
-                yield_now().await;
+                pace().await;
             }
         }
     }
@@ -66,7 +69,7 @@ impl CoreState {
         loop {
             self.relocate.lowered().await;
             while !self.drive(|replica, _| replica.relocate_slice()) {
-                yield_now().await;
+                pace().await;
             }
         }
     }

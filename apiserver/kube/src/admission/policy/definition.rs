@@ -13,7 +13,7 @@ use mainstay_resources::expressions::{CelEnvironment, Expression, ResultType};
 use crate::admission::extension::conditions::Conditions;
 use crate::admission::extension::matching::Matching;
 use crate::admission::extension::programs::OnDemand;
-use crate::time_slicer::TimeSlicer;
+use crate::interruption::offload;
 
 /// `ValidatingAdmissionPolicy` or `MutatingAdmissionPolicy`.
 #[derive(Debug, Clone)]
@@ -115,13 +115,13 @@ impl Policy {
     }
 
     /// The policy with its expressions, or `None` if it has them itself.
-    pub(crate) async fn compiled(&self, slicer: &TimeSlicer) -> Option<Arc<Policy>> {
+    pub(crate) async fn compiled(&self) -> Option<Arc<Policy>> {
         let policy = self.conditions.policy()?;
         if let Some(compiled) = Section::attempt(|| policy.get()) {
             return Some(compiled);
         }
         let policy = policy.clone();
-        Some(slicer.offload(move || policy.get()).await)
+        Some(offload(move || policy.get()).await)
     }
 
     /// Everything but the expressions.

@@ -13,6 +13,7 @@ use super::metrics;
 use super::mutation::{MutationError, change};
 use super::params::{self, PolicyMatch};
 use crate::admission::extension::activation::Inputs;
+use crate::admission::extension::activation::can_be_ignored;
 use crate::admission::extension::attributes::{AdmissionRequest, Objects};
 use crate::admission::extension::reinvocation::Rounds;
 use crate::catalog::Entry;
@@ -80,7 +81,7 @@ fn failed(
     reason: &'static str,
     failures: &mut Vec<Failure>,
 ) {
-    if policy.fails_open {
+    if policy.fails_open && can_be_ignored(cause) {
         return;
     }
     let name = &policy.name;
@@ -134,7 +135,7 @@ async fn invoke(
     failures: &mut Vec<Failure>,
 ) -> Result<bool, ApiError> {
     let Invocation { policy, binding, entry, param } = invocation;
-    let compiled = policy.compiled(&request.admission().slicer).await;
+    let compiled = policy.compiled().await;
     let policy = compiled.as_deref().unwrap_or(policy);
     let mut versioned = request.to_version(entry, Objects { new: object.as_ref(), old }).await?;
     let namespace = request.namespace_object().await?;

@@ -94,7 +94,7 @@ async fn run_policy(
         }
         let Some(versioned) = &versioned else { continue };
         let namespace = request.namespace_object().await?;
-        let compiled = policy.compiled(&request.admission().slicer).await;
+        let compiled = policy.compiled().await;
         let policy = compiled.as_deref().unwrap_or(policy);
         for param in &params {
             let inputs = Inputs::new(request, versioned, namespace.as_deref(), param.as_ref());

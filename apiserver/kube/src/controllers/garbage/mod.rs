@@ -9,7 +9,8 @@ use std::collections::HashSet;
 
 use futures_util::{StreamExt as _, stream};
 use http::StatusCode;
-use mainstay_engine::runtime::{timer, yield_now};
+use mainstay_engine::runtime::pacer::pace;
+use mainstay_engine::runtime::timer;
 use mainstay_json::{Value, json};
 use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
 use mainstay_machinery::object;
@@ -254,7 +255,7 @@ async fn check_dependent(
     for (number, reference) in metadata.owners().iter().enumerate() {
         if number > 0 {
             // There may be thousands, all looked up in memory.
-            yield_now().await;
+            pace().await;
         }
         match find_owner(manager, reference, object::namespace(object)).await? {
             Owner::Invalid => return Ok(Next::Done),
@@ -359,7 +360,7 @@ async fn largest_bytes(client: &dyn Client, keys: &[String]) -> Result<usize, Ap
     for key in keys.iter().filter(|key| key.starts_with(keys::ROOT)) {
         let stored = client.records().get(key.as_bytes(), Read::Local).await?;
         largest = stored.map_or(0, |stored| stored.value.len()).max(largest);
-        yield_now().await;
+        pace().await;
     }
     Ok(largest)
 }

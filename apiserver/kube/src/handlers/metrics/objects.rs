@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use mainstay_engine::runtime::context::ServerLocal;
-use mainstay_engine::runtime::pacer::Pacer;
+use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, MetricType};
 
@@ -61,15 +61,14 @@ pub(super) async fn encode(reader: &ObjectReader, page: &mut Encoder) {
 }
 
 async fn count(reader: &ObjectReader) -> Sizes {
-    let (mut sizes, pacer) = (Sizes::new(), Pacer::default());
+    let mut sizes = Sizes::new();
     for entry in reader.catalog.all().iter().filter(|entry| entry.resource.stored) {
         let name = (entry.resource.plural.to_string(), entry.resource.group.to_string());
         // Events are served in two groups, and some resources in several versions.
         if entry.resource.stored_as.group != name.1 || sizes.contains_key(&name) {
             continue;
         }
-        pacer.pause_if_due().await;
-        let begun_us = timer::monotonic_us();
+        pace().await;
         let directory = entry.directory("");
         let directory = directory.as_bytes();
         // A resource that cannot be read, for want of its encryption key perhaps, is left out.
@@ -78,7 +77,6 @@ async fn count(reader: &ObjectReader) -> Sizes {
             sizes
                 .insert(name, (page.items.len() + page.remaining, bytes / page.items.len().max(1)));
         }
-        pacer.worked_since(begun_us);
     }
     sizes
 }

@@ -12,15 +12,16 @@ use futures_channel::{mpsc, oneshot};
 use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
 use mainstay_engine::runtime::cache::Allowance;
+use mainstay_engine::runtime::pacer::{Pacer, pace};
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{spawn_local, timer, yield_now};
+use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_json::parser::glance;
 use mainstay_json::{Text, Value};
 
 use super::IndexKey;
 use super::entries::{Entries, Scope};
 use crate::catalog::Entry;
-use crate::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_RETRY, PACE_US};
+use crate::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_RETRY};
 use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
 use crate::storage::informer::{Event, Informer};
@@ -79,8 +80,6 @@ struct Index {
     /// The size of all indexes with a common limit, and this one's share.
     allowance: Option<Arc<Allowance>>,
     counted_bytes: usize,
-    /// When its task last went on after yielding.
-    resumed_us: u64,
 }
 
 /// Starts an index on this core.
@@ -95,8 +94,7 @@ pub(super) fn spawn(
 ) {
     let informer = Informer::new(&reader.storage, &entry.directory(""));
     let (reader, entry) = (reader.clone(), entry.clone());
-    let index =
-        Index { reader, entry, key, entries, informer, allowance, counted_bytes: 0, resumed_us: 0 };
+    let index = Index { reader, entry, key, entries, informer, allowance, counted_bytes: 0 };
     let serving = async move {
         if let Err(Failure::Content) = index.serve(&mut lookups).await {
             timer::timeout(INDEX_RETRY, lookups.count()).await;
@@ -140,15 +138,7 @@ impl Index {
             {
                 let _caller_may_be_gone = lookup.reply.send(page);
             }
-            self.yield_if_due().await;
-        }
-    }
-
-    /// Yields by time. One lookup or batch per round would fall behind on a core whose rounds are long.
-    async fn yield_if_due(&mut self) {
-        if timer::monotonic_us() >= self.resumed_us + PACE_US {
-            yield_now().await;
-            self.resumed_us = timer::monotonic_us();
+            pace().await;
         }
     }
 
@@ -182,14 +172,11 @@ impl Index {
         match event.map_err(|_| Failure::Storage)? {
             Event::Listing | Event::Synced => {}
             Event::Listed(items) => {
-                let slicer = self.reader.slicer.clone();
-                let mut pace = slicer.pace();
+                let mut pacer = Pacer::default();
                 for Stored { key, value, revision, .. } in items {
-                    pace.step(value.len()).await;
+                    pacer.step(value.len()).await;
                     self.put(&key, value, revision)?;
                 }
-                pace.pause();
-                yield_now().await;
             }
             Event::Changed(changes) => {
                 for Change { key, revision, value, previous } in changes {
@@ -201,7 +188,7 @@ impl Index {
                         self.entries.lock().remove(&under, key, revision);
                     }
                 }
-                self.yield_if_due().await;
+                pace().await;
             }
         }
         self.account()

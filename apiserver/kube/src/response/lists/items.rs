@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use bytes::{BufMut, Bytes, BytesMut};
+use mainstay_engine::runtime::pacer::Pacer;
 use mainstay_json::{Value, json};
 use mainstay_machinery::codec::protobuf::ListEncoder;
 use mainstay_machinery::codec::{cbor, yaml_text};
@@ -26,7 +27,6 @@ use crate::response::encodings::{CachedEncoding, CachingEncoder, shape_code};
 use crate::response::segments::Segments;
 use crate::response::shape::{ShapeContext, shape_item, shape_list};
 use crate::storage::Stored;
-use crate::time_slicer::Pace;
 
 /// In indented JSON items lie two levels deep.
 const NEW_LINE: &[u8] = b"\n    ";
@@ -92,11 +92,11 @@ impl Items {
     /// Calls `work` with an item, on another thread if that takes long.
     pub(super) async fn compute<T: Send + 'static>(
         &self,
-        pace: &mut Pace<'_>,
+        pacer: &mut Pacer,
         stored: &Stored,
         work: fn(&Items, &Stored) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
-        match pace.attempt(stored.value.len(), || work(self, stored)).await {
+        match pacer.attempt(stored.value.len(), || work(self, stored)).await {
             Some(result) => result,
             None => {
                 let stored = stored.clone();
@@ -142,10 +142,10 @@ impl Items {
         let encode = async |objects: Vec<Stored>, is_first: bool| {
             let (reader, entry) = (self.reader.clone(), self.entry.clone());
             let mut items = Items { reader, entry, written_size: usize::from(!is_first), ..*self };
-            let (mut out, mut pace) = (BytesMut::new(), self.reader.slicer.pace());
+            let (mut out, mut pacer) = (BytesMut::new(), Pacer::default());
             for stored in &objects {
                 let start = out.len();
-                match pace.attempt(stored.value.len(), || items.write(stored, &mut out)).await {
+                match pacer.attempt(stored.value.len(), || items.write(stored, &mut out)).await {
                     Some(result) => result?,
                     None => {
                         out.truncate(start);

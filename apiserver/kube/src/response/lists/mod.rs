@@ -191,7 +191,7 @@ pub(crate) async fn from_reader(
         Some(items) => ListWriter::new(items, chunks).response(metadata).await,
         None => {
             let list = from_trees(reader, entry, metadata, chunks, style).await?;
-            Ok(writer::whole(reader, list, style).await)
+            Ok(writer::whole(list, style).await)
         }
     }
 }

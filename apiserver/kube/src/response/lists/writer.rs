@@ -1,4 +1,4 @@
-//! Streams a list at the client's pace, holding only its beginning or one chunk.
+//! Streams a list at the client's pacer, holding only its beginning or one chunk.
 //!
 //! The beginning is encoded before the response starts, so an undecodable object there still gives
 //! a `Status`. A later failure aborts the body. Protobuf starts with its length and CBOR with the
@@ -15,6 +15,7 @@ use futures_util::stream;
 use http::HeaderValue;
 use http::header::{CONTENT_ENCODING, VARY};
 use mainstay_engine::runtime::memory::{self, Level};
+use mainstay_engine::runtime::pacer::{Pacer, pace};
 use mainstay_json::Value;
 use mainstay_machinery::codec::protobuf::ListEncoder;
 use mainstay_machinery::request::negotiation::Encoding;
@@ -29,7 +30,6 @@ use crate::limits::{
     COPIED_ON_CORE_BYTES_MAX, GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES,
     LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES, WHOLE_LIST_BUDGET_DIVISOR, WHOLE_LIST_BYTES,
 };
-use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;
 use crate::response;
 use crate::response::{GzipStream, HttpResponse};
@@ -93,7 +93,7 @@ impl ListWriter {
         if self.written_bytes < GZIP_MIN_BYTES {
             self.check_size(size)?;
             ahead.push_back(tail);
-            return Ok(whole(&self.items.reader, Vec::from(ahead).concat().into(), style).await);
+            return Ok(whole(Vec::from(ahead).concat().into(), style).await);
         }
         let mut reserved = ReservedBytes::connection();
         reserved.set(ahead.iter().map(Bytes::len).sum());
@@ -125,9 +125,9 @@ impl ListWriter {
         if !self.items.have_templates() {
             return Ok(false);
         }
-        let (mut bytes, mut pace) = (0, self.items.reader.slicer.pace());
+        let (mut bytes, mut pacer) = (0, Pacer::default());
         for stored in self.rest.as_slice() {
-            let template = self.items.compute(&mut pace, stored, Items::template).await?;
+            let template = self.items.compute(&mut pacer, stored, Items::template).await?;
             if template.len() > COPIED_ON_CORE_BYTES_MAX {
                 return Ok(false);
             }
@@ -147,10 +147,10 @@ impl ListWriter {
         let (reader, mut bytes, mut made_bytes) = (self.items.reader.clone(), 0, 0);
         let is_repeatable = self.items.are_repeatable();
         while self.has_more_objects().await? {
-            let mut pace = reader.slicer.pace();
+            let mut pacer = Pacer::default();
             for stored in self.rest.by_ref() {
                 let (message, is_cached) =
-                    self.items.compute(&mut pace, &stored, Items::message).await?;
+                    self.items.compute(&mut pacer, &stored, Items::message).await?;
                 bytes += ListEncoder::item_bytes(&message);
                 if !is_cached && self.whole.is_none() {
                     made_bytes += message.len();
@@ -174,11 +174,10 @@ impl ListWriter {
         let (mut chunks, mut size) = (self.chunks.clone(), 0);
         let mut next = Some(self.rest.as_slice().to_vec());
         while let Some(chunk) = next {
-            let mut pace = self.items.reader.slicer.pace();
+            let mut pacer = Pacer::default();
             for stored in &chunk {
-                size += self.items.compute(&mut pace, stored, Items::size_of).await?;
+                size += self.items.compute(&mut pacer, stored, Items::size_of).await?;
             }
-            pace.pause();
             next = chunks.next_chunk().await?;
         }
         Ok(size)
@@ -220,10 +219,10 @@ impl ListWriter {
             .lengths()
             .try_fold(0, |sum, bytes| Some(sum + bytes).filter(|sum| *sum <= LIST_CHUNK_BYTES));
         let mut out = BytesMut::with_capacity(needed.unwrap_or(LIST_CHUNK_BYTES));
-        let reader = self.items.reader.clone();
         let mut is_full = false;
         while !is_full {
-            let (slice, start) = (reader.slicer.acquire().await, out.len());
+            pace().await;
+            let start = out.len();
             let mut end = start;
             let written = Section::attempt(|| {
                 for _ in 0..LIST_DECODED_AT_ONCE {
@@ -238,7 +237,6 @@ impl ListWriter {
                 }
                 Ok::<(), ApiError>(())
             });
-            drop(slice);
             out.truncate(end);
             if written.transpose()?.is_none() && end == start {
                 let stored = self.rest.next().expect("only an object is interrupted");
@@ -300,7 +298,7 @@ impl Sending {
     async fn next(&mut self) -> Result<Option<Bytes>, BoxError> {
         while let Some(plain) = self.next_plain().await.map_err(|error| error.to_string())? {
             let Some(gzip) = &mut self.gzip else { return Ok(Some(plain)) };
-            let _slice = self.writer.items.reader.slicer.acquire().await;
+            pace().await;
             let compressed = gzip.push(&plain);
             if !compressed.is_empty() {
                 return Ok(Some(compressed));
@@ -335,13 +333,13 @@ impl Sending {
 }
 
 /// Responds with a fully encoded list.
-pub(super) async fn whole(reader: &ObjectReader, list: Bytes, style: Style) -> HttpResponse {
+pub(super) async fn whole(list: Bytes, style: Style) -> HttpResponse {
     if !style.gzip || list.len() < GZIP_MIN_BYTES {
         return with_body(BoxedBody::full(list), Style { gzip: false, ..style });
     }
     let (mut gzip, mut parts) = (GzipStream::new(), Vec::new());
     for chunk in list.chunks(LIST_CHUNK_BYTES) {
-        let _slice = reader.slicer.acquire().await;
+        pace().await;
         parts.push(gzip.push(chunk));
     }
     parts.push(gzip.finish());

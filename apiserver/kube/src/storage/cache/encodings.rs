@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use futures_util::future::select;
 use mainstay_engine::runtime::cache::Cache;
+use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{memory, timer, yield_now};
+use mainstay_engine::runtime::{memory, timer};
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128_with_seed};
 
 use crate::limits::{
@@ -153,7 +154,7 @@ impl EncodingCache {
                 let step = if resized.is_some() { Cache::follow_limit } else { Cache::sweep };
                 for shard in &self.shards {
                     step(&mut lock(shard));
-                    yield_now().await;
+                    pace().await;
                 }
             }
         };

@@ -159,6 +159,11 @@ impl Connection {
         own.min(self.send_window.available()).clamp(1, limits::PRODUCED_BYTES)
     }
 
+    /// The declared length of a request whose body has not begun.
+    pub(in crate::http2) fn content_length(&mut self, key: StreamKey) -> Option<u64> {
+        self.streams.get(key)?.content_left
+    }
+
     fn has_room_for_any(&self) -> bool {
         self.send_window.available() > 0 && !self.is_output_full()
     }

@@ -7,8 +7,8 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use futures_util::io::{AsyncRead, AsyncWrite};
-use http::header::{CONTENT_LENGTH, RETRY_AFTER};
-use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
+use http::header::RETRY_AFTER;
+use http::{HeaderValue, Method, Request, Response, StatusCode};
 use http_body::Body;
 
 use super::{DriveError, Driver, HANDED, STREAMS};
@@ -95,7 +95,7 @@ where
         let (sender, body) = if end {
             (None, RequestBody::Empty)
         } else {
-            let length = content_length(request.headers());
+            let length = self.connection.content_length(key);
             let (sender, body) = body::channel(key, length, &self.consumed);
             (Some(sender), RequestBody::Http2(body))
         };
@@ -291,10 +291,6 @@ fn over_budget_response(
     *result.status_mut() = StatusCode::TOO_MANY_REQUESTS;
     result.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
     result
-}
-
-fn content_length(headers: &HeaderMap) -> Option<u64> {
-    headers.get(CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
 }
 
 #[cfg(test)]

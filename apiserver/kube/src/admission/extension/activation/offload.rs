@@ -14,6 +14,7 @@ use super::super::attributes::AdmissionRequest;
 use super::super::authorizer::{CelAuthorizer, DeferredChecks};
 use super::Inputs;
 use crate::authn::User;
+use crate::interruption::offload;
 
 /// A copy of [`Inputs`] that another thread can use.
 struct OwnedInputs {
@@ -69,7 +70,7 @@ impl Inputs<'_> {
                 let inputs = copies.1.borrow(checks);
                 (evaluate(&copies.0, &inputs), inputs.rights.take_checks())
             };
-            let (result, checks) = request.admission().slicer.offload(job).await;
+            let (result, checks) = offload(job).await;
             self.rights.set_checks(checks);
             // Boxed to keep the future of a cheap evaluation small.
             if !Box::pin(self.rights.resolve_pending()).await {

@@ -1,0 +1,142 @@
+//! Scheduling classes: which requests run next on a busy core.
+//!
+//! The requests of a connection share one task, so a class belongs to a piece of work and not to a task.
+//! Work waits for a **slice** of its class, which lasts until its task yields or begins another slice.
+//! `queues` decides who gets one. What takes no slice, such as Raft, the WAL and sockets, runs in every
+//! round of the scheduler, and the classes keep those rounds short.
+
+mod queues;
+#[cfg(test)]
+mod tests;
+
+use std::cell::Cell;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use self::queues::Position;
+pub(crate) use self::queues::{Flow, Queues};
+use crate::poller::with_classes;
+use crate::timer::monotonic_us;
+use crate::timing::{self, Stage, StageGuard};
+
+/// Work that has one share of a busy core.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Class {
+    /// Node heartbeats and leader election.
+    Urgent,
+    Ordinary,
+    /// Lists, the starts of watches, large fan-outs and the server's long loops.
+    Bulk,
+}
+
+thread_local! {
+    /// Whether the task that is being polled has begun a slice.
+    static HAS_SLICE: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Polls a task. One that is spawned during a slice is part of that slice.
+#[inline]
+pub(crate) fn poll_task<T>(poll: impl FnOnce() -> T) -> T {
+    let is_nested = HAS_SLICE.get();
+    let result = poll();
+    if !is_nested && HAS_SLICE.replace(false) {
+        end_slice();
+    }
+    result
+}
+
+fn end_slice() {
+    with_classes(|queues| queues.end_slice(monotonic_us()));
+}
+
+impl Class {
+    /// Waits until a request that has arrived at `now_us` may begin.
+    #[inline]
+    pub async fn begin(self, now_us: u64) {
+        self.slice(Flow::Requests, now_us).await;
+    }
+
+    /// Waits until a request that has begun may go on. It passes those that have not.
+    pub async fn resume(self) {
+        self.slice(|_| Flow::Resumed, monotonic_us()).await;
+    }
+
+    /// Runs `wait`, and [resumes](Self::resume) unless it was ready at once.
+    pub async fn after<F: Future>(self, mut wait: Pin<&mut F>) -> F::Output {
+        let mut polls = 0u32;
+        let output = poll_fn(|context| {
+            polls = polls.saturating_add(1);
+            wait.as_mut().poll(context)
+        });
+        let output = output.await;
+        if polls > 1 {
+            self.resume().await;
+        }
+        output
+    }
+
+    /// The slices that wait on this core.
+    pub fn waiting(self) -> usize {
+        with_classes(|queues| queues.waiting(self)).unwrap_or(0)
+    }
+
+    /// `flow` takes the ID of the current request's user. Off an executor, nothing waits.
+    #[inline]
+    pub(crate) fn slice(self, flow: fn(usize) -> Flow, now_us: u64) -> Wait {
+        match with_classes(|queues| queues.try_begin(self, now_us)) {
+            Some(false) => Wait(Some(Queued::new(self, flow))),
+            _ => {
+                HAS_SLICE.set(true);
+                Wait(None)
+            }
+        }
+    }
+}
+
+/// The wait for a slice. It is small, because every request has one.
+pub(crate) struct Wait(Option<Box<Queued>>);
+
+/// Leaves its queue when it is dropped.
+struct Queued {
+    position: Position,
+    _stage: Option<StageGuard>,
+}
+
+impl Queued {
+    #[cold]
+    fn new(class: Class, flow: fn(usize) -> Flow) -> Box<Queued> {
+        let user = mainstay_request::with_owner(|owner| owner.map_or(0, |owner| owner.user_id()));
+        let position = with_classes(|queues| queues.enqueue(class, flow(user)));
+        let position = position.expect("only an executor refuses a slice");
+        Box::new(Queued { position, _stage: timing::enter(Stage::Queue) })
+    }
+
+    fn may_begin(&self, context: &Context<'_>) -> bool {
+        let poll =
+            |queues: &mut Queues| queues.poll(self.position, context.waker(), monotonic_us());
+        with_classes(poll).unwrap_or(true)
+    }
+}
+
+impl Drop for Queued {
+    fn drop(&mut self) {
+        let _waker = with_classes(|queues| queues.remove(self.position));
+    }
+}
+
+impl Future for Wait {
+    type Output = ();
+
+    #[inline]
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
+        if let Some(queued) = &self.0 {
+            if !queued.may_begin(context) {
+                return Poll::Pending;
+            }
+            HAS_SLICE.set(true);
+            self.0 = None;
+        }
+        Poll::Ready(())
+    }
+}
