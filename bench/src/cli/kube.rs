@@ -31,7 +31,7 @@ pub(crate) struct KubeArgs {
     /// load on any resource.
     ///
     /// Writes: lease, lease-watched, kubelets, nodes, node-status, configmap, events, event-repeats,
-    /// pods, watch. Reads: get, list, list-gzip, list-node, list-label, list-metadata, list-stream,
+    /// pods, pod-delete, watch. Reads: get, list, list-gzip, list-node, list-label, list-metadata, list-stream,
     /// page, table. lease, lease-watched, get and list also exist with the suffix -protobuf.
     /// Everyday requests: pod-create, pod-status, apply-deployment, apply-custom, pods-by-label,
     /// pods-table, pods-metadata, pods-protobuf, pods-json, pod-watch, pod-events, lease-rebuilt.

@@ -5,6 +5,8 @@ use std::path::Path;
 
 use serde::Deserialize;
 
+use super::resource_load::{EVERYDAY, POD_DELETE};
+
 /// What a client may do next.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd)]
 #[serde(rename_all = "kebab-case")]
@@ -171,7 +173,8 @@ impl Mix {
     }
 
     fn read(path: &Path) -> Result<Self, String> {
-        let everyday = super::resource_load::EVERYDAY.map(|(name, _)| name);
+        let everyday =
+            Vec::from_iter(EVERYDAY.into_iter().chain([POD_DELETE]).map(|(name, _)| name));
         let known = [&Self::BUILT_IN[..], &everyday].concat().join(", ");
         let failed = |reason: &dyn std::fmt::Display| {
             format!(

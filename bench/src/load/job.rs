@@ -16,7 +16,7 @@ use serde::Serialize;
 use serde_json::json;
 use std::pin::Pin;
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// What sends the requests of a plan.
@@ -70,6 +70,8 @@ pub(crate) struct Job {
     pub(crate) compact_all: bool,
     /// The Unix time at which the load begins, after its preparation.
     pub(crate) start_at: Option<u64>,
+    /// The other jobs of this process with which the load begins.
+    pub(crate) start_with: Option<Arc<StartGroup>>,
     /// The server processes that the benchmark started. The run fails when one exits.
     pub(crate) servers: Vec<u32>,
     pub(crate) variation: Variation,
@@ -78,6 +80,37 @@ pub(crate) struct Job {
     pub(crate) listener: Option<Arc<dyn Listener>>,
     /// Whether a request goes to another endpoint while the connection to its own is closed.
     pub(crate) fails_over: bool,
+}
+
+/// A barrier for jobs that measure at the same time. Unlike `Barrier`, it opens when one of them fails.
+#[derive(Debug)]
+pub(crate) struct StartGroup {
+    missing: Mutex<usize>,
+    has_changed: Condvar,
+}
+
+impl StartGroup {
+    pub(crate) fn of(jobs: usize) -> Arc<Self> {
+        Arc::new(Self { missing: Mutex::new(jobs), has_changed: Condvar::new() })
+    }
+
+    pub(crate) fn wait(&self) {
+        self.count(1);
+        let missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+        drop(
+            self.has_changed.wait_timeout_while(missing, limits::PREPARE_TIMEOUT, |left| *left > 0),
+        );
+    }
+
+    pub(crate) fn cancel(&self) {
+        self.count(usize::MAX);
+    }
+
+    fn count(&self, jobs: usize) {
+        let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+        *missing = missing.saturating_sub(jobs);
+        self.has_changed.notify_all();
+    }
 }
 
 /// What a job holds on a running server.
@@ -102,6 +135,7 @@ impl Job {
             compact_every: None,
             compact_all: false,
             start_at: None,
+            start_with: None,
             servers: Vec::new(),
             variation: Variation::default(),
             inputs: Settings::new(),

@@ -235,6 +235,7 @@ fn run_threads<'a>(
     }
     drop(events_in);
     wait_ready(&events, job)?;
+    job.start_with.iter().for_each(|group| group.wait());
     job.start_at.map(wait_until).transpose().map_err(RunError::Prepare)?;
 
     // A little ahead, so that all threads begin together.

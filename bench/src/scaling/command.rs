@@ -1,7 +1,7 @@
 //! The `mainstay-bench scaling` command.
 
-use super::instructions;
-use super::report::{self, LoadResult, Report, Step};
+use super::report::{self, Control, LoadResult, Report, Step};
+use super::{control, instructions};
 use crate::cli::{Given, parse_duration};
 use crate::compare::command::{jobs, mainstay_path, peer_info};
 use crate::compare::machine::MachineInfo;
@@ -27,11 +27,16 @@ pub(crate) struct ScalingOptions {
     /// A further flag for the server; repeat it for several.
     #[arg(long, value_name = "FLAG", allow_hyphen_values = true)]
     server_flag: Vec<String>,
-    /// Numbers of executors [default: 1 up to this machine's CPUs].
+    /// Numbers of executors [default: 1 up to this machine's CPUs]. Up to that many, each is compared
+    /// with the same number of separate servers.
     #[arg(long, value_delimiter = ',', value_parser = clap::value_parser!(u16).range(1..))]
     cores: Vec<u16>,
     /// Workloads of `mainstay-bench etcd`, and mixes of `mainstay-bench kube` as kube:MIX.
-    #[arg(long, value_delimiter = ',', default_value = "txn-put,range,kube:lease")]
+    #[arg(
+        long,
+        value_delimiter = ',',
+        default_value = "txn-put,range,kube:lease,kube:pod-create,kube:pod-delete,kube:pods-json,kube:pod-watch"
+    )]
     loads: Vec<String>,
     /// Clients, each with one request in flight.
     #[arg(long, default_value_t = 128)]
@@ -104,7 +109,7 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
         }
         (job.plan.end, job.plan.warm_up) = (End::After(options.duration), options.warmup);
         let mut load = LoadResult { name: job.name, ..LoadResult::default() };
-        measure_steps(options, &peer, &job, &cores, &mut load)?;
+        measure_steps(options, &peer, &job, &cores, report.facts.cores, &mut load)?;
         for &executors in &options.instructions {
             eprintln!("{}: counting instructions with --cores {executors}", job.name);
             let (peer, mut job) = (with_cores(&peer, executors), job.clone());
@@ -147,11 +152,13 @@ fn measure_steps(
     peer: &Peer,
     job: &Job,
     cores: &[u16],
+    cpus: usize,
     load: &mut LoadResult,
 ) -> Result<(), String> {
-    let mut rounds: Vec<Vec<_>> = cores.iter().map(|_| Vec::new()).collect();
+    let mut rounds = Vec::from_iter(cores.iter().map(|_| (Vec::new(), Vec::new())));
+    let single = with_cores(peer, 1);
     for round in 0..options.rounds {
-        for (&count, measured) in cores.iter().zip(&mut rounds) {
+        for (&count, (measured, controls)) in cores.iter().zip(&mut rounds) {
             let (peer, plan, parent) = (&with_cores(peer, count), job.plan.clone(), &options.dir);
             let idle = limits::LISTENERS_WAIT;
             let request = Request { peer, plan, round, idle, members: 1, parent };
@@ -169,20 +176,41 @@ fn measure_steps(
                 one.result.details.logs.clone(),
             );
             measured.push(one);
+            if (2..=cpus.min(job.plan.connections).min(job.plan.clients)).contains(&count.into()) {
+                let separate =
+                    control::measure(&Request { peer: &single, ..request }, job, count.into())?;
+                interrupt::check()?;
+                eprintln!("{}, {count} separate servers: {:.0}/s", job.name, total_rate(&separate));
+                controls.push(separate);
+            }
         }
     }
-    for (&cores, measured) in cores.iter().zip(&rounds).filter(|_| options.rounds > 0) {
+    for (&cores, (measured, controls)) in cores.iter().zip(&rounds).filter(|_| options.rounds > 0) {
         let spread = |read: fn(&measure::Measured) -> f64| {
             Spread::of(measured.iter().map(read)).unwrap_or_default()
         };
+        let rates = controls.iter().map(|separate| total_rate(separate));
+        let ratios = measured.iter().zip(rates.clone());
+        let ratios = ratios.map(|(one, rate)| one.run.figures.operations_per_second / rate);
+        let control = Spread::of(rates).zip(Spread::of(ratios));
         load.steps.push(Step {
             cores,
             operations_per_second: spread(|one| one.run.figures.operations_per_second),
             cpu_us_per_operation: spread(|one| one.run.cpu_us_per_operation),
             busiest_thread_percent: spread(|one| one.busiest_thread_share * 100.0),
             p99_us: spread(|one| one.run.figures.latency.p99_us),
-            failed: measured.iter().map(|one| one.run.figures.error_count()).sum(),
+            separate_servers: control
+                .map(|(operations_per_second, ratio)| Control { operations_per_second, ratio }),
+            failed: measured
+                .iter()
+                .chain(controls.iter().flatten())
+                .map(|one| one.run.figures.error_count())
+                .sum(),
         });
     }
     Ok(())
+}
+
+fn total_rate(servers: &[measure::Measured]) -> f64 {
+    servers.iter().map(|one| one.run.figures.operations_per_second).sum()
 }

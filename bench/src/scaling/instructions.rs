@@ -89,6 +89,9 @@ fn count(
     let (script, counts) = (directory.path().join("server"), directory.path().join("counts"));
     let failed = |error: std::io::Error| format!("{}: {error}", directory.path().display());
     let words = [
+        // The scheduling classes then batch as they do at full speed.
+        "env".to_owned(),
+        "MAINSTAY_TEST_SLOWDOWN=64".to_owned(),
         valgrind.display().to_string(),
         "--tool=callgrind".to_owned(),
         "--separate-threads=yes".to_owned(),

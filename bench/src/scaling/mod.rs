@@ -2,5 +2,6 @@
 //! executors. `command` measures, `instructions` counts under callgrind, and `report` shows both.
 
 pub(crate) mod command;
+mod control;
 mod instructions;
 mod report;

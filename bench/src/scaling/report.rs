@@ -11,8 +11,17 @@ use crate::result::summary::{grouped, printable};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-const STEP_COLUMNS: [&str; 7] =
-    ["Executors", "Throughput", "Speedup", "CPU per operation", "Busiest thread", "p99", "Failed"];
+const STEP_COLUMNS: [&str; 9] = [
+    "Executors",
+    "Throughput",
+    "Speedup",
+    "Separate servers",
+    "Against those",
+    "CPU per operation",
+    "Busiest thread",
+    "p99",
+    "Failed",
+];
 const COUNT_COLUMNS: [&str; 6] = [
     "Executors",
     "Instructions per operation",
@@ -51,7 +60,17 @@ pub(super) struct Step {
     /// The busiest thread's share of the server's CPU time.
     pub(super) busiest_thread_percent: Spread,
     pub(super) p99_us: Spread,
+    /// With those of the separate servers.
     pub(super) failed: u64,
+    pub(super) separate_servers: Option<Control>,
+}
+
+/// As many servers as a step has executors.
+#[derive(Clone, Copy, Serialize)]
+pub(super) struct Control {
+    pub(super) operations_per_second: Spread,
+    /// The step's throughput divided by theirs, in each round.
+    pub(super) ratio: Spread,
 }
 
 fn step_cells(step: &Step, first: &Step) -> Vec<Cell> {
@@ -63,6 +82,13 @@ fn step_cells(step: &Step, first: &Step) -> Vec<Cell> {
             unit.format(max)
         ))
     };
+    let [separate, ratio] = match step.separate_servers {
+        None => ["–", "–"].map(Cell::plain),
+        Some(Control { operations_per_second, ratio: Spread { median, min, max } }) => [
+            cell(Unit::PerSecond, operations_per_second),
+            Cell::plain(format!("{median:.2} ({min:.2} – {max:.2})")),
+        ],
+    };
     vec![
         Cell::plain(step.cores.to_string()),
         cell(Unit::PerSecond, step.operations_per_second),
@@ -70,6 +96,8 @@ fn step_cells(step: &Step, first: &Step) -> Vec<Cell> {
             "{:.2}×",
             step.operations_per_second.median / first.operations_per_second.median
         )),
+        separate,
+        ratio,
         cell(Unit::Microseconds, step.cpu_us_per_operation),
         cell(Unit::Percent, step.busiest_thread_percent),
         cell(Unit::Microseconds, step.p99_us),

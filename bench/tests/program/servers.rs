@@ -136,6 +136,25 @@ fn start_and_scaling_save_the_version_and_the_log() {
 }
 
 #[test]
+fn scaling_compares_executors_with_separate_servers() {
+    let Some(mainstay) = crate::kubernetes::mainstay() else { return };
+    let files = scratch("test-control");
+    let load = "--loads kube:pod-delete --clients 3 --duration 1s --warmup 0s -- --objects 4";
+    let options = format!("--rounds 1 --json saved --mainstay-bin {}", mainstay.display());
+    bench_in(&files, 0, &format!("scaling --cores 1,2 {options} {load}"));
+    let saved = read_json(&files.path().join("saved"));
+    let [one, two] = [0, 1].map(|step| &saved["loads"][0]["steps"][step]);
+    assert!(one["separate_servers"].is_null());
+    let control = &two["separate_servers"];
+    assert_eq!(control.is_null(), saved["facts"]["cores"] == 1);
+    if let Some(ratio) = control["ratio"]["median"].as_f64() {
+        let [own, separate] =
+            [two, control].map(|of| of["operations_per_second"]["median"].as_f64().unwrap());
+        assert!(separate > 0.0 && (ratio - own / separate).abs() < 1e-6, "{two}");
+    }
+}
+
+#[test]
 fn an_outage_at_the_return_of_a_member_is_reported() {
     if !has("etcd") {
         return;

@@ -27,6 +27,10 @@ pub(crate) const EVERYDAY: [(&str, [&str; 2]); 12] = [
     ("lease-rebuilt", [include_str!("built_in/lease-rebuilt.yaml"), ""]),
 ];
 
+/// Each deletion needs a creation, which is half of the operations.
+pub(crate) const POD_DELETE: (&str, [&str; 2]) =
+    ("pod-delete", [include_str!("built_in/pod-delete.yaml"), ""]);
+
 /// The load file of an action of a mix. It has one set of objects and one operation.
 fn file_of(action: Action, is_protobuf: bool) -> String {
     let pods = |requests| [SMALL_POD, requests];
@@ -111,7 +115,7 @@ mod tests {
 
     #[test]
     fn built_in_loads_are_valid() {
-        for (name, _) in EVERYDAY {
+        for (name, _) in EVERYDAY.into_iter().chain([POD_DELETE]) {
             assert_eq!(ResourceLoad::find(name).unwrap().unwrap().mix.name, format!("kube-{name}"));
         }
         for name in Mix::BUILT_IN {

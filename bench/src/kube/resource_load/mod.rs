@@ -12,5 +12,5 @@ mod setup;
 mod template;
 mod worker;
 
-pub(crate) use built_in::EVERYDAY;
+pub(crate) use built_in::{EVERYDAY, POD_DELETE};
 pub(crate) use load::ResourceLoad;
