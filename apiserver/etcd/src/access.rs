@@ -64,7 +64,8 @@ pub(crate) enum Restriction {
 impl AccessPolicy {
     pub(crate) fn check<B>(&self, request: &Request<B>, connection: &ConnectionInfo) -> Verdict {
         let headers = request.headers();
-        let origin = headers.get(header::ORIGIN);
+        let origin =
+            headers.keys().find(|name| **name == header::ORIGIN).map(|name| &headers[name]);
         // Browsers do not speak HTTP/2 without TLS, and gRPC clients send any text as the authority.
         if request.version() == Version::HTTP_2 && origin.is_none() && grpc::is_grpc(headers) {
             return Verdict::Serve(None);

@@ -8,10 +8,11 @@ use bytes::{Buf, BufMut, Bytes};
 use futures_util::TryFutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use http::Response;
-use mainstay_engine::runtime::classes::Class;
+use mainstay_engine::runtime::classes::{Class, Group};
 use mainstay_engine::runtime::thread::offload;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::request::latency::{self, Api};
+use mainstay_net::request::wait_to_begin;
 use mainstay_net::usage::key_prefix;
 use mainstay_net::{BoxedBody, RequestBody, grpc, in_a_box};
 use prost::encoding::{DecodeContext, WireType, skip_field};
@@ -123,7 +124,8 @@ impl Unary {
         if !Q::WAITS {
             latency::begin(Api::Etcd, None, call.begun_us);
         }
-        Class::Ordinary.begin(call.begun_us).await;
+        // etcd has no flow control, so a call that cannot wait is served at once.
+        wait_to_begin(Class::Ordinary, Group::EtcdCalls, call.begun_us).await;
         let received = &call;
         let request_bytes = server.options.request_bytes;
         let response = async move |bytes: Bytes| {

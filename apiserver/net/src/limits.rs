@@ -31,6 +31,12 @@ pub const STREAM_BYTES: usize = 4 << 10;
 /// clients are still served.
 pub const STREAMS_ALWAYS: usize = 100;
 
+/// What a request that waits for its scheduling class holds beyond [`STREAM_BYTES`].
+pub(crate) const WAITING_REQUEST_BYTES: usize = 4 << 10;
+
+/// The requests of a user that may wait in a class even when the memory budget is exhausted.
+pub(crate) const WAITING_REQUESTS_ALWAYS: usize = 8;
+
 /// The maximum decoded header size of an HTTP/2 request. grpc-go allows 16 MiB and kube-apiserver 1
 /// MiB; impersonation and tokens need a few KiB.
 pub const HEADER_LIST_BYTES: u32 = 256 << 10;

@@ -96,18 +96,19 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
             port.limiter,
             port.tls.map(Acceptor::new),
             move |request, connection| {
+                let request = Box::new(request);
                 hold::if_requested(&request);
                 let (etcd, refused) = (etcd.clone(), port.serves.refuse(&request));
                 let tracer = tracer.as_ref().filter(|_| grpc::is_grpc(request.headers())).cloned();
                 // The future is moved several times, so the rare cases must not enlarge it.
                 Either::Right(match (refused, tracer) {
                     (Some(response), _) => ready(response).boxed_local(),
-                    _ if port.serves == Serves::Monitoring => etcd.monitor(request).boxed_local(),
+                    _ if port.serves == Serves::Monitoring => etcd.monitor(*request).boxed_local(),
                     (None, Some(tracer)) => {
-                        telemetry::etcd_call(tracer, etcd, request, connection).boxed_local()
+                        telemetry::etcd_call(tracer, etcd, *request, connection).boxed_local()
                     }
                     (None, None) => {
-                        return Either::Left(etcd.handle_boxed(Box::new(request), connection));
+                        return Either::Left(etcd.handle_boxed(request, connection));
                     }
                 })
             },

@@ -118,7 +118,11 @@ pub(crate) const CACHE_PROTECTED_PART: f64 = 0.75;
 
 /// What the urgent, ordinary and bulk classes get of each period. A write waits for about three periods, and
 /// shorter ones would cost throughput, because fewer requests share a flush and a send.
-pub(crate) const CLASS_SHARES_US: [u64; 3] = [2000, 1500, 500];
+pub(crate) const CLASS_SHARES_US: [u64; 3] = [2000, 1500, 1500];
+
+/// What the bulk class gets while no other class waits. It then has all periods, and short ones delay a
+/// request less.
+pub(crate) const LONE_BULK_US: u64 = 500;
 
 /// What the work outside slices gets: enough to pass a write from its socket to the log.
 pub(crate) const UNCLASSIFIED_SHARE_US: u64 = 1000;
@@ -129,14 +133,7 @@ pub(crate) const PERIOD_SCALE_MAX: u64 = 10;
 /// The most that a class owes for slices that ran over. A longer one has probably waited for a CPU.
 pub(crate) const CLASS_DEBT_US: u64 = 10_000;
 
-/// The flows into which a class hashes its users. With one each, thousands of nodes would leave a list
-/// almost no time.
-pub(crate) const CLASS_USER_FLOWS: usize = 16;
-
-/// The server's own loops count as so many flows, since the users' lists and watches wait for its indexes.
-pub(crate) const SERVER_FLOW_WEIGHT: u64 = 4;
-
-/// What a waiting slice counts for in its flow until it has run: a get, or the start of a watch.
+/// What a waiting slice counts for at least: a get, or the start of a watch.
 pub(crate) const QUEUED_SLICE_US: u64 = 50;
 
 /// How long a loop works in one slice, and the bytes of objects after which it looks at the clock. An object

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use mainstay_request::Section;
 
-use crate::classes::{Class, Flow};
+use crate::classes::{Class, Group};
 use crate::limits::{PACE_BYTES, SLICE_US};
 use crate::poller::with_classes;
 use crate::timer::monotonic_us;
@@ -18,9 +18,9 @@ pub async fn pace() {
         return yield_now().await;
     }
     let now_us = monotonic_us();
-    let begun_us = with_classes(|queues| queues.slice_begun_us()).flatten();
-    if begun_us.is_none_or(|begun_us| now_us >= begun_us + SLICE_US) {
-        Class::Bulk.slice(Flow::Loops, now_us).await;
+    let end_us = with_classes(|queues| queues.slice_end_us()).flatten();
+    if end_us.is_none_or(|end_us| now_us >= end_us) {
+        Class::Bulk.begin(Group::Loops, now_us).await;
     }
 }
 
@@ -58,7 +58,7 @@ pub async fn fan_out(mut wake: impl FnMut(usize) -> bool) {
         yield_now().await;
     }
     while has_more {
-        Class::Bulk.slice(|_| Flow::FanOuts, monotonic_us()).await;
+        Class::Bulk.begin(Group::FanOuts, monotonic_us()).await;
         let credit_us = with_classes(|queues| queues.credit_us(Class::Bulk)).unwrap_or(0);
         // Tasks run in the order of their wake-ups, so the woken ones come between these two.
         let begun_us = Rc::new(Cell::new(u64::MAX));
@@ -70,7 +70,7 @@ pub async fn fan_out(mut wake: impl FnMut(usize) -> bool) {
         has_more = wake((credit_us / SLICE_US).max(1) as usize);
         yield_now().await;
         let took_us = monotonic_us().saturating_sub(begun_us.get());
-        with_classes(|queues| queues.charge(Class::Bulk, took_us));
+        with_classes(|queues| queues.charge_fan_out(took_us));
     }
 }
 

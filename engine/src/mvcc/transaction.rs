@@ -5,6 +5,8 @@
 
 use std::cell::Cell;
 
+use smallvec::SmallVec;
+
 use super::index::check_revision;
 use super::range::build_response;
 #[doc(hidden)]
@@ -59,10 +61,10 @@ pub fn evaluate(
     transaction: &Transaction,
 ) -> Evaluation {
     let tracked = TrackedView { view, newest: Cell::new(0) };
-    let mut branches = Vec::new();
+    let mut branches = SmallVec::new();
     choose_branches(&tracked, transaction, &mut branches);
     let mut path = branches.iter().copied();
-    let mut checked = Checked { operations: Vec::new(), room: DELETE_KEY_BYTES };
+    let mut checked = Checked { operations: SmallVec::new(), room: DELETE_KEY_BYTES };
     if let Err(error) = check(&tracked, committed, transaction, &mut path, &mut checked) {
         return Evaluation {
             result: Err(error),
@@ -126,7 +128,7 @@ impl<V: View> TrackedView<'_, V> {
 fn choose_branches<V: View>(
     tracked: &TrackedView<'_, V>,
     transaction: &Transaction,
-    branches: &mut Vec<bool>,
+    branches: &mut SmallVec<[bool; 16]>,
 ) {
     let succeeded = transaction.compares.iter().all(|compare| holds(tracked, compare));
     branches.push(succeeded);
@@ -188,7 +190,7 @@ pub(crate) fn holds_for(compare: &Compare, record: Option<&Record>) -> bool {
 
 /// The operations that passed their checks, in order.
 struct Checked<'a> {
-    operations: Vec<&'a Operation>,
+    operations: SmallVec<[&'a Operation; 2]>,
     /// Bytes of keys that may still be deleted.
     room: usize,
 }

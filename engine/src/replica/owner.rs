@@ -83,6 +83,20 @@ fn visit_operations(transaction: &Transaction, visit: &mut dyn FnMut(&KeyRange))
     }
 }
 
+/// Whether a transaction names more than single keys.
+pub(super) fn has_intervals(transaction: &Transaction) -> bool {
+    let is_interval = |range: &KeyRange| !matches!(range, KeyRange::Single(_));
+    let has_one = |operation: &Operation| match operation {
+        Operation::Put(_) | Operation::Past(_) => false,
+        Operation::Range(request) => is_interval(&request.range),
+        Operation::DeleteRange(delete) => is_interval(&delete.range),
+        Operation::Transaction(nested) => has_intervals(nested),
+    };
+    transaction.compares.iter().any(|compare| is_interval(&compare.range))
+        || transaction.success.iter().any(has_one)
+        || transaction.failure.iter().any(has_one)
+}
+
 /// Whether a transaction has so many intervals that even few keys take long.
 pub(super) fn has_many_intervals(transaction: &Transaction) -> bool {
     let mut count = 0;

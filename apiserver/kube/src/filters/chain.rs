@@ -12,7 +12,7 @@ use futures_util::future::LocalBoxFuture;
 use http::{HeaderValue, Request};
 use http_body::Body;
 use http_body_util::BodyExt as _;
-use mainstay_engine::runtime::classes::Class;
+use mainstay_engine::runtime::classes::{Class, Group};
 use mainstay_engine::runtime::timer;
 use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_machinery::feature;
@@ -149,7 +149,8 @@ where
     let limit = deadline::of(call, longest)?;
     // Before the large future below is allocated, because very many watches may wait.
     if call.info.verb == "watch" {
-        Class::Bulk.begin(timer::monotonic_us()).await;
+        // If it cannot wait, `memory::admit` refuses it.
+        request::wait_to_begin(Class::Bulk, Group::WatchStarts, timer::monotonic_us()).await;
     }
     // Boxed, so that the next request can reuse the memory while this one waits.
     let replying =
@@ -236,8 +237,11 @@ where
     caught_up?;
     super::memory::admit(&call.info, &user)?;
     let (schema, class) = kube.fairness.classify(&call.info, &user);
-    if call.info.verb != "watch" {
-        class.begin(timer::monotonic_us()).await;
+    let group = Group::Level(Rc::as_ptr(&schema.level).addr());
+    if call.info.verb != "watch"
+        && !request::wait_to_begin(class, group, timer::monotonic_us()).await
+    {
+        super::memory::admit_out_of_turn(&user)?;
     }
     let admitted = {
         let admitting = pin!(kube.fairness.admit_by(schema, &kube.reader, call, &user, limit));

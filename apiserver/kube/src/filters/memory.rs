@@ -26,6 +26,12 @@ pub(super) fn admit(info: &RequestInfo, user: &User) -> Result<(), ApiError> {
     Ok(())
 }
 
+/// For a request that has no memory to wait for its scheduling class.
+pub(super) fn admit_out_of_turn(user: &User) -> Result<(), ApiError> {
+    let text = "this user's waiting requests have used up its memory (--max-held-bytes), please try again later";
+    account(user).1.then_some(()).ok_or_else(|| ApiError::too_many_requests(text, 1))
+}
+
 /// Reserves the memory of long selectors, which shared indexes and the response hold for a long time.
 pub(super) async fn reserve(call: &RequestContext) -> Result<Option<Reservation>, ApiError> {
     let query_bytes = call.head.uri.query().map_or(0, str::len);

@@ -2,6 +2,7 @@
 
 use std::future::Future;
 use std::pin::pin;
+use std::sync::LazyLock;
 use std::task::{Poll, ready};
 use std::time::Duration;
 
@@ -327,8 +328,11 @@ pub fn refuse(status: &Status) -> Response<BoxedBody> {
 }
 
 fn respond(body: BoxedBody) -> Response<BoxedBody> {
+    // A copy needs no hashing, and has no spare capacity.
+    static HEADERS: LazyLock<HeaderMap> =
+        LazyLock::new(|| HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static(GRPC))]));
     let mut response = Response::new(body);
-    response.headers_mut().insert(CONTENT_TYPE, const { HeaderValue::from_static(GRPC) });
+    *response.headers_mut() = HEADERS.clone();
     response
 }
 

@@ -14,6 +14,7 @@ use mainstay_runtime::counters::Counter;
 use mainstay_runtime::counters::durations::{DurationCounts, Durations};
 use mainstay_runtime::timer::monotonic_us;
 use mainstay_runtime::timing::{STAGE_NAMES, STAGES, Stage, Timings, background};
+use smallvec::SmallVec;
 
 use super::{RequestScope, with_current};
 use crate::BoxedBody;
@@ -40,7 +41,7 @@ pub(super) struct Timed {
 
 #[derive(Default)]
 struct Details {
-    key: Vec<u8>,
+    key: SmallVec<[u8; 64]>,
     /// The name of each call's webhook, its start, and its end or `u64::MAX`.
     webhooks: Vec<(String, u64, u64)>,
 }
@@ -69,7 +70,9 @@ pub fn begin(api: Api, audit_id: Option<HeaderValue>, now_us: u64) {
 
 /// Names the current request's first key, or its object if the path does not.
 pub fn set_key(key: &[u8]) {
-    with_timed(|timed| timed.details().key = key[..key.len().min(LOGGED_KEY_BYTES)].to_vec());
+    with_timed(|timed| {
+        timed.details().key = SmallVec::from_slice(&key[..key.len().min(LOGGED_KEY_BYTES)])
+    });
 }
 
 /// Calls `read` with the current request's timings and its microseconds so far.

@@ -9,6 +9,7 @@
 pub mod latency;
 mod memory;
 mod metrics;
+mod scheduling;
 
 use std::any::Any;
 use std::future::poll_fn;
@@ -27,6 +28,7 @@ use self::memory::Memory;
 pub use self::memory::Purpose;
 pub(crate) use self::metrics::encode_metrics;
 pub use self::metrics::report;
+pub use self::scheduling::wait_to_begin;
 use crate::client_memory::{Account, Requester};
 use crate::trace::Span;
 use crate::{limits, usage};

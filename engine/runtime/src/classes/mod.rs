@@ -2,9 +2,11 @@
 //!
 //! The requests of a connection share one task, so a class belongs to a piece of work and not to a task.
 //! Work waits for a **slice** of its class, which lasts until its task yields or begins another slice.
-//! `queues` decides who gets one. What takes no slice, such as Raft, the WAL and sockets, runs in every
+//! `queues` chooses the class, and `fair_queue` the slice.
+//! What takes no slice, such as Raft, the WAL and sockets, runs in every
 //! round of the scheduler, and the classes keep those rounds short.
 
+mod fair_queue;
 mod queues;
 #[cfg(test)]
 mod tests;
@@ -14,8 +16,9 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use self::queues::Position;
-pub(crate) use self::queues::{Flow, Queues};
+pub use self::fair_queue::Group;
+use self::fair_queue::Position;
+pub(crate) use self::queues::Queues;
 use crate::poller::with_classes;
 use crate::timer::monotonic_us;
 use crate::timing::{self, Stage, StageGuard};
@@ -51,15 +54,21 @@ fn end_slice() {
 }
 
 impl Class {
-    /// Waits until a request that has arrived at `now_us` may begin.
+    /// Waits for a slice, for work that has arrived at `now_us`. Off an executor, nothing waits.
     #[inline]
-    pub async fn begin(self, now_us: u64) {
-        self.slice(Flow::Requests, now_us).await;
+    pub fn begin(self, group: Group, now_us: u64) -> Wait {
+        match with_classes(|queues| queues.try_begin(self, now_us)) {
+            Some(false) => Wait(Some(Queued::new(self, group))),
+            _ => {
+                HAS_SLICE.set(true);
+                Wait(None)
+            }
+        }
     }
 
     /// Waits until a request that has begun may go on. It passes those that have not.
     pub async fn resume(self) {
-        self.slice(|_| Flow::Resumed, monotonic_us()).await;
+        self.begin(Group::Resumed, monotonic_us()).await;
     }
 
     /// Runs `wait`, and [resumes](Self::resume) unless it was ready at once.
@@ -80,48 +89,49 @@ impl Class {
     pub fn waiting(self) -> usize {
         with_classes(|queues| queues.waiting(self)).unwrap_or(0)
     }
-
-    /// `flow` takes the ID of the current request's user. Off an executor, nothing waits.
-    #[inline]
-    pub(crate) fn slice(self, flow: fn(usize) -> Flow, now_us: u64) -> Wait {
-        match with_classes(|queues| queues.try_begin(self, now_us)) {
-            Some(false) => Wait(Some(Queued::new(self, flow))),
-            _ => {
-                HAS_SLICE.set(true);
-                Wait(None)
-            }
-        }
-    }
 }
 
 /// The wait for a slice. It is small, because every request has one.
-pub(crate) struct Wait(Option<Box<Queued>>);
+#[must_use]
+pub struct Wait(Option<Box<Queued>>);
+
+impl Wait {
+    /// The slices of this user that wait in this group. `None` if this one has begun.
+    #[inline]
+    pub fn backlog(&self) -> Option<usize> {
+        let Queued { class, position, .. } = **self.0.as_ref()?;
+        with_classes(|queues| queues.backlog(class, position))
+    }
+}
 
 /// Leaves its queue when it is dropped.
 struct Queued {
+    class: Class,
     position: Position,
     _stage: Option<StageGuard>,
 }
 
 impl Queued {
     #[cold]
-    fn new(class: Class, flow: fn(usize) -> Flow) -> Box<Queued> {
+    fn new(class: Class, group: Group) -> Box<Queued> {
         let user = mainstay_request::with_owner(|owner| owner.map_or(0, |owner| owner.user_id()));
-        let position = with_classes(|queues| queues.enqueue(class, flow(user)));
+        let group = if group == Group::Loops && user == 0 { Group::ServerLoops } else { group };
+        let position = with_classes(|queues| queues.enqueue(class, group, user));
         let position = position.expect("only an executor refuses a slice");
-        Box::new(Queued { position, _stage: timing::enter(Stage::Queue) })
+        Box::new(Queued { class, position, _stage: timing::enter(Stage::Queue) })
     }
 
     fn may_begin(&self, context: &Context<'_>) -> bool {
-        let poll =
-            |queues: &mut Queues| queues.poll(self.position, context.waker(), monotonic_us());
+        let poll = |queues: &mut Queues| {
+            queues.poll(self.class, self.position, context.waker(), monotonic_us())
+        };
         with_classes(poll).unwrap_or(true)
     }
 }
 
 impl Drop for Queued {
     fn drop(&mut self) {
-        let _waker = with_classes(|queues| queues.remove(self.position));
+        let _waker = with_classes(|queues| queues.remove(self.class, self.position));
     }
 }
 

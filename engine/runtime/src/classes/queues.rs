@@ -1,76 +1,34 @@
-//! Divides a core's time among the classes by deficit round robin, and within a class among its users.
+//! Divides a core's time among the classes by deficit round robin.
 //!
 //! In each **period** a class gets credit by its share, and begins slices while it has some. The period ends
 //! when nothing else is runnable, or when the work outside slices has had its own share. So a class that is
 //! alone has the whole core. This file reads no clock.
 
-use std::collections::BTreeMap;
 use std::task::Waker;
 
 use super::Class;
+use super::fair_queue::{FairQueue, Group, Position};
 use crate::limits::{
-    CLASS_DEBT_US, CLASS_SHARES_US, CLASS_USER_FLOWS, PERIOD_SCALE_MAX, QUEUED_SLICE_US,
-    SERVER_FLOW_WEIGHT, UNCLASSIFIED_SHARE_US,
+    CLASS_DEBT_US, CLASS_SHARES_US, LONE_BULK_US, PERIOD_SCALE_MAX, QUEUED_SLICE_US, SLICE_US,
+    UNCLASSIFIED_SHARE_US,
 };
 
-/// Slices that wait behind each other. The flows of a class get about equal time.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Flow {
-    /// Comes before all others, and cannot starve them, because its work began in one of them.
-    Resumed,
-    FanOuts,
-    /// The new requests of a user.
-    Requests(usize),
-    /// The loops of a user; 0 is the server.
-    Loops(usize),
-}
-
-const FLOWS: usize = 3 + 2 * CLASS_USER_FLOWS;
-const SERVER_FLOW: usize = 2;
-
-impl Flow {
-    fn index(self) -> usize {
-        let of_user = |user: usize| {
-            ((user as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize % CLASS_USER_FLOWS
-        };
-        match self {
-            Flow::Resumed => 0,
-            Flow::FanOuts => 1,
-            Flow::Loops(0) => SERVER_FLOW,
-            Flow::Loops(user) => 3 + 2 * of_user(user),
-            Flow::Requests(user) => 4 + 2 * of_user(user),
-        }
-    }
-}
-
-/// The place of a waiting slice.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Position {
-    class: Class,
-    flow: usize,
-    /// Its virtual start time, and the number of its arrival.
-    key: (u64, u64),
-}
-
-/// One class. The limits on connections and streams bound what waits here.
+/// One class.
 struct Queue {
     credit_us: i64,
-    waiting: BTreeMap<(u64, u64), Waker>,
+    waiting: FairQueue,
     /// Slices wait, or were woken in this round, so a new one may not pass them.
     is_contended: bool,
-    /// The virtual start time of the last woken slice, and that of the next slice of each flow.
-    virtual_us: u64,
-    flows_us: [u64; FLOWS],
     /// The moving average of the slices that have waited, which tells how many to wake.
     slice_ns: u64,
     /// The first of those that were woken last. Tasks may run in another order, and must not starve it.
-    first_woken: Option<(u64, u64)>,
+    first_woken: Option<u64>,
 }
 
 struct Slice {
     class: Class,
     /// Known only if it has waited.
-    flow: Option<usize>,
+    position: Option<Position>,
     begun_us: u64,
 }
 
@@ -80,21 +38,20 @@ pub(crate) struct Queues {
     running: Option<Slice>,
     /// The start of the period, plus the time of its slices.
     classified_until_us: u64,
-    arrivals: u64,
+    slowdown: u64,
 }
 
 impl Queues {
-    pub(crate) fn new(now_us: u64) -> Queues {
+    /// Periods are `slowdown` times as long as usual.
+    pub(crate) fn new(slowdown: u64, now_us: u64) -> Queues {
         let queues = CLASS_SHARES_US.map(|share_us| Queue {
             credit_us: share_us as i64,
-            waiting: BTreeMap::new(),
+            waiting: FairQueue::default(),
             is_contended: false,
-            virtual_us: 1,
-            flows_us: [0; FLOWS],
             slice_ns: 1000 * QUEUED_SLICE_US,
             first_woken: None,
         });
-        Queues { queues, running: None, classified_until_us: now_us, arrivals: 0 }
+        Queues { queues, running: None, classified_until_us: now_us, slowdown }
     }
 
     /// Ends the running slice, and begins a new one unless that has to wait.
@@ -103,25 +60,33 @@ impl Queues {
         self.end_slice(now_us);
         let queue = &self.queues[class as usize];
         let may_begin = queue.credit_us > 0 && !queue.is_contended;
-        self.running = may_begin.then_some(Slice { class, flow: None, begun_us: now_us });
+        self.running = may_begin.then_some(Slice { class, position: None, begun_us: now_us });
         may_begin
     }
 
     #[inline]
     pub(crate) fn end_slice(&mut self, now_us: u64) {
-        let Some(Slice { class, flow, begun_us }) = self.running.take() else { return };
+        let Some(Slice { class, position, begun_us }) = self.running.take() else { return };
         let took_us = now_us.saturating_sub(begun_us);
         self.charge(class, took_us);
-        if let Some(flow) = flow {
+        if let Some(Position { group, user, .. }) = position {
             let (queue, took_us) = (&mut self.queues[class as usize], took_us.min(CLASS_DEBT_US));
-            let weight = if flow == SERVER_FLOW { SERVER_FLOW_WEIGHT } else { 1 };
-            queue.flows_us[flow] += (took_us / weight).saturating_sub(QUEUED_SLICE_US);
+            queue.waiting.charge(group, user, took_us);
             queue.slice_ns = (7 * queue.slice_ns + 1000 * took_us) / 8;
         }
     }
 
+    /// Counts the time of the tasks that a fan-out has woken.
+    pub(crate) fn charge_fan_out(&mut self, took_us: u64) {
+        self.charge(Class::Bulk, took_us);
+        let queue = &mut self.queues[Class::Bulk as usize];
+        if queue.is_contended {
+            queue.waiting.charge(Group::FanOuts, 0, took_us.min(CLASS_DEBT_US));
+        }
+    }
+
     #[inline]
-    pub(crate) fn charge(&mut self, class: Class, took_us: u64) {
+    fn charge(&mut self, class: Class, took_us: u64) {
         self.queues[class as usize].credit_us -= took_us as i64;
         self.classified_until_us += took_us;
     }
@@ -130,40 +95,46 @@ impl Queues {
         self.queues[class as usize].credit_us.max(0) as u64
     }
 
-    pub(crate) fn slice_begun_us(&self) -> Option<u64> {
-        Some(self.running.as_ref()?.begun_us)
+    /// Until when a loop may go on in the running slice. One that is alone takes all credit at once, since
+    /// the period may have no further round.
+    pub(crate) fn slice_end_us(&self) -> Option<u64> {
+        let Slice { class, begun_us, .. } = *self.running.as_ref()?;
+        let is_alone = class == Class::Bulk && self.waiting(class) == 0;
+        Some(begun_us + SLICE_US.max(if is_alone { self.credit_us(class) } else { 0 }))
     }
 
-    pub(crate) fn enqueue(&mut self, class: Class, flow: Flow) -> Position {
-        let (queue, index) = (&mut self.queues[class as usize], flow.index());
-        let start_us = match flow {
-            Flow::Resumed => 0,
-            _ => queue.flows_us[index].max(queue.virtual_us),
-        };
-        queue.flows_us[index] = start_us + QUEUED_SLICE_US;
+    pub(crate) fn enqueue(&mut self, class: Class, group: Group, user: usize) -> Position {
+        let queue = &mut self.queues[class as usize];
         queue.is_contended = true;
-        self.arrivals += 1;
-        queue.waiting.insert((start_us, self.arrivals), Waker::noop().clone());
-        Position { class, flow: index, key: (start_us, self.arrivals) }
+        queue.waiting.push(group, user)
     }
 
     /// Begins a slice that was woken. If those before it have used up the credit, it keeps its place.
-    pub(crate) fn poll(&mut self, position: Position, waker: &Waker, now_us: u64) -> bool {
-        let Position { class, flow, key } = position;
+    pub(crate) fn poll(
+        &mut self,
+        class: Class,
+        position: Position,
+        waker: &Waker,
+        now_us: u64,
+    ) -> bool {
         self.end_slice(now_us);
         let queue = &mut self.queues[class as usize];
-        let has_credit = queue.credit_us > 0 || queue.first_woken == Some(key);
-        if !has_credit || queue.waiting.contains_key(&key) {
-            queue.is_contended = true;
-            queue.waiting.insert(key, waker.clone());
+        let has_credit = queue.credit_us > 0 || queue.first_woken == Some(position.arrival);
+        queue.is_contended = true;
+        if !has_credit || queue.waiting.contains(position) {
+            queue.waiting.keep(position, waker);
             return false;
         }
-        self.running = Some(Slice { class, flow: Some(flow), begun_us: now_us });
+        self.running = Some(Slice { class, position: Some(position), begun_us: now_us });
         true
     }
 
-    pub(crate) fn remove(&mut self, position: Position) -> Option<Waker> {
-        self.queues[position.class as usize].waiting.remove(&position.key)
+    pub(crate) fn remove(&mut self, class: Class, position: Position) -> Option<Waker> {
+        self.queues[class as usize].waiting.remove(position)
+    }
+
+    pub(crate) fn backlog(&self, class: Class, position: Position) -> usize {
+        self.queues[class as usize].waiting.backlog(position)
     }
 
     pub(crate) fn waiting(&self, class: Class) -> usize {
@@ -171,7 +142,7 @@ impl Queues {
     }
 
     pub(crate) fn has_waiting(&self) -> bool {
-        self.queues.iter().any(|queue| !queue.waiting.is_empty())
+        self.queues.iter().any(|queue| queue.waiting.len() > 0)
     }
 
     /// The core has slept, with no slice waiting.
@@ -183,10 +154,15 @@ impl Queues {
     /// Where the work outside slices has taken more than its share, the classes get more in proportion.
     pub(crate) fn begin_period(&mut self, now_us: u64) {
         let unclassified_us = now_us.saturating_sub(self.classified_until_us);
-        let scale = (unclassified_us / UNCLASSIFIED_SHARE_US).clamp(1, PERIOD_SCALE_MAX);
+        let scale =
+            (unclassified_us / UNCLASSIFIED_SHARE_US).min(PERIOD_SCALE_MAX).max(self.slowdown);
         self.classified_until_us = now_us;
-        for (queue, share_us) in self.queues.iter_mut().zip(CLASS_SHARES_US) {
-            let debt_max_us = if queue.waiting.is_empty() { 0 } else { CLASS_DEBT_US as i64 };
+        let mut shares_us = CLASS_SHARES_US;
+        if self.waiting(Class::Urgent) + self.waiting(Class::Ordinary) == 0 {
+            shares_us[Class::Bulk as usize] = LONE_BULK_US;
+        }
+        for (queue, share_us) in self.queues.iter_mut().zip(shares_us) {
+            let debt_max_us = if queue.waiting.len() == 0 { 0 } else { CLASS_DEBT_US as i64 };
             queue.credit_us = queue.credit_us.clamp(-debt_max_us, 0) + (share_us * scale) as i64;
         }
     }
@@ -198,11 +174,11 @@ impl Queues {
         }
         let mut woken = Vec::new();
         for queue in self.queues.iter_mut().filter(|queue| queue.is_contended) {
-            queue.is_contended = !queue.waiting.is_empty();
-            queue.first_woken = queue.waiting.keys().next().copied();
+            queue.waiting.prune();
+            (queue.is_contended, queue.first_woken) = (queue.waiting.len() > 0, None);
             for _ in 0..(1000 * queue.credit_us.max(0) as u64).div_ceil(queue.slice_ns + 1) {
-                let Some(((start_us, _), waker)) = queue.waiting.pop_first() else { break };
-                queue.virtual_us = queue.virtual_us.max(start_us);
+                let Some((arrival, waker)) = queue.waiting.pop() else { break };
+                queue.first_woken.get_or_insert(arrival);
                 woken.push(waker);
             }
         }

@@ -9,33 +9,37 @@ use crate::limits::{CLASS_SHARES_US, UNCLASSIFIED_SHARE_US};
 use crate::scheduler::on_each_backend;
 use crate::{spawn_local, yield_now};
 
-/// Clients of one flow that always have a slice of this length waiting.
+const LEVEL: Group = Group::Level(1);
+
+/// Clients that always have a slice of this length waiting.
 struct Load {
     class: Class,
-    flow: Flow,
+    group: Group,
+    users: std::ops::Range<usize>,
     clients: usize,
     slice_us: u64,
 }
 
 /// The percent of a simulated core that each load gets, beside other work in every round.
 fn percents<const N: usize>(loads: [Load; N], unclassified_us: u64) -> [u64; N] {
-    let (mut queues, mut now_us, mut spent_us) = (Queues::new(0), 0, [0; N]);
+    let (mut queues, mut now_us, mut spent_us) = (Queues::new(1, 0), 0, [0; N]);
     let mut clients = Vec::new();
     for (number, load) in loads.iter().enumerate() {
-        clients.extend((0..load.clients).map(|_| (number, queues.enqueue(load.class, load.flow))));
+        let users = load.users.clone().cycle().take(load.clients);
+        clients.extend(users.map(|user| (number, queues.enqueue(load.class, load.group, user))));
     }
-    while now_us < 4_000_000 {
+    while now_us < 1_000_000 {
         now_us += unclassified_us;
         if queues.end_round(now_us).is_empty() && unclassified_us == 0 {
             queues.begin_period(now_us);
         }
         for (number, position) in &mut clients {
             let load = &loads[*number];
-            if queues.poll(*position, Waker::noop(), now_us) {
+            if queues.poll(load.class, *position, Waker::noop(), now_us) {
                 now_us += load.slice_us;
                 spent_us[*number] += load.slice_us;
                 queues.end_slice(now_us);
-                *position = queues.enqueue(load.class, load.flow);
+                *position = queues.enqueue(load.class, load.group, position.user);
             }
         }
     }
@@ -45,13 +49,13 @@ fn percents<const N: usize>(loads: [Load; N], unclassified_us: u64) -> [u64; N] 
 #[test]
 fn classes_get_their_shares_whatever_the_number_and_length_of_their_slices() {
     let load =
-        |class, clients, slice_us| Load { class, flow: Flow::Requests(1), clients, slice_us };
+        |class, clients, slice_us| Load { class, group: LEVEL, users: 1..2, clients, slice_us };
     for (unclassified_us, share_us) in [(0, 0), (4 * UNCLASSIFIED_SHARE_US, UNCLASSIFIED_SHARE_US)]
     {
         let loads = [
             load(Class::Urgent, 300, 40),
             load(Class::Ordinary, 30, 300),
-            load(Class::Bulk, 1, 5000),
+            load(Class::Bulk, 2, 5000),
         ];
         let all_us = CLASS_SHARES_US.iter().sum::<u64>() + share_us;
         let found = percents(loads, unclassified_us);
@@ -62,15 +66,36 @@ fn classes_get_their_shares_whatever_the_number_and_length_of_their_slices() {
 }
 
 #[test]
-fn a_user_gains_little_from_more_or_longer_requests() {
-    let load = |flow, clients, slice_us| Load { class: Class::Bulk, flow, clients, slice_us };
+fn nobody_gains_from_more_requests_longer_ones_or_more_users() {
+    let load = |group, users, clients, slice_us| Load {
+        class: Class::Bulk,
+        group,
+        users,
+        clients,
+        slice_us,
+    };
     let loads = [
-        load(Flow::Requests(1), 200, 100),
-        load(Flow::Requests(2), 8, 100),
-        load(Flow::Loops(1), 1, 3000),
+        load(LEVEL, 1..2, 1000, 2000),
+        load(LEVEL, 2..3, 8, 100),
+        load(Group::Level(2), 3..100, 100, 100),
+        load(Group::Loops, 1..2, 1, 3000),
     ];
     let found = percents(loads, 0);
-    assert!(found.iter().all(|percent| (25..45).contains(percent)), "{found:?}");
+    assert!(
+        found.iter().zip([16, 16, 33, 33]).all(|(found, fair)| found.abs_diff(fair) <= 4),
+        "{found:?}"
+    );
+}
+
+#[test]
+fn no_other_user_waits_behind_a_backlog() {
+    let mut queue = fair_queue::FairQueue::default();
+    for user in 2..1000 {
+        (0..10).for_each(|_| _ = queue.push(LEVEL, 1));
+        let own = queue.push(LEVEL, user).arrival;
+        assert!([queue.pop(), queue.pop()].iter().flatten().any(|woken| woken.0 == own), "{user}");
+        queue.prune();
+    }
 }
 
 #[test]
@@ -81,18 +106,22 @@ fn urgent_work_passes_a_flood_that_keeps_its_order() {
         for number in 0..FLOOD {
             let done = done.clone();
             spawn_local(async move {
-                Class::Ordinary.begin(monotonic_us()).await;
+                Class::Ordinary.begin(LEVEL, monotonic_us()).await;
                 std::thread::sleep(std::time::Duration::from_micros(500));
                 done.borrow_mut().push(number);
             });
         }
-        assert_eq!(Class::Ordinary.begin(monotonic_us()).now_or_never(), None, "it is canceled");
+        assert_eq!(
+            Class::Ordinary.begin(LEVEL, monotonic_us()).now_or_never(),
+            None,
+            "it is canceled"
+        );
         for _ in 0..3 {
-            Class::Urgent.begin(monotonic_us()).await;
+            Class::Urgent.begin(LEVEL, monotonic_us()).await;
             yield_now().await;
         }
         assert!(done.borrow().len() < FLOOD / 2);
-        Class::Ordinary.begin(monotonic_us()).await;
+        Class::Ordinary.begin(LEVEL, monotonic_us()).await;
         assert_eq!(done.take(), Vec::from_iter(0..FLOOD));
         assert_eq!(with_classes(|queues| queues.has_waiting()), Some(false));
     });

@@ -73,7 +73,7 @@ impl Poller {
             inbox,
             check_ring,
             polled_us,
-            classes: RefCell::new(Queues::new(monotonic_us())),
+            classes: RefCell::new(Queues::new(slowdown(), monotonic_us())),
             polling,
             spin,
             core,
@@ -184,6 +184,12 @@ impl Poller {
         self.polled_us.set(now_us);
         self.sockets.wait(Some(Duration::ZERO));
     }
+}
+
+/// Under an instruction counter, periods of the usual length would hold one request each, and no batches.
+fn slowdown() -> u64 {
+    let factor = std::env::var("MAINSTAY_TEST_SLOWDOWN").ok().and_then(|text| text.parse().ok());
+    factor.unwrap_or(1).clamp(1, 1000)
 }
 
 fn current() -> Rc<Poller> {

@@ -31,7 +31,11 @@ fn time_of(stopwatch: &AtomicU64, now_us: u64) -> u64 {
 
 #[inline]
 pub(super) fn read(now_us: u64) -> [u64; WAITS.len()] {
-    STOPWATCHES.with(|all| all.0.each_ref().map(|stopwatch| time_of(stopwatch, now_us)))
+    thread_local! {
+        static OWN: Arc<Stopwatches> = STOPWATCHES.get();
+    }
+    OWN.try_with(|all| all.0.each_ref().map(|stopwatch| time_of(stopwatch, now_us)))
+        .unwrap_or_default()
 }
 
 /// Core 0's handle of its server's stopwatches.

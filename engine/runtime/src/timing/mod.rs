@@ -25,7 +25,7 @@ use crate::timer::monotonic_us;
 pub enum Stage {
     /// The time outside all other stages.
     Handler,
-    /// The executor was busy with other work.
+    /// The executor was busy with other work. It counts even within a later stage.
     Queue,
     Receive,
     Send,
@@ -87,6 +87,16 @@ impl Stage {
     }
 }
 
+/// The stage that counts, of those with a bit in `entered`.
+#[inline]
+fn counting_stage(entered: u32) -> usize {
+    if entered & Stage::Queue.bit() != 0 {
+        Stage::Queue as usize
+    } else {
+        (entered | 1).ilog2() as usize
+    }
+}
+
 /// The stages of one request. Its tasks hardly ever run at the same moment, and a race only
 /// misattributes time, so no update takes a lock.
 #[derive(Debug, Default)]
@@ -129,8 +139,7 @@ impl Timings {
     /// able to go on since `ready_us`.
     fn switch(&self, entered: u32, ready_us: u64, now_us: u64) {
         const COMMIT: usize = Stage::Commit as usize;
-        let [last, next] =
-            [self.entered.load(Relaxed), entered].map(|bits| (bits | 1).ilog2() as usize);
+        let [last, next] = [self.entered.load(Relaxed), entered].map(counting_stage);
         let since_us = self.counted_us.load(Relaxed).min(now_us);
         self.entered.store(entered, Relaxed);
         self.counted_us.store(now_us, Relaxed);
@@ -212,9 +221,15 @@ impl Drop for StageGuard {
 /// Enters a stage of the current request. `None` if that is not timed, or is in the stage already.
 #[must_use]
 pub fn enter(stage: Stage) -> Option<StageGuard> {
+    enter_at(stage, monotonic_us)
+}
+
+/// Like [`enter`], for a caller that may have read the clock.
+#[must_use]
+pub fn enter_at(stage: Stage, now_us: impl FnOnce() -> u64) -> Option<StageGuard> {
     with_owner(|owner| {
         let owner = owner?;
-        timings_of(owner)?.enter(stage, monotonic_us()).then(|| StageGuard(owner.clone(), stage))
+        timings_of(owner)?.enter(stage, now_us()).then(|| StageGuard(owner.clone(), stage))
     })
 }
 

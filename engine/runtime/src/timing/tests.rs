@@ -53,3 +53,13 @@ fn background_work_is_named_if_it_overlaps() {
         assert_eq!(background::since(monotonic_us()), "snapshot");
     });
 }
+
+#[test]
+fn the_wait_for_a_slice_is_not_part_of_the_stage_around_it() {
+    let timings = Timings::begin(0);
+    timings.enter(Stage::Send, 0);
+    timings.enter(Stage::Queue, 10);
+    timings.leave(Stage::Queue, 500, 500);
+    timings.update(520);
+    assert_eq!([Stage::Send, Stage::Queue].map(|stage| timings.spent_us(stage)), [30, 490]);
+}

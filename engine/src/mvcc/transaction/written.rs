@@ -23,7 +23,7 @@ impl Written {
         // Most transactions have one change, which watchers retain: avoid the default capacity of
         // four.
         if self.changes.is_empty() {
-            self.changes.reserve_exact(1);
+            self.changes = Vec::with_capacity(1);
         }
         self.changes.push(change);
     }

@@ -3,7 +3,7 @@
 
 use crate::error::StoreError;
 use crate::message::{LeadershipEpoch, Message, Request, RequestId};
-use crate::replica::owner::{self, Owner};
+use crate::replica::owner::{self, Owner, has_intervals};
 use crate::replica::{GlobalRequestId, Output, Replica};
 use crate::request::{Compare, KeyRange, Transaction};
 
@@ -13,7 +13,13 @@ const RETURNED: RequestId = 1 << 63;
 impl Replica {
     pub(in crate::replica) fn evaluator_of(&self, transaction: &Transaction) -> Owner {
         match owner::of_transaction(transaction, self.placement) {
-            Owner::One(core) if core == self.core && self.is_large(transaction) => Owner::Many,
+            Owner::One(core)
+                if core == self.core
+                    && has_intervals(transaction)
+                    && self.is_large(transaction) =>
+            {
+                Owner::Many
+            }
             Owner::One(core) => Owner::One(core),
             Owner::Many => match owner::of_operations(transaction, self.placement) {
                 Owner::One(core) if self.has_copies_for(core, transaction) => Owner::One(core),

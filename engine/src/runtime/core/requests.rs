@@ -12,7 +12,7 @@ use crate::auth_version::AuthVersion;
 use crate::error::StoreError;
 use crate::message::{Outcome, Request, RequestId, Response};
 use crate::replica::{is_repeatable, may_write};
-use crate::runtime::timer::monotonic_ms;
+use crate::runtime::timer::monotonic_us;
 
 /// A pending request, or one whose response has not been collected.
 #[derive(Default)]
@@ -45,9 +45,11 @@ impl CoreState {
         self.next_request_id.set(request_id + 1);
         self.slots.borrow_mut().insert(request_id, Slot::default());
         let _forget = ForgetSlot { core: self, request_id };
-        let _stage = timing::enter(if may_write { Stage::Commit } else { Stage::Store });
+        let now_us = monotonic_us();
+        let _stage =
+            timing::enter_at(if may_write { Stage::Commit } else { Stage::Store }, || now_us);
         let read_round = self.drive(|replica, out| {
-            replica.authorized_request(request_id, request, auth, monotonic_ms(), out);
+            replica.authorized_request(request_id, request, auth, now_us / 1000, out);
             replica.read_round_of(request_id)
         });
         read_round.into_iter().for_each(|round| self.time_read_round(round));

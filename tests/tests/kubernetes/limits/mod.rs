@@ -2,6 +2,7 @@
 
 mod abandoned;
 mod background;
+mod bursts;
 mod definitions;
 mod enlarged;
 mod generated;

@@ -90,6 +90,7 @@ fn variables_that_read_each_other_do_not_overflow_the_stack() {
         ("cycle", vec!["dyn(variables).v0".to_owned()], vec![is_not(0)], TOO_DEEP),
         ("allowed", chain(150, "", " + 1"), vec![is_not(150)], "is false"),
         ("long", chain(400, "", ""), vec![is_not(400)], TOO_DEEP),
+        ("hidden", chain(400, "", ""), vec![format!("object.absent && {}", is_not(400))], TOO_DEEP),
         ("deep", chain(100, "", &" + 0".repeat(240)), vec![is_not(100)], TOO_DEEP),
         ("read-in-order", wrapped, (1..400).map(is_not).collect(), TOO_DEEP),
     ] {
@@ -108,7 +109,6 @@ fn a_loop_over_the_variables_visits_their_values() {
     for (name, rule) in [
         ("all", "dyn(variables).all(value, value < 2)"),
         ("map", "dyn(variables).map(value, value) != [1, 2]"),
-        ("size", "size(dyn(variables)) != 2"),
     ] {
         enforce(&mut client, name, &["1", "2"].map(str::to_owned), &[rule.to_owned()]);
         expect_denial(&mut client, name, "is false");

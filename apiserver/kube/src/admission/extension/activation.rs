@@ -2,7 +2,7 @@
 
 mod offload;
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -118,6 +118,8 @@ struct Shared<'a> {
     deepest: Cell<u32>,
     /// The cost of evaluating variables that has not been charged to a budget yet.
     spent: Cell<u64>,
+    /// The error of a read beyond the limit on depth, which no other error may hide.
+    too_deep: OnceCell<EvaluationError>,
 }
 
 impl<'a> Activation<'a> {
@@ -132,6 +134,7 @@ impl<'a> Activation<'a> {
             depth: Cell::new(0),
             deepest: Cell::new(0),
             spent: Cell::new(0),
+            too_deep: OnceCell::new(),
         }))
     }
 
@@ -151,7 +154,7 @@ impl<'a> Activation<'a> {
         outcome.map_err(|error| match error {
             EvaluationError::BudgetExceeded => ExpressionError::OutOfBudget,
             error => {
-                let text = expression.text();
+                let (text, error) = (expression.text(), self.0.too_deep.get().unwrap_or(&error));
                 ExpressionError::Failed(format!("expression '{text}' resulted in error: {error}"))
             }
         })
@@ -182,7 +185,7 @@ impl<'a> Shared<'a> {
                 "{}: an expression and its variables may nest at most {limit} deep",
                 limits::OWN_LIMIT
             );
-            return Err(EvaluationError::Failed(reason));
+            return Err(self.too_deep.get_or_init(|| EvaluationError::Failed(reason)).clone());
         }
         self.deepest.update(|deepest| deepest.max(depth));
         Ok(depth)
