@@ -208,6 +208,10 @@ mod tests {
 
     #[test]
     fn list_is_paged_at_one_revision_and_jumps_over_skipped_prefixes() {
+        mainstay_engine::runtime::run_standalone(check_pages).unwrap();
+    }
+
+    async fn check_pages() {
         let storage: Rc<dyn Storage> = Rc::new(Memory::default());
         let create = |key: String| {
             let value = Some("v".into());
@@ -232,9 +236,13 @@ mod tests {
         assert_eq!(page(), ["/r/events0", "/r/z"]);
         assert_eq!(informer.synced_revision(), None);
 
+        pace().await;
+        // The bulk class has used up its credit.
+        std::thread::sleep(std::time::Duration::from_millis(20));
         let mut informer = Informer::new(&storage, "/r/").yielding();
-        let is_ready = [(); 4].map(|()| informer.next().now_or_never().is_some());
-        assert_eq!(is_ready, [true, true, false, true], "it yields before the second page");
+        let is_ready = [(); 3].map(|()| informer.next().now_or_never().is_some());
+        assert_eq!(is_ready, [true, true, false], "it yields before the second page");
+        assert!(matches!(informer.next().await, Event::Listed(_)));
     }
 
     #[test]
