@@ -282,3 +282,6 @@ pub(super) const DESCRIPTION_BYTES: u64 = 4096;
 /// How often and how long a member tries to record its next backup, while other members do the same.
 pub(super) const HISTORY_ATTEMPTS: usize = 50;
 pub(super) const HISTORY_WAIT: Duration = Duration::from_secs(15);
+
+/// A longer `User-Agent` counts as none, because a call keeps it while it waits.
+pub(crate) const USER_AGENT_BYTES: usize = 2 << 10;

@@ -124,8 +124,11 @@ impl Unary {
         if !Q::WAITS {
             latency::begin(Api::Etcd, None, call.begun_us);
         }
-        // etcd has no flow control, so a call that cannot wait is served at once.
-        wait_to_begin(Class::Ordinary, Group::EtcdCalls, call.begun_us).await;
+        if !wait_to_begin(Class::Ordinary, Group::EtcdCalls, call.begun_us).await {
+            let status = grpc::too_busy();
+            call.end(status.code);
+            return grpc::refuse(&status);
+        }
         let received = &call;
         let request_bytes = server.options.request_bytes;
         let response = async move |bytes: Bytes| {

@@ -9,6 +9,10 @@ use std::time::Duration;
 pub(crate) const SELECTOR_COPIES: usize = 4;
 pub(crate) const UNRESERVED_QUERY_BYTES: usize = 512;
 
+/// The head of a waiting request that the fixed charge for its stream covers, and a field's entry in it.
+pub(crate) const UNRESERVED_HEAD_BYTES: usize = 2 << 10;
+pub(crate) const HEADER_FIELD_BYTES: usize = 112;
+
 /// The JSON that a schema's defaults may add to one object: as much as a client could send. A large
 /// default for each element of a long list would add terabytes.
 pub(crate) const DEFAULTS_BYTES: usize = BODY_BYTES;

@@ -60,7 +60,10 @@ impl Caller {
             let text = text.strip_prefix("Bearer ").unwrap_or(text);
             Box::from(if text.len() <= limits::AUTH_TOKEN_BYTES { text } else { "" })
         });
-        let agent = headers.get(http::header::USER_AGENT).cloned();
+        let agent = headers
+            .get(http::header::USER_AGENT)
+            .filter(|agent| agent.len() <= limits::USER_AGENT_BYTES)
+            .cloned();
         Caller { token, agent, connection, requires_leader, gateway, restriction: None }
     }
 

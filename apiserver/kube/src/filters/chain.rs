@@ -24,6 +24,7 @@ use mainstay_net::request::latency::{self, Api};
 use mainstay_net::request::{self, RequestState};
 use mainstay_net::usage::{self, Cost, UNAUTHENTICATED};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
+use mainstay_request::allocation::measure;
 
 use super::usage::charge;
 use super::{deadline, shutdown, trace};
@@ -75,7 +76,9 @@ where
         return response::text(http::StatusCode::BAD_REQUEST, text);
     }
     kube.authentication.remove_proxy_headers(&mut head);
-    let call = Rc::new(RequestContext::read(head, &connection, kube.reader.catalog.gates));
+    let (call, parsed_bytes) =
+        measure(|| Rc::new(RequestContext::read(head, &connection, kube.reader.catalog.gates)));
+    let parsed_bytes = parsed_bytes.saturating_sub(size_of::<RequestContext>());
     let audit_id = call.audit_id(&kube.reader.random);
     let begun_us = timer::monotonic_us();
     let is_long = proxy::is_connection(&call.info) || call.info.verb == "watch";
@@ -92,7 +95,7 @@ where
     let result = match attributes {
         CorsRequest::PREFLIGHT => Ok(response::nothing()),
         CorsRequest::ACTUAL => {
-            respond_within_deadline(&kube, &call, &audit_id, &connection, body).await
+            respond_within_deadline(&kube, &call, parsed_bytes, &audit_id, &connection, body).await
         }
     };
     let mut response = match result {
@@ -137,6 +140,7 @@ where
 async fn respond_within_deadline<B>(
     kube: &Rc<Kube>,
     call: &Rc<RequestContext>,
+    parsed_bytes: usize,
     audit_id: &HeaderValue,
     connection: &ConnectionInfo,
     body: B,
@@ -149,12 +153,12 @@ where
     let limit = deadline::of(call, longest)?;
     // Before the large future below is allocated, because very many watches may wait.
     if call.info.verb == "watch" {
-        // If it cannot wait, `memory::admit` refuses it.
-        request::wait_to_begin(Class::Bulk, Group::WatchStarts, timer::monotonic_us()).await;
+        super::memory::wait_to_begin(Class::Bulk, Group::WatchStarts, call, parsed_bytes).await?;
     }
     // Boxed, so that the next request can reuse the memory while this one waits.
-    let replying =
-        in_a_box(|| reply_to(kube, call, audit_id, connection, body, limit.unwrap_or(longest)));
+    let replying = in_a_box(|| {
+        reply_to(kube, call, parsed_bytes, audit_id, connection, body, limit.unwrap_or(longest))
+    });
     let responding = pin!(async {
         let written = match replying.await? {
             Reply::Now(response) => return Ok(response),
@@ -181,6 +185,7 @@ where
 async fn reply_to<B>(
     kube: &Rc<Kube>,
     call: &Rc<RequestContext>,
+    parsed_bytes: usize,
     audit_id: &HeaderValue,
     connection: &ConnectionInfo,
     body: B,
@@ -238,10 +243,8 @@ where
     super::memory::admit(&call.info, &user)?;
     let (schema, class) = kube.fairness.classify(&call.info, &user);
     let group = Group::Level(Rc::as_ptr(&schema.level).addr());
-    if call.info.verb != "watch"
-        && !request::wait_to_begin(class, group, timer::monotonic_us()).await
-    {
-        super::memory::admit_out_of_turn(&user)?;
+    if call.info.verb != "watch" {
+        super::memory::wait_to_begin(class, group, call, parsed_bytes).await?;
     }
     let admitted = {
         let admitting = pin!(kube.fairness.admit_by(schema, &kube.reader, call, &user, limit));

@@ -1,16 +1,21 @@
 //! Charges a connection's memory to its user, and reserves what long selectors hold.
 
+use mainstay_engine::runtime::classes::{Class, Group};
+use mainstay_engine::runtime::timer::monotonic_us;
 use mainstay_gate::names::MASTERS_GROUP;
 use mainstay_gate::{User, account_of, node_named};
 use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::client_memory::{self, Pressure, Reservation};
+use mainstay_net::client_memory::{self, Pressure, Reservation, ReservedBytes};
+use mainstay_net::request;
 use mainstay_request::allocation::measure;
 
 use crate::interruption::fail;
-use crate::limits::{SELECTOR_COPIES, UNRESERVED_QUERY_BYTES};
+use crate::limits::{
+    HEADER_FIELD_BYTES, SELECTOR_COPIES, UNRESERVED_HEAD_BYTES, UNRESERVED_QUERY_BYTES,
+};
 use crate::request_context::RequestContext;
 
 /// Other requests go on. They hold little, or the network layer refuses them by their size.
@@ -26,10 +31,28 @@ pub(super) fn admit(info: &RequestInfo, user: &User) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// For a request that has no memory to wait for its scheduling class.
-pub(super) fn admit_out_of_turn(user: &User) -> Result<(), ApiError> {
+/// Waits for a request's scheduling class, and charges its head to the user meanwhile. `parsed_bytes` is what
+/// the parsed path and query take. A heartbeat that has no memory to wait runs at once.
+pub(super) async fn wait_to_begin(
+    class: Class,
+    group: Group,
+    call: &RequestContext,
+    parsed_bytes: usize,
+) -> Result<(), ApiError> {
+    let fields = call
+        .head
+        .headers
+        .iter()
+        .map(|(name, value)| HEADER_FIELD_BYTES + name.as_str().len() + value.len());
+    let target_bytes = call.head.uri.path_and_query().map_or(0, |target| target.as_str().len());
+    let bytes = fields.sum::<usize>() + target_bytes + parsed_bytes;
+    let mut reserved = (bytes > UNRESERVED_HEAD_BYTES).then(ReservedBytes::connection);
+    reserved.iter_mut().for_each(|reserved| reserved.set(bytes));
+    if request::wait_to_begin(class, group, monotonic_us()).await || class == Class::Urgent {
+        return Ok(());
+    }
     let text = "this user's waiting requests have used up its memory (--max-held-bytes), please try again later";
-    account(user).1.then_some(()).ok_or_else(|| ApiError::too_many_requests(text, 1))
+    Err(ApiError::too_many_requests(text, 1))
 }
 
 /// Reserves the memory of long selectors, which shared indexes and the response hold for a long time.

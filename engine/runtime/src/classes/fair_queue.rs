@@ -20,7 +20,7 @@ pub enum Group {
     Loops,
     /// Those of indexes, controllers and compaction.
     ServerLoops,
-    /// Requests that have begun. They come first, and cannot starve the groups in which they began.
+    /// Requests that have begun. They hold seats, so they do not wait behind new ones again.
     Resumed,
 }
 
@@ -129,8 +129,7 @@ impl FairQueue {
 
     /// Takes the next slice, with the number of its arrival.
     pub(super) fn pop(&mut self) -> Option<(u64, Waker)> {
-        let has_resumed = self.groups.all.get(&Group::Resumed).is_some_and(|flow| flow.waiting > 0);
-        let group = if has_resumed { Group::Resumed } else { self.groups.choose()? };
+        let group = self.groups.choose()?;
         let user = self.users.get_mut(&group)?.choose()?;
         let of_user = Position { group, user, arrival: 0 }..;
         let (position, waker) = self.waiting.extract_if(of_user, |_, _| true).next()?;

@@ -66,7 +66,7 @@ impl Class {
         }
     }
 
-    /// Waits until a request that has begun may go on. It passes those that have not.
+    /// Waits until a request that has begun may go on.
     pub async fn resume(self) {
         self.begin(Group::Resumed, monotonic_us()).await;
     }

@@ -77,7 +77,7 @@ fn nobody_gains_from_more_requests_longer_ones_or_more_users() {
     let loads = [
         load(LEVEL, 1..2, 1000, 2000),
         load(LEVEL, 2..3, 8, 100),
-        load(Group::Level(2), 3..100, 100, 100),
+        load(Group::Resumed, 3..100, 100, 100),
         load(Group::Loops, 1..2, 1, 3000),
     ];
     let found = percents(loads, 0);

@@ -19,15 +19,24 @@ async fn get_as(user: &str, client: &SendRequest<bytes::Bytes>, path: &str) -> R
 
 #[test]
 fn a_burst_waits_within_the_budget_and_other_users_are_served() {
+    check_burst("", 10_000);
+}
+
+#[test]
+fn waiting_requests_pay_for_their_queries() {
+    check_burst(&"a=b&".repeat(4000), 1000);
+}
+
+fn check_burst(query: &str, requests: usize) {
     let limit = format!("--max-held-bytes={HELD_BYTES}");
     let server = Server::start(&["--cores=1", "--authorization-mode=AlwaysAllow", &limit]);
     let data = Value::from_iter((0..800).map(|index| (format!("k{index}"), "v")));
     server.api.connect().create(MAPS, &json!({"metadata": {"name": "wide"}, "data": data}));
-    let path = format!("{MAPS}/wide");
+    let path = format!("{MAPS}/wide?{query}");
     block_on(async {
         let mut clients = join_all((0..101).map(|_| server.api.connect_http2())).await;
         let (other, mut burst) = (clients.pop().unwrap(), Vec::new());
-        for client in clients.iter().cycle().take(10_000) {
+        for client in clients.iter().cycle().take(requests) {
             let status = get_as("tenant", client, &path).await.map(|done| done.unwrap().status());
             burst.push(tokio::spawn(status));
         }

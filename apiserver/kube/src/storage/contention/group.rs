@@ -28,6 +28,8 @@ pub(crate) struct Group {
     /// No writer joins from then on.
     end_ms: u64,
     content: Mutex<Content>,
+    /// Ends when no writer can join any more.
+    closed: Shared<oneshot::Receiver<()>>,
     outcomes: Shared<oneshot::Receiver<Arc<Outcomes>>>,
 }
 
@@ -39,7 +41,7 @@ struct Content {
     records: HashMap<Bytes, (usize, Option<Stored>)>,
     /// The permits in other queues that its transactions need.
     permits: Vec<QueueEntry>,
-    sender: Option<oneshot::Sender<Arc<Outcomes>>>,
+    senders: Option<(oneshot::Sender<()>, oneshot::Sender<Arc<Outcomes>>)>,
 }
 
 /// What a group is about to make of a key. No response may depend on it before it is committed.
@@ -52,9 +54,9 @@ pub(crate) struct PendingRecord {
 
 impl Group {
     pub(super) fn new(end_ms: u64) -> Arc<Group> {
-        let (sender, outcomes) = oneshot::channel();
-        let content = Mutex::new(Content { sender: Some(sender), ..Content::default() });
-        Arc::new(Group { end_ms, content, outcomes: outcomes.shared() })
+        let ((open, closed), (sender, outcomes)) = (oneshot::channel(), oneshot::channel());
+        let content = Mutex::new(Content { senders: Some((open, sender)), ..Content::default() });
+        Arc::new(Group { end_ms, content, closed: closed.shared(), outcomes: outcomes.shared() })
     }
 
     pub(super) fn is_full(&self, now_ms: u64) -> bool {
@@ -107,7 +109,7 @@ impl Group {
         entry: QueueEntry,
         storage: Rc<dyn Storage>,
     ) -> impl Future<Output = ()> {
-        let sender = lock(&self.content).sender.take().expect("a group is committed once");
+        let (open, sender) = lock(&self.content).senders.take().expect("a group is committed once");
         async move {
             let close = |is_overdue| {
                 let entry = &entry;
@@ -116,6 +118,7 @@ impl Group {
             if timer::timeout(WRITE_PERMIT_TIME, close(false)).await.is_none() {
                 close(true).await;
             }
+            drop(open);
             let transactions = take(&mut lock(&self.content).transactions);
             let _permits = take(&mut lock(&self.content).permits);
             let _unread = sender.send(Arc::new(storage.transact_in_order(transactions).await));
@@ -124,6 +127,7 @@ impl Group {
 
     /// Waits for the end of the commit.
     pub(super) async fn outcomes(&self, positions: Range<usize>) -> Outcomes {
+        let _closed = timing::waiting(Stage::Contention, std::pin::pin!(self.closed.clone())).await;
         let _stage = timing::enter(Stage::Commit);
         match self.outcomes.clone().await {
             Ok(all) => all[positions].to_vec(),
