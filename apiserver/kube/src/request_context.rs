@@ -44,7 +44,7 @@ impl RequestContext {
         if gates != Gates::default().unless_chosen() {
             head.extensions.insert(gates);
         }
-        let query = Query::parse(head.uri.query().unwrap_or(""));
+        let query = head.uri.query().map(Query::parse).unwrap_or_default();
         let watch = query.boolean("watch").unwrap_or(false);
         let fields =
             query.get("fieldSelector").and_then(|text| FieldSelector::parse_sorted(text).ok());
@@ -70,7 +70,7 @@ impl RequestContext {
     }
 
     pub(crate) fn audit_id(&self, random: &Random) -> HeaderValue {
-        let given = self.head.headers.get(&AUDIT_ID).filter(|id| id.len() <= 64);
+        let given = self.find_header(&AUDIT_ID).filter(|id| id.len() <= 64);
         given.cloned().unwrap_or_else(|| {
             HeaderValue::from_bytes(&random.uuid_letters()).expect("a UUID is ASCII")
         })
@@ -79,7 +79,7 @@ impl RequestContext {
     /// Charges what the calling task does from now on to `user`, and to the request's agent and resource.
     pub(crate) fn charge_to(&self, user: &str) {
         let agent =
-            self.head.headers.get(http::header::USER_AGENT).map_or(&[][..], HeaderValue::as_bytes);
+            self.find_header(&http::header::USER_AGENT).map_or(&[][..], HeaderValue::as_bytes);
         let (resource, group) = match self.info.is_resource {
             true => (self.info.resource.as_bytes(), self.info.group.as_str()),
             false => (usage::path_resource(&self.info.path), ""),
@@ -87,9 +87,15 @@ impl RequestContext {
         usage::charge(Labels { user, agent, resource, group });
     }
 
+    /// A request has few headers, so a scan costs less than a hash.
+    #[inline]
+    fn find_header(&self, name: &http::HeaderName) -> Option<&HeaderValue> {
+        self.head.headers.iter().find(|(own, _)| *own == name).map(|(_, value)| value)
+    }
+
     /// A header's value, or an empty string if it is absent or not text.
     pub fn header(&self, name: http::HeaderName) -> &str {
-        self.head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or("")
+        self.find_header(&name).and_then(|value| value.to_str().ok()).unwrap_or("")
     }
 
     pub fn accept(&self) -> &str {

@@ -1,5 +1,8 @@
 //! Charges a connection's memory to its user, and reserves what long selectors hold.
 
+use std::pin::pin;
+
+use futures_util::future::poll_immediate;
 use mainstay_engine::runtime::classes::{Class, Group};
 use mainstay_engine::runtime::timer::monotonic_us;
 use mainstay_gate::names::MASTERS_GROUP;
@@ -39,20 +42,26 @@ pub(super) async fn wait_to_begin(
     call: &RequestContext,
     parsed_bytes: usize,
 ) -> Result<(), ApiError> {
-    let fields = call
-        .head
-        .headers
-        .iter()
-        .map(|(name, value)| HEADER_FIELD_BYTES + name.as_str().len() + value.len());
-    let target_bytes = call.head.uri.path_and_query().map_or(0, |target| target.as_str().len());
-    let bytes = fields.sum::<usize>() + target_bytes + parsed_bytes;
-    let mut reserved = (bytes > UNRESERVED_HEAD_BYTES).then(ReservedBytes::connection);
-    reserved.iter_mut().for_each(|reserved| reserved.set(bytes));
-    if request::wait_to_begin(class, group, monotonic_us()).await || class == Class::Urgent {
+    let mut waiting = pin!(request::wait_to_begin(class, group, monotonic_us()));
+    let may_begin = match poll_immediate(&mut waiting).await {
+        Some(may_begin) => may_begin,
+        None => {
+            let mut reserved = ReservedBytes::connection();
+            reserved.set((head_bytes(call) + parsed_bytes).saturating_sub(UNRESERVED_HEAD_BYTES));
+            waiting.await
+        }
+    };
+    if may_begin || class == Class::Urgent {
         return Ok(());
     }
     let text = "this user's waiting requests have used up its memory (--max-held-bytes), please try again later";
     Err(ApiError::too_many_requests(text, 1))
+}
+
+fn head_bytes(call: &RequestContext) -> usize {
+    let fields = call.head.headers.iter();
+    let fields = fields.map(|(name, value)| HEADER_FIELD_BYTES + name.as_str().len() + value.len());
+    fields.sum::<usize>() + call.head.uri.path_and_query().map_or(0, |target| target.as_str().len())
 }
 
 /// Reserves the memory of long selectors, which shared indexes and the response hold for a long time.

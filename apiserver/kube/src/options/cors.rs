@@ -57,6 +57,9 @@ impl CorsPolicy {
         if let Some(directives) = &self.strict_transport {
             headers.insert(STRICT_TRANSPORT_SECURITY, directives.clone());
         }
+        if self.origins.is_empty() {
+            return (CorsRequest::ACTUAL, headers);
+        }
         let origin = request.get(ORIGIN).and_then(|origin| Some((origin, origin.to_str().ok()?)));
         let Some((origin, text)) = origin.filter(|(_, text)| !text.is_empty()) else {
             return (CorsRequest::ACTUAL, headers);
