@@ -259,7 +259,7 @@ impl Kube {
                 // The first sync takes milliseconds. Let the tasks that wait for bootstrap run
                 // first.
                 timer::sleep(2 * STARTUP_POLL).await;
-                // In a large cluster it takes seconds, which the returning nodes need first.
+                // In a large cluster it takes seconds, so the index for the returning nodes comes first.
                 kube.prepare_for_nodes().await;
                 let options = &kube.options.controllers;
                 let run = || async {
