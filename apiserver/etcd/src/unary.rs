@@ -124,11 +124,12 @@ impl Unary {
         if !Q::WAITS {
             latency::begin(Api::Etcd, None, call.begun_us);
         }
-        if !wait_to_begin(Class::Ordinary, Group::EtcdCalls, call.begun_us).await {
+        let Some(waited_us) = wait_to_begin(Class::Ordinary, Group::ETCD_CALLS, call.begun_us, || 0).await else {
             let status = grpc::too_busy();
             call.end(status.code);
             return grpc::refuse(&status);
-        }
+        };
+let timeout = timeout.map(|whole| whole.saturating_sub(Duration::from_micros(waited_us)));
         let received = &call;
         let request_bytes = server.options.request_bytes;
         let response = async move |bytes: Bytes| {

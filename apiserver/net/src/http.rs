@@ -28,6 +28,7 @@ use mainstay_runtime::watchdog::{self, Activity};
 use mainstay_runtime::{meter, timer};
 use rustls::pki_types::CertificateDer;
 
+use crate::request::Resumption;
 use super::body::{BoxedBody, GoAway, RequestBody};
 use super::head_limit::HeadLimit;
 use super::http2::PREFACE;
@@ -169,7 +170,7 @@ impl Server {
             let report = Report::begin(&request, info.peer_address);
             Attributed {
                 response: report.request.enter(|| handler(request, info)),
-                report: Some(report),
+                report: Some(report),resumption: Resumption::default(),
             }
         };
         match protocol {
@@ -286,12 +287,13 @@ impl Server {
 }
 
 pin_project_lite::pin_project! {
-    /// A handler's future, which tells the watchdog its route and user, runs in its scope, and turns a
-    /// panic into a 500.
+    /// A handler's future, which tells the watchdog its route and user, runs in its scope and class, and
+    /// turns a panic into a 500.
     struct Attributed<F> {
         #[pin]
         response: F,
         report: Option<Report>,
+        resumption: Resumption,
     }
 }
 
@@ -306,7 +308,11 @@ impl<F: Future<Output = Response<BoxedBody>>> Future for Attributed<F> {
         request.cpu.get().into_iter().for_each(meter::charge_to);
         // The response is not returned through the two wrappers, each of which would copy it.
         let mut polled = Poll::Pending;
-        let poll = AssertUnwindSafe(|| request.enter(|| polled = this.response.poll(context)));
+        let poll = AssertUnwindSafe(|| request.enter(|| {
+if this.resumption.poll(request, context).is_ready() {
+polled = this.response.poll(context);
+}
+}));
         if watchdog::attribute(|| catch_unwind(poll), describe).is_err() {
             polled = Poll::Ready(panic_response());
         }
@@ -365,7 +371,7 @@ mod tests {
     use super::*;
 
     fn attributed<F: Future<Output = Response<BoxedBody>>>(response: F) -> Attributed<F> {
-        Attributed { response, report: Some(Report::begin(&Request::new(()), None)) }
+        Attributed { response, report: Some(Report::begin(&Request::new(()), None)), resumption: Resumption::default() }
     }
 
     #[test]

@@ -133,6 +133,9 @@ pub(crate) const PERIOD_SCALE_MAX: u64 = 10;
 /// The most that a class owes for slices that ran over. A longer one has probably waited for a CPU.
 pub(crate) const CLASS_DEBT_US: u64 = 10_000;
 
+/// The debt up to which requests go on at once after a wait: about the responses of a large commit.
+pub(crate) const RESUME_DEBT_US: u64 = 2000;
+
 /// What a waiting slice counts for at least: a get, or the start of a watch.
 pub(crate) const QUEUED_SLICE_US: u64 = 50;
 

@@ -20,7 +20,7 @@ pub async fn pace() {
     let now_us = monotonic_us();
     let end_us = with_classes(|queues| queues.slice_end_us()).flatten();
     if end_us.is_none_or(|end_us| now_us >= end_us) {
-        Class::Bulk.begin(Group::Loops, now_us).await;
+        Class::Bulk.begin(Group::LOOPS, now_us).await;
     }
 }
 
@@ -58,7 +58,7 @@ pub async fn fan_out(mut wake: impl FnMut(usize) -> bool) {
         yield_now().await;
     }
     while has_more {
-        Class::Bulk.begin(Group::FanOuts, monotonic_us()).await;
+        Class::Bulk.begin(Group::FAN_OUTS, monotonic_us()).await;
         let credit_us = with_classes(|queues| queues.credit_us(Class::Bulk)).unwrap_or(0);
         // Tasks run in the order of their wake-ups, so the woken ones come between these two.
         let begun_us = Rc::new(Cell::new(u64::MAX));

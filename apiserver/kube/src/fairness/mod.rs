@@ -126,7 +126,7 @@ pub fn is_long_running(info: &RequestInfo) -> bool {
     }
 }
 
-fn rejection(retry_after_seconds: u64) -> HttpResponse {
+pub(crate) fn rejection(retry_after_seconds: u64) -> HttpResponse {
     let text = "Too many requests, please try again later.\n";
     let mut response = response::text(StatusCode::TOO_MANY_REQUESTS, text);
     let seconds = HeaderValue::from(retry_after_seconds);

@@ -28,7 +28,7 @@ use mainstay_request::allocation::measure;
 
 use super::usage::charge;
 use super::{deadline, shutdown, trace};
-use crate::limits::{BODY_BYTES, DRAINED_BYTES, WRITES_IN_FLIGHT};
+use crate::limits::{BODY_BYTES, DRAINED_BYTES, UNRESERVED_HEAD_BYTES, WRITES_IN_FLIGHT};
 use crate::metrics::{Labels, Running};
 use crate::options::cors::CorsRequest;
 use crate::response::{AUDIT_ID, HttpResponse, websocket};
@@ -71,6 +71,10 @@ where
     B::Error: Into<BoxError>,
 {
     let (mut head, body) = request.into_parts();
+if super::memory::url_bytes(&head) > UNRESERVED_HEAD_BYTES
+&& Box::pin(super::memory::wait_to_begin(Class::Ordinary, Group::LONG_URLS, &head, 0)).await.is_err() {
+return crate::fairness::rejection(1);
+}
     if !has_valid_escapes(head.uri.path()) {
         let text = "400 Bad Request: invalid URL escape";
         return response::text(http::StatusCode::BAD_REQUEST, text);
@@ -153,7 +157,7 @@ where
     let limit = deadline::of(call, longest)?;
     // Before the large future below is allocated, because very many watches may wait.
     if call.info.verb == "watch" {
-        super::memory::wait_to_begin(Class::Bulk, Group::WatchStarts, call, parsed_bytes).await?;
+        super::memory::wait_to_begin(Class::Bulk, Group::WATCH_STARTS, &call.head, parsed_bytes).await?;
     }
     // Boxed, so that the next request can reuse the memory while this one waits.
     let replying = in_a_box(|| {
@@ -242,13 +246,13 @@ where
     caught_up?;
     super::memory::admit(&call.info, &user)?;
     let (schema, class) = kube.fairness.classify(&call.info, &user);
-    let group = Group::Level(Rc::as_ptr(&schema.level).addr());
+    let group = Group::of_level(&*schema.level);
     if call.info.verb != "watch" {
-        super::memory::wait_to_begin(class, group, call, parsed_bytes).await?;
+        super::memory::wait_to_begin(class, group, &call.head, parsed_bytes).await?;
     }
     let admitted = {
         let admitting = pin!(kube.fairness.admit_by(schema, &kube.reader, call, &user, limit));
-        class.after(pin!(timing::waiting(Stage::FlowControl, admitting))).await
+        timing::waiting(Stage::FlowControl, admitting).await
     };
     if let Err(rejection) = admitted {
         return Ok(Reply::Now(rejection));
@@ -291,10 +295,7 @@ where
         }
         return Ok(Reply::Now(response));
     }
-    let body = {
-        let reading = pin!(read_body(body));
-        class.after(pin!(timing::waiting(Stage::Receive, reading))).await?
-    };
+let body = timing::waiting(Stage::Receive, pin!(read_body(body))).await?;
     let body = mainstay_net::client_memory::charged(body);
     usage::add(Cost::ReceivedBytes, body.len());
     let write = (super::memory::reserve(call).await?, WriteInFlight::begin(kube.clone())?);

@@ -1,8 +1,6 @@
 //! Charges a connection's memory to its user, and reserves what long selectors hold.
 
-use std::pin::pin;
-
-use futures_util::future::poll_immediate;
+use http::request::Parts;
 use mainstay_engine::runtime::classes::{Class, Group};
 use mainstay_engine::runtime::timer::monotonic_us;
 use mainstay_gate::names::MASTERS_GROUP;
@@ -35,33 +33,22 @@ pub(super) fn admit(info: &RequestInfo, user: &User) -> Result<(), ApiError> {
 }
 
 /// Waits for a request's scheduling class, and charges its head to the user meanwhile. `parsed_bytes` is what
-/// the parsed path and query take. A heartbeat that has no memory to wait runs at once.
-pub(super) async fn wait_to_begin(
-    class: Class,
-    group: Group,
-    call: &RequestContext,
-    parsed_bytes: usize,
-) -> Result<(), ApiError> {
-    let mut waiting = pin!(request::wait_to_begin(class, group, monotonic_us()));
-    let may_begin = match poll_immediate(&mut waiting).await {
-        Some(may_begin) => may_begin,
-        None => {
-            let mut reserved = ReservedBytes::connection();
-            reserved.set((head_bytes(call) + parsed_bytes).saturating_sub(UNRESERVED_HEAD_BYTES));
-            waiting.await
-        }
-    };
-    if may_begin || class == Class::Urgent {
-        return Ok(());
-    }
-    let text = "this user's waiting requests have used up its memory (--max-held-bytes), please try again later";
-    Err(ApiError::too_many_requests(text, 1))
+/// the parsed path and query take.
+pub(super) async fn wait_to_begin(class: Class, group: Group, head: &Parts, parsed_bytes: usize) -> Result<(), ApiError> {
+let bytes = || (head_bytes(head) + parsed_bytes).saturating_sub(UNRESERVED_HEAD_BYTES);
+let text = "this user's waiting requests have used up its memory (--max-held-bytes), please try again later";
+let waited = request::wait_to_begin(class, group, monotonic_us(), bytes).await;
+waited.map(drop).ok_or_else(|| ApiError::too_many_requests(text, 1))
 }
 
-fn head_bytes(call: &RequestContext) -> usize {
-    let fields = call.head.headers.iter();
-    let fields = fields.map(|(name, value)| HEADER_FIELD_BYTES + name.as_str().len() + value.len());
-    fields.sum::<usize>() + call.head.uri.path_and_query().map_or(0, |target| target.as_str().len())
+pub(super) fn url_bytes(head: &Parts) -> usize {
+head.uri.path_and_query().map_or(0, |target| target.as_str().len())
+}
+
+fn head_bytes(head: &Parts) -> usize {
+let fields = head.headers.iter();
+let fields = fields.map(|(name, value)| HEADER_FIELD_BYTES + name.as_str().len() + value.len());
+fields.sum::<usize>() + url_bytes(head)
 }
 
 /// Reserves the memory of long selectors, which shared indexes and the response hold for a long time.

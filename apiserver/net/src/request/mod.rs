@@ -11,6 +11,7 @@ mod memory;
 mod metrics;
 mod scheduling;
 
+use std::task::ready;
 use std::any::Any;
 use std::future::poll_fn;
 use std::ops::Deref;
@@ -19,6 +20,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 
+use mainstay_runtime::classes::Priority;
 use mainstay_request::{Interval, Owner, Stop, with_owner};
 pub use mainstay_runtime::limits::OFFLOADING_USERS;
 use mainstay_runtime::meter::{self, Meter};
@@ -29,6 +31,7 @@ pub use self::memory::Purpose;
 pub(crate) use self::metrics::encode_metrics;
 pub use self::metrics::report;
 pub use self::scheduling::wait_to_begin;
+pub(crate) use self::scheduling::Resumption;
 use crate::client_memory::{Account, Requester};
 use crate::trace::Span;
 use crate::{limits, usage};
@@ -49,6 +52,7 @@ pub struct RequestState {
     pub(crate) span: OnceLock<Span>,
     timed: OnceLock<Box<latency::Timed>>,
     features: OnceLock<Box<dyn Any + Send + Sync>>,
+    priority: Priority,
     /// 0 for none.
     deadline_ms: AtomicU64,
     is_abandoned: AtomicBool,
@@ -125,15 +129,29 @@ impl RequestScope {
         if let Some(cpu) = self.whole().cpu.get() {
             usage::charge_like(cpu);
         }
-        self.run(work)
+        self.run_in_class(work, false)
     }
+
+/// Like [`run`](Self::run), with a slice of the request's class for each poll. The first may have its
+/// caller's.
+fn run_in_class<F: Future + ?Sized>(self, mut work: Pin<&mut F>, mut has_slice: bool) -> impl Future<Output = F::Output> {
+let mut resumption = Resumption::default();
+poll_fn(move |context| {
+self.enter(|| {
+if !std::mem::take(&mut has_slice) {
+ready!(resumption.poll(&self, context));
+}
+work.as_mut().poll(context)
+})
+})
+}
 
     /// Continues the request in a new task of this executor.
     pub fn spawn(self, mut work: impl Future<Output = ()> + Unpin + 'static) {
         let cpu = meter::current();
         spawn_local(async move {
             cpu.iter().for_each(meter::charge_to);
-            self.run(Pin::new(&mut work)).await;
+            self.run_in_class(Pin::new(&mut work), true).await;
         });
     }
 }

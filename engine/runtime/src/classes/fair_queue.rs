@@ -10,18 +10,23 @@ use crate::limits::{CLASS_DEBT_US, QUEUED_SLICE_US};
 
 /// Slices that have one share of their class.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Group {
-    /// The new requests of the priority level with this ID.
-    Level(usize),
-    WatchStarts,
-    EtcdCalls,
-    FanOuts,
+pub struct Group(pub(super) usize);
+
+impl Group {
+    pub const WATCH_STARTS: Group = Group(1);
+    pub const ETCD_CALLS: Group = Group(2);
+    /// The parsing of long URLs, which precedes authentication.
+    pub const LONG_URLS: Group = Group(3);
+    pub(crate) const FAN_OUTS: Group = Group(4);
     /// The long loops of requests, such as lists.
-    Loops,
-    /// Those of indexes, controllers and compaction.
-    ServerLoops,
-    /// Requests that have begun. They hold seats, so they do not wait behind new ones again.
-    Resumed,
+    pub(crate) const LOOPS: Group = Group(5);
+    /// The long loops of indexes, controllers and compaction.
+    pub(crate) const SERVER_LOOPS: Group = Group(6);
+
+    /// The requests of a priority level, which its address identifies.
+    pub fn of_level<T>(level: &T) -> Group {
+        Group(std::ptr::from_ref(level).addr())
+    }
 }
 
 /// The place of a slice.
@@ -29,6 +34,8 @@ pub enum Group {
 pub(crate) struct Position {
     pub(super) group: Group,
     pub(super) user: usize,
+    /// A user's requests that have begun hold seats and memory, so they precede the new ones.
+    is_new: bool,
     pub(super) arrival: u64,
 }
 
@@ -99,9 +106,9 @@ impl FairQueue {
         self.users.entry(group).or_default().add(user, waiting, used_us);
     }
 
-    pub(super) fn push(&mut self, group: Group, user: usize) -> Position {
+    pub(super) fn push(&mut self, group: Group, user: usize, is_new: bool) -> Position {
         self.arrivals += 1;
-        let position = Position { group, user, arrival: self.arrivals };
+        let position = Position { group, user, is_new, arrival: self.arrivals };
         self.waiting.insert(position, Waker::noop().clone());
         self.add(group, user, 1, 0);
         position
@@ -131,7 +138,7 @@ impl FairQueue {
     pub(super) fn pop(&mut self) -> Option<(u64, Waker)> {
         let group = self.groups.choose()?;
         let user = self.users.get_mut(&group)?.choose()?;
-        let of_user = Position { group, user, arrival: 0 }..;
+        let of_user = Position { group, user, is_new: false, arrival: 0 }..;
         let (position, waker) = self.waiting.extract_if(of_user, |_, _| true).next()?;
         self.add(group, user, -1, QUEUED_SLICE_US as i64);
         Some((position.arrival, waker))

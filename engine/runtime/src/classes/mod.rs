@@ -12,7 +12,8 @@ mod queues;
 mod tests;
 
 use std::cell::Cell;
-use std::future::poll_fn;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU8, AtomicUsize};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -57,33 +58,19 @@ impl Class {
     /// Waits for a slice, for work that has arrived at `now_us`. Off an executor, nothing waits.
     #[inline]
     pub fn begin(self, group: Group, now_us: u64) -> Wait {
-        match with_classes(|queues| queues.try_begin(self, now_us)) {
-            Some(false) => Wait(Some(Queued::new(self, group))),
-            _ => {
-                HAS_SLICE.set(true);
-                Wait(None)
-            }
-        }
-    }
+self.wait(group, true, now_us)
+}
 
-    /// Waits until a request that has begun may go on.
-    pub async fn resume(self) {
-        self.begin(Group::Resumed, monotonic_us()).await;
-    }
-
-    /// Runs `wait`, and [resumes](Self::resume) unless it was ready at once.
-    pub async fn after<F: Future>(self, mut wait: Pin<&mut F>) -> F::Output {
-        let mut polls = 0u32;
-        let output = poll_fn(|context| {
-            polls = polls.saturating_add(1);
-            wait.as_mut().poll(context)
-        });
-        let output = output.await;
-        if polls > 1 {
-            self.resume().await;
-        }
-        output
-    }
+#[inline]
+fn wait(self, group: Group, is_new: bool, now_us: u64) -> Wait {
+match with_classes(|queues| queues.try_begin(self, is_new, now_us)) {
+Some(false) => Wait(Some(Queued::new(self, group, is_new))),
+_ => {
+HAS_SLICE.set(true);
+Wait(None)
+}
+}
+}
 
     /// The slices that wait on this core.
     pub fn waiting(self) -> usize {
@@ -91,11 +78,44 @@ impl Class {
     }
 }
 
+/// The class and the group of a request that has begun.
+#[derive(Default)]
+pub struct Priority {
+/// The class plus one, or 0 for none.
+class: AtomicU8,
+group: AtomicUsize,
+}
+
+impl Priority {
+#[inline]
+pub fn set(&self, class: Class, group: Group) {
+self.group.store(group.0, Relaxed);
+self.class.store(class as u8 + 1, Relaxed);
+}
+
+/// Waits until the request may go on after it has waited for something else.
+#[inline]
+pub fn resume(&self) -> Wait {
+let class = match self.class.load(Relaxed) {
+0 => return Wait(None),
+1 => Class::Urgent,
+2 => Class::Ordinary,
+_ => Class::Bulk,
+};
+class.wait(Group(self.group.load(Relaxed)), false, monotonic_us())
+}
+}
+
 /// The wait for a slice. It is small, because every request has one.
 #[must_use]
 pub struct Wait(Option<Box<Queued>>);
 
 impl Wait {
+#[inline]
+pub fn is_queued(&self) -> bool {
+self.0.is_some()
+}
+
     /// The slices of this user that wait in this group. `None` if this one has begun.
     #[inline]
     pub fn backlog(&self) -> Option<usize> {
@@ -113,10 +133,10 @@ struct Queued {
 
 impl Queued {
     #[cold]
-    fn new(class: Class, group: Group) -> Box<Queued> {
+    fn new(class: Class, group: Group, is_new: bool) -> Box<Queued> {
         let user = mainstay_request::with_owner(|owner| owner.map_or(0, |owner| owner.user_id()));
-        let group = if group == Group::Loops && user == 0 { Group::ServerLoops } else { group };
-        let position = with_classes(|queues| queues.enqueue(class, group, user));
+        let group = if group == Group::LOOPS && user == 0 { Group::SERVER_LOOPS } else { group };
+        let position = with_classes(|queues| queues.enqueue(class, group, user, is_new));
         let position = position.expect("only an executor refuses a slice");
         Box::new(Queued { class, position, _stage: timing::enter(Stage::Queue) })
     }

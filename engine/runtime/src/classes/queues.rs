@@ -9,7 +9,7 @@ use std::task::Waker;
 use super::Class;
 use super::fair_queue::{FairQueue, Group, Position};
 use crate::limits::{
-    CLASS_DEBT_US, CLASS_SHARES_US, LONE_BULK_US, PERIOD_SCALE_MAX, QUEUED_SLICE_US, SLICE_US,
+    RESUME_DEBT_US, CLASS_DEBT_US, CLASS_SHARES_US, LONE_BULK_US, PERIOD_SCALE_MAX, QUEUED_SLICE_US, SLICE_US,
     UNCLASSIFIED_SHARE_US,
 };
 
@@ -54,12 +54,16 @@ impl Queues {
         Queues { queues, running: None, classified_until_us: now_us, slowdown }
     }
 
-    /// Ends the running slice, and begins a new one unless that has to wait.
+    /// Ends the running slice, and begins a new one unless that has to wait. Work that is not new may pass
+    /// the queue and incur some debt, because it mostly has only its response left to make.
     #[inline]
-    pub(crate) fn try_begin(&mut self, class: Class, now_us: u64) -> bool {
+    pub(crate) fn try_begin(&mut self, class: Class, is_new: bool, now_us: u64) -> bool {
         self.end_slice(now_us);
         let queue = &self.queues[class as usize];
-        let may_begin = queue.credit_us > 0 && !queue.is_contended;
+        let may_begin = match is_new {
+true => queue.credit_us > 0 && !queue.is_contended,
+false => queue.credit_us > -((RESUME_DEBT_US * self.slowdown) as i64),
+};
         self.running = may_begin.then_some(Slice { class, position: None, begun_us: now_us });
         may_begin
     }
@@ -81,7 +85,7 @@ impl Queues {
         self.charge(Class::Bulk, took_us);
         let queue = &mut self.queues[Class::Bulk as usize];
         if queue.is_contended {
-            queue.waiting.charge(Group::FanOuts, 0, took_us.min(CLASS_DEBT_US));
+            queue.waiting.charge(Group::FAN_OUTS, 0, took_us.min(CLASS_DEBT_US));
         }
     }
 
@@ -103,10 +107,10 @@ impl Queues {
         Some(begun_us + SLICE_US.max(if is_alone { self.credit_us(class) } else { 0 }))
     }
 
-    pub(crate) fn enqueue(&mut self, class: Class, group: Group, user: usize) -> Position {
+    pub(crate) fn enqueue(&mut self, class: Class, group: Group, user: usize, is_new: bool) -> Position {
         let queue = &mut self.queues[class as usize];
         queue.is_contended = true;
-        queue.waiting.push(group, user)
+        queue.waiting.push(group, user, is_new)
     }
 
     /// Begins a slice that was woken. If those before it have used up the credit, it keeps its place.

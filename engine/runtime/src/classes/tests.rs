@@ -5,11 +5,11 @@ use std::task::Waker;
 use futures_util::FutureExt as _;
 
 use super::*;
-use crate::limits::{CLASS_SHARES_US, UNCLASSIFIED_SHARE_US};
+use crate::limits::{CLASS_SHARES_US, RESUME_DEBT_US, UNCLASSIFIED_SHARE_US};
 use crate::scheduler::on_each_backend;
 use crate::{spawn_local, yield_now};
 
-const LEVEL: Group = Group::Level(1);
+const LEVEL: Group = Group(100);
 
 /// Clients that always have a slice of this length waiting.
 struct Load {
@@ -26,7 +26,7 @@ fn percents<const N: usize>(loads: [Load; N], unclassified_us: u64) -> [u64; N] 
     let mut clients = Vec::new();
     for (number, load) in loads.iter().enumerate() {
         let users = load.users.clone().cycle().take(load.clients);
-        clients.extend(users.map(|user| (number, queues.enqueue(load.class, load.group, user))));
+        clients.extend(users.map(|user| (number, queues.enqueue(load.class, load.group, user, true))));
     }
     while now_us < 1_000_000 {
         now_us += unclassified_us;
@@ -39,7 +39,7 @@ fn percents<const N: usize>(loads: [Load; N], unclassified_us: u64) -> [u64; N] 
                 now_us += load.slice_us;
                 spent_us[*number] += load.slice_us;
                 queues.end_slice(now_us);
-                *position = queues.enqueue(load.class, load.group, position.user);
+                *position = queues.enqueue(load.class, load.group, position.user, true);
             }
         }
     }
@@ -77,8 +77,8 @@ fn nobody_gains_from_more_requests_longer_ones_or_more_users() {
     let loads = [
         load(LEVEL, 1..2, 1000, 2000),
         load(LEVEL, 2..3, 8, 100),
-        load(Group::Resumed, 3..100, 100, 100),
-        load(Group::Loops, 1..2, 1, 3000),
+        load(Group::ETCD_CALLS, 3..100, 100, 100),
+        load(Group::LOOPS, 1..2, 1, 3000),
     ];
     let found = percents(loads, 0);
     assert!(
@@ -91,11 +91,24 @@ fn nobody_gains_from_more_requests_longer_ones_or_more_users() {
 fn no_other_user_waits_behind_a_backlog() {
     let mut queue = fair_queue::FairQueue::default();
     for user in 2..1000 {
-        (0..10).for_each(|_| _ = queue.push(LEVEL, 1));
-        let own = queue.push(LEVEL, user).arrival;
+        (0..10).for_each(|_| _ = queue.push(LEVEL, 1, true));
+        let own = queue.push(LEVEL, user, true).arrival;
         assert!([queue.pop(), queue.pop()].iter().flatten().any(|woken| woken.0 == own), "{user}");
         queue.prune();
     }
+}
+
+#[test]
+fn begun_requests_precede_new_ones_within_a_bounded_debt() {
+let (mut queues, class) = (Queues::new(1, 0), Class::Ordinary);
+queues.enqueue(class, LEVEL, 1, true);
+assert!(!queues.try_begin(class, true, 0));
+let refused_us = (0..).step_by(100).find(|now_us| !queues.try_begin(class, false, *now_us));
+assert_eq!(refused_us, Some(CLASS_SHARES_US[class as usize] + RESUME_DEBT_US));
+
+let mut queue = fair_queue::FairQueue::default();
+let [new, begun] = [true, false].map(|is_new| queue.push(LEVEL, 1, is_new).arrival);
+assert_eq!([queue.pop(), queue.pop()].map(|woken| woken.unwrap().0), [begun, new]);
 }
 
 #[test]
