@@ -24,6 +24,8 @@ thread_local! {
     static IS_STOPPED: Cell<bool> = const { Cell::new(false) };
     /// A recent reading of the coarse clock and of this thread's CPU time.
     static BASELINE_MS: Cell<(u64, u64)> = const { Cell::new((0, 0)) };
+    /// The major page faults at that time.
+    static BASELINE_FAULTS: Cell<u64> = const { Cell::new(0) };
     /// The longest attributed part of the poll in progress.
     static SUSPECT: Cell<Option<Box<(u64, Activity)>>> = const { Cell::new(None) };
 }
@@ -38,6 +40,18 @@ pub struct Activity {
 fn read_ms(clock: ClockId) -> u64 {
     let time = clock_gettime(clock);
     time.tv_sec as u64 * 1000 + time.tv_nsec as u64 / 1_000_000
+}
+
+/// How often this thread has waited for the disk to get a page, such as one of the program's code.
+#[allow(unsafe_code)] // getrusage has no safe wrapper among the dependencies
+fn major_faults() -> u64 {
+    // SAFETY: `rusage` consists of integers, and the call writes only to it.
+    let usage = unsafe {
+        let mut usage: libc::rusage = std::mem::zeroed();
+        libc::getrusage(libc::RUSAGE_THREAD, &raw mut usage);
+        usage
+    };
+    usage.ru_majflt as u64
 }
 
 /// Starts the watchdog on the calling core, once its startup work is done.
@@ -90,6 +104,7 @@ fn begin() -> u64 {
     let now_ms = read_ms(ClockId::MonotonicCoarse);
     if now_ms - BASELINE_MS.get().0 >= STALL_BASELINE_MS {
         BASELINE_MS.set((now_ms, read_ms(ClockId::ThreadCPUTime)));
+        BASELINE_FAULTS.set(major_faults());
     }
     now_ms
 }
@@ -133,7 +148,8 @@ fn report_wait(waited_ms: u64, route: Option<&str>) {
     WAITS.get().fetch_add(1, Ordering::Relaxed);
     let background = background::since(monotonic_us().saturating_sub(1000 * waited_ms));
     let cause = if route.is_some() { "a CPU, a lock or memory" } else { "a CPU" };
-    tracing::warn!(waited_ms, route, background, "an executor waited for {cause}");
+    let major_faults = route.map(|_| major_faults().saturating_sub(BASELINE_FAULTS.get()));
+    tracing::warn!(waited_ms, route, major_faults, background, "an executor waited for {cause}");
 }
 
 /// Runs part of a task's poll. If that stalls, `describe` says what it was. Where parts are nested,
