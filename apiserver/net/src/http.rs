@@ -28,7 +28,6 @@ use mainstay_runtime::watchdog::{self, Activity};
 use mainstay_runtime::{meter, timer};
 use rustls::pki_types::CertificateDer;
 
-use crate::request::Resumption;
 use super::body::{BoxedBody, GoAway, RequestBody};
 use super::head_limit::HeadLimit;
 use super::http2::PREFACE;
@@ -39,6 +38,7 @@ use super::request::latency::Report;
 use super::request_line::RequestLines;
 use super::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
 use super::{Bounds, client_memory, http1, limits};
+use crate::request::Resumption;
 
 /// Information about a connection's client, shared by all its requests.
 #[derive(Debug, Clone, Default)]
@@ -170,7 +170,8 @@ impl Server {
             let report = Report::begin(&request, info.peer_address);
             Attributed {
                 response: report.request.enter(|| handler(request, info)),
-                report: Some(report),resumption: Resumption::default(),
+                report: Some(report),
+                resumption: Resumption::default(),
             }
         };
         match protocol {
@@ -308,11 +309,13 @@ impl<F: Future<Output = Response<BoxedBody>>> Future for Attributed<F> {
         request.cpu.get().into_iter().for_each(meter::charge_to);
         // The response is not returned through the two wrappers, each of which would copy it.
         let mut polled = Poll::Pending;
-        let poll = AssertUnwindSafe(|| request.enter(|| {
-if this.resumption.poll(request, context).is_ready() {
-polled = this.response.poll(context);
-}
-}));
+        let poll = AssertUnwindSafe(|| {
+            request.enter(|| {
+                if this.resumption.poll(request, context).is_ready() {
+                    polled = this.response.poll(context);
+                }
+            })
+        });
         if watchdog::attribute(|| catch_unwind(poll), describe).is_err() {
             polled = Poll::Ready(panic_response());
         }
@@ -371,7 +374,11 @@ mod tests {
     use super::*;
 
     fn attributed<F: Future<Output = Response<BoxedBody>>>(response: F) -> Attributed<F> {
-        Attributed { response, report: Some(Report::begin(&Request::new(()), None)), resumption: Resumption::default() }
+        Attributed {
+            response,
+            report: Some(Report::begin(&Request::new(()), None)),
+            resumption: Resumption::default(),
+        }
     }
 
     #[test]

@@ -67,7 +67,7 @@ impl RequestLines {
         if !(self.inside || self.between_bodies.get() && begins_request(chunk)) {
             return None;
         }
-        let end = chunk.iter().position(|byte| *byte == b'\n');
+        let end = memchr::memchr(b'\n', chunk);
         self.inside = end.is_none();
         let (line, rest) = chunk.split_at(end.unwrap_or(chunk.len()));
         let mut rewritten = encode_raw(line)?;

@@ -1,15 +1,22 @@
 //! What everyday requests cost between cores, and that no creation passes the deletion of its namespace.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
+use bytes::Bytes;
+use futures_util::StreamExt as _;
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use h2::client::SendRequest;
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::scenario::{announce, one_at_a_time};
+use mainstay_tests::grpc::block_on;
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, Mainstay};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::support::wait_for;
-use crate::workload::{Namespace, at_once, delete, merge, pod, start, version_of};
+use crate::workload::{Namespace, at_once, delete, merge, pod, set_round_trip, start, version_of};
 
 const REQUESTS: usize = 100;
 
@@ -156,4 +163,37 @@ fn nothing_is_created_in_a_namespace_whose_deletion_has_begun() {
     }
     let (_cluster, apis) = start(&[]);
     (0..8).for_each(|_| check_deletion(&apis));
+}
+
+/// The gets wait for one read index, and would then be encoded without a pause.
+#[test]
+fn a_burst_of_consistent_gets_lets_other_users_pass() {
+    const GETS: usize = 1000;
+    const MAPS: &str = "/api/v1/namespaces/default/configmaps";
+    let _exclusive = one_at_a_time();
+    let (cluster, apis) = start(&["--cores=1", "--authorization-mode=AlwaysAllow"]);
+    let api = &apis[cluster.leader()];
+    let data = Value::from_iter((0..400).map(|index| (format!("k{index}"), "v")));
+    api.connect().create(MAPS, &json!({"metadata": {"name": "wide"}, "data": data}));
+    set_round_trip(&cluster, Duration::from_millis(400));
+    let served = block_on(async {
+        let mut clients = join_all((0..=GETS / 50).map(|_| api.connect_http2())).await;
+        let (node, mut burst) = (clients.pop().unwrap(), FuturesUnordered::new());
+        let get = |path: &str| ::http::Request::get(format!("https://localhost{path}"));
+        let send = async |client: SendRequest<Bytes>, request: ::http::request::Builder| {
+            let sent = client.ready().await.unwrap().send_request(request.body(()).unwrap(), true);
+            assert_eq!(sent.unwrap().0.await.unwrap().status(), 200);
+        };
+        for client in clients.iter().cycle().take(GETS) {
+            burst.push(send(
+                client.clone(),
+                get(&format!("{MAPS}/wide")).header("accept", "application/yaml"),
+            ));
+        }
+        // The first gets may have an earlier read index.
+        burst.by_ref().take(GETS / 5).count().await;
+        let own = send(node, get("/version").header("impersonate-user", "system:node:a"));
+        burst.take_until(own).count().await
+    });
+    assert!(served < GETS / 2, "{served} more gets came first");
 }

@@ -71,10 +71,13 @@ where
     B::Error: Into<BoxError>,
 {
     let (mut head, body) = request.into_parts();
-if super::memory::url_bytes(&head) > UNRESERVED_HEAD_BYTES
-&& Box::pin(super::memory::wait_to_begin(Class::Ordinary, Group::LONG_URLS, &head, 0)).await.is_err() {
-return crate::fairness::rejection(1);
-}
+    if super::memory::url_bytes(&head) > UNRESERVED_HEAD_BYTES
+        && Box::pin(super::memory::wait_to_begin(Class::Ordinary, Group::LONG_URLS, &head, 0))
+            .await
+            .is_err()
+    {
+        return crate::fairness::rejection(1);
+    }
     if !has_valid_escapes(head.uri.path()) {
         let text = "400 Bad Request: invalid URL escape";
         return response::text(http::StatusCode::BAD_REQUEST, text);
@@ -157,7 +160,8 @@ where
     let limit = deadline::of(call, longest)?;
     // Before the large future below is allocated, because very many watches may wait.
     if call.info.verb == "watch" {
-        super::memory::wait_to_begin(Class::Bulk, Group::WATCH_STARTS, &call.head, parsed_bytes).await?;
+        super::memory::wait_to_begin(Class::Bulk, Group::WATCH_STARTS, &call.head, parsed_bytes)
+            .await?;
     }
     // Boxed, so that the next request can reuse the memory while this one waits.
     let replying = in_a_box(|| {
@@ -295,7 +299,7 @@ where
         }
         return Ok(Reply::Now(response));
     }
-let body = timing::waiting(Stage::Receive, pin!(read_body(body))).await?;
+    let body = timing::waiting(Stage::Receive, pin!(read_body(body))).await?;
     let body = mainstay_net::client_memory::charged(body);
     usage::add(Cost::ReceivedBytes, body.len());
     let write = (super::memory::reserve(call).await?, WriteInFlight::begin(kube.clone())?);

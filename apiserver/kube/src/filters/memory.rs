@@ -9,7 +9,7 @@ use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::client_memory::{self, Pressure, Reservation, ReservedBytes};
+use mainstay_net::client_memory::{self, Pressure, Reservation};
 use mainstay_net::request;
 use mainstay_request::allocation::measure;
 
@@ -34,21 +34,26 @@ pub(super) fn admit(info: &RequestInfo, user: &User) -> Result<(), ApiError> {
 
 /// Waits for a request's scheduling class, and charges its head to the user meanwhile. `parsed_bytes` is what
 /// the parsed path and query take.
-pub(super) async fn wait_to_begin(class: Class, group: Group, head: &Parts, parsed_bytes: usize) -> Result<(), ApiError> {
-let bytes = || (head_bytes(head) + parsed_bytes).saturating_sub(UNRESERVED_HEAD_BYTES);
-let text = "this user's waiting requests have used up its memory (--max-held-bytes), please try again later";
-let waited = request::wait_to_begin(class, group, monotonic_us(), bytes).await;
-waited.map(drop).ok_or_else(|| ApiError::too_many_requests(text, 1))
+pub(super) async fn wait_to_begin(
+    class: Class,
+    group: Group,
+    head: &Parts,
+    parsed_bytes: usize,
+) -> Result<(), ApiError> {
+    let bytes = || (head_bytes(head) + parsed_bytes).saturating_sub(UNRESERVED_HEAD_BYTES);
+    let text = "this user's waiting requests have used up its memory (--max-held-bytes), please try again later";
+    let waited = request::wait_to_begin(class, group, monotonic_us(), bytes).await;
+    waited.map(drop).ok_or_else(|| ApiError::too_many_requests(text, 1))
 }
 
 pub(super) fn url_bytes(head: &Parts) -> usize {
-head.uri.path_and_query().map_or(0, |target| target.as_str().len())
+    head.uri.path_and_query().map_or(0, |target| target.as_str().len())
 }
 
 fn head_bytes(head: &Parts) -> usize {
-let fields = head.headers.iter();
-let fields = fields.map(|(name, value)| HEADER_FIELD_BYTES + name.as_str().len() + value.len());
-fields.sum::<usize>() + url_bytes(head)
+    let fields = head.headers.iter();
+    let fields = fields.map(|(name, value)| HEADER_FIELD_BYTES + name.as_str().len() + value.len());
+    fields.sum::<usize>() + url_bytes(head)
 }
 
 /// Reserves the memory of long selectors, which shared indexes and the response hold for a long time.

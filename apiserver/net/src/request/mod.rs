@@ -11,7 +11,6 @@ mod memory;
 mod metrics;
 mod scheduling;
 
-use std::task::ready;
 use std::any::Any;
 use std::future::poll_fn;
 use std::ops::Deref;
@@ -19,9 +18,10 @@ use std::pin::Pin;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
+use std::task::ready;
 
-use mainstay_runtime::classes::Priority;
 use mainstay_request::{Interval, Owner, Stop, with_owner};
+use mainstay_runtime::classes::Priority;
 pub use mainstay_runtime::limits::OFFLOADING_USERS;
 use mainstay_runtime::meter::{self, Meter};
 use mainstay_runtime::{spawn_local, timer};
@@ -30,8 +30,8 @@ use self::memory::Memory;
 pub use self::memory::Purpose;
 pub(crate) use self::metrics::encode_metrics;
 pub use self::metrics::report;
-pub use self::scheduling::wait_to_begin;
 pub(crate) use self::scheduling::Resumption;
+pub use self::scheduling::wait_to_begin;
 use crate::client_memory::{Account, Requester};
 use crate::trace::Span;
 use crate::{limits, usage};
@@ -132,19 +132,23 @@ impl RequestScope {
         self.run_in_class(work, false)
     }
 
-/// Like [`run`](Self::run), with a slice of the request's class for each poll. The first may have its
-/// caller's.
-fn run_in_class<F: Future + ?Sized>(self, mut work: Pin<&mut F>, mut has_slice: bool) -> impl Future<Output = F::Output> {
-let mut resumption = Resumption::default();
-poll_fn(move |context| {
-self.enter(|| {
-if !std::mem::take(&mut has_slice) {
-ready!(resumption.poll(&self, context));
-}
-work.as_mut().poll(context)
-})
-})
-}
+    /// Like [`run`](Self::run), with a slice of the request's class for each poll. The first may have its
+    /// caller's.
+    fn run_in_class<F: Future + ?Sized>(
+        self,
+        mut work: Pin<&mut F>,
+        mut has_slice: bool,
+    ) -> impl Future<Output = F::Output> {
+        let mut resumption = Resumption::default();
+        poll_fn(move |context| {
+            self.enter(|| {
+                if !std::mem::take(&mut has_slice) {
+                    ready!(resumption.poll(&self, context));
+                }
+                work.as_mut().poll(context)
+            })
+        })
+    }
 
     /// Continues the request in a new task of this executor.
     pub fn spawn(self, mut work: impl Future<Output = ()> + Unpin + 'static) {

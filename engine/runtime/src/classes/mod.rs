@@ -12,9 +12,9 @@ mod queues;
 mod tests;
 
 use std::cell::Cell;
+use std::pin::Pin;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU8, AtomicUsize};
-use std::pin::Pin;
 use std::task::{Context, Poll};
 
 pub use self::fair_queue::Group;
@@ -58,19 +58,19 @@ impl Class {
     /// Waits for a slice, for work that has arrived at `now_us`. Off an executor, nothing waits.
     #[inline]
     pub fn begin(self, group: Group, now_us: u64) -> Wait {
-self.wait(group, true, now_us)
-}
+        self.wait(group, true, now_us)
+    }
 
-#[inline]
-fn wait(self, group: Group, is_new: bool, now_us: u64) -> Wait {
-match with_classes(|queues| queues.try_begin(self, is_new, now_us)) {
-Some(false) => Wait(Some(Queued::new(self, group, is_new))),
-_ => {
-HAS_SLICE.set(true);
-Wait(None)
-}
-}
-}
+    #[inline]
+    fn wait(self, group: Group, is_new: bool, now_us: u64) -> Wait {
+        match with_classes(|queues| queues.try_begin(self, is_new, now_us)) {
+            Some(false) => Wait(Some(Queued::new(self, group, is_new))),
+            _ => {
+                HAS_SLICE.set(true);
+                Wait(None)
+            }
+        }
+    }
 
     /// The slices that wait on this core.
     pub fn waiting(self) -> usize {
@@ -81,29 +81,29 @@ Wait(None)
 /// The class and the group of a request that has begun.
 #[derive(Default)]
 pub struct Priority {
-/// The class plus one, or 0 for none.
-class: AtomicU8,
-group: AtomicUsize,
+    /// The class plus one, or 0 for none.
+    class: AtomicU8,
+    group: AtomicUsize,
 }
 
 impl Priority {
-#[inline]
-pub fn set(&self, class: Class, group: Group) {
-self.group.store(group.0, Relaxed);
-self.class.store(class as u8 + 1, Relaxed);
-}
+    #[inline]
+    pub fn set(&self, class: Class, group: Group) {
+        self.group.store(group.0, Relaxed);
+        self.class.store(class as u8 + 1, Relaxed);
+    }
 
-/// Waits until the request may go on after it has waited for something else.
-#[inline]
-pub fn resume(&self) -> Wait {
-let class = match self.class.load(Relaxed) {
-0 => return Wait(None),
-1 => Class::Urgent,
-2 => Class::Ordinary,
-_ => Class::Bulk,
-};
-class.wait(Group(self.group.load(Relaxed)), false, monotonic_us())
-}
+    /// Waits until the request may go on after it has waited for something else.
+    #[inline]
+    pub fn resume(&self) -> Wait {
+        let class = match self.class.load(Relaxed) {
+            0 => return Wait(None),
+            1 => Class::Urgent,
+            2 => Class::Ordinary,
+            _ => Class::Bulk,
+        };
+        class.wait(Group(self.group.load(Relaxed)), false, monotonic_us())
+    }
 }
 
 /// The wait for a slice. It is small, because every request has one.
@@ -111,10 +111,10 @@ class.wait(Group(self.group.load(Relaxed)), false, monotonic_us())
 pub struct Wait(Option<Box<Queued>>);
 
 impl Wait {
-#[inline]
-pub fn is_queued(&self) -> bool {
-self.0.is_some()
-}
+    #[inline]
+    pub fn is_queued(&self) -> bool {
+        self.0.is_some()
+    }
 
     /// The slices of this user that wait in this group. `None` if this one has begun.
     #[inline]

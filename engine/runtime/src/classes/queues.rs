@@ -9,8 +9,8 @@ use std::task::Waker;
 use super::Class;
 use super::fair_queue::{FairQueue, Group, Position};
 use crate::limits::{
-    RESUME_DEBT_US, CLASS_DEBT_US, CLASS_SHARES_US, LONE_BULK_US, PERIOD_SCALE_MAX, QUEUED_SLICE_US, SLICE_US,
-    UNCLASSIFIED_SHARE_US,
+    CLASS_DEBT_US, CLASS_SHARES_US, FAN_OUT_WEIGHT, LONE_BULK_US, PERIOD_SCALE_MAX,
+    QUEUED_SLICE_US, RESUME_DEBT_US, SLICE_US, UNCLASSIFIED_SHARE_US,
 };
 
 /// One class.
@@ -61,9 +61,9 @@ impl Queues {
         self.end_slice(now_us);
         let queue = &self.queues[class as usize];
         let may_begin = match is_new {
-true => queue.credit_us > 0 && !queue.is_contended,
-false => queue.credit_us > -((RESUME_DEBT_US * self.slowdown) as i64),
-};
+            true => queue.credit_us > 0 && !queue.is_contended,
+            false => queue.credit_us > -((RESUME_DEBT_US * self.slowdown) as i64),
+        };
         self.running = may_begin.then_some(Slice { class, position: None, begun_us: now_us });
         may_begin
     }
@@ -85,7 +85,7 @@ false => queue.credit_us > -((RESUME_DEBT_US * self.slowdown) as i64),
         self.charge(Class::Bulk, took_us);
         let queue = &mut self.queues[Class::Bulk as usize];
         if queue.is_contended {
-            queue.waiting.charge(Group::FAN_OUTS, 0, took_us.min(CLASS_DEBT_US));
+            queue.waiting.charge(Group::FAN_OUTS, 0, took_us.min(CLASS_DEBT_US) / FAN_OUT_WEIGHT);
         }
     }
 
@@ -107,7 +107,13 @@ false => queue.credit_us > -((RESUME_DEBT_US * self.slowdown) as i64),
         Some(begun_us + SLICE_US.max(if is_alone { self.credit_us(class) } else { 0 }))
     }
 
-    pub(crate) fn enqueue(&mut self, class: Class, group: Group, user: usize, is_new: bool) -> Position {
+    pub(crate) fn enqueue(
+        &mut self,
+        class: Class,
+        group: Group,
+        user: usize,
+        is_new: bool,
+    ) -> Position {
         let queue = &mut self.queues[class as usize];
         queue.is_contended = true;
         queue.waiting.push(group, user, is_new)

@@ -26,7 +26,8 @@ fn percents<const N: usize>(loads: [Load; N], unclassified_us: u64) -> [u64; N] 
     let mut clients = Vec::new();
     for (number, load) in loads.iter().enumerate() {
         let users = load.users.clone().cycle().take(load.clients);
-        clients.extend(users.map(|user| (number, queues.enqueue(load.class, load.group, user, true))));
+        clients
+            .extend(users.map(|user| (number, queues.enqueue(load.class, load.group, user, true))));
     }
     while now_us < 1_000_000 {
         now_us += unclassified_us;
@@ -100,15 +101,15 @@ fn no_other_user_waits_behind_a_backlog() {
 
 #[test]
 fn begun_requests_precede_new_ones_within_a_bounded_debt() {
-let (mut queues, class) = (Queues::new(1, 0), Class::Ordinary);
-queues.enqueue(class, LEVEL, 1, true);
-assert!(!queues.try_begin(class, true, 0));
-let refused_us = (0..).step_by(100).find(|now_us| !queues.try_begin(class, false, *now_us));
-assert_eq!(refused_us, Some(CLASS_SHARES_US[class as usize] + RESUME_DEBT_US));
+    let (mut queues, class) = (Queues::new(1, 0), Class::Ordinary);
+    queues.enqueue(class, LEVEL, 1, true);
+    assert!(!queues.try_begin(class, true, 0));
+    let refused_us = (0..).step_by(100).find(|now_us| !queues.try_begin(class, false, *now_us));
+    assert_eq!(refused_us, Some(CLASS_SHARES_US[class as usize] + RESUME_DEBT_US));
 
-let mut queue = fair_queue::FairQueue::default();
-let [new, begun] = [true, false].map(|is_new| queue.push(LEVEL, 1, is_new).arrival);
-assert_eq!([queue.pop(), queue.pop()].map(|woken| woken.unwrap().0), [begun, new]);
+    let mut queue = fair_queue::FairQueue::default();
+    let [new, begun] = [true, false].map(|is_new| queue.push(LEVEL, 1, is_new).arrival);
+    assert_eq!([queue.pop(), queue.pop()].map(|woken| woken.unwrap().0), [begun, new]);
 }
 
 #[test]
