@@ -2,6 +2,12 @@
 
 pub(crate) mod limits {
     #[doc(hidden)]
+    #[deprecated(note = "an internal limit")]
+    pub const LOG_BUNCH: usize = crate::limits::LOG_BATCH;
+    #[doc(hidden)]
+    #[deprecated(note = "an internal limit")]
+    pub const LOOKUP_BUNCHES: usize = crate::limits::LOOKUP_BATCHES;
+    #[doc(hidden)]
     #[deprecated(note = "renamed or moved")]
     pub use crate::limits::PENDING_RESPONSES as HIDDEN_ANSWERS;
     #[doc(hidden)]

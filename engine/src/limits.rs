@@ -379,7 +379,7 @@ pub const LOOKUPS_WAITING: usize = 256 * 1024;
 
 /// Lookup batches that run concurrently per core: fewer than its blocking threads, so that watchers
 /// that read the log also get one.
-pub const LOOKUP_BUNCHES: usize = 2;
+pub(crate) const LOOKUP_BATCHES: usize = 2;
 
 /// Bytes of entries sent to a member and not yet acknowledged as durable. A small entry counts as
 /// one log block.
@@ -394,7 +394,7 @@ pub(crate) const PEER_MESSAGE_BYTES: usize = 4 << 20;
 pub const LOG_APPENDS: usize = 64 << 10;
 
 /// Entries that a bulk writer appends before it waits for them.
-pub const LOG_BUNCH: usize = 1024;
+pub(crate) const LOG_BATCH: usize = 1024;
 
 /// Acknowledged entries with an unreadable payload that a starting cluster member repairs from its
 /// peers. With more, the disk counts as lost.
@@ -456,7 +456,7 @@ const _: () = assert!(ENTRY_BYTES < LOG_SEGMENT_BYTES as usize);
 const _: () = assert!(ENTRY_BYTES < UNCOMMITTED_BYTES);
 const _: () = assert!(RING_SLOTS.is_power_of_two());
 const _: () =
-    assert!(LOG_APPENDS * BLOCK_BYTES >= 4 * PEER_WINDOW_BYTES && LOG_BUNCH < LOG_APPENDS);
+    assert!(LOG_APPENDS * BLOCK_BYTES >= 4 * PEER_WINDOW_BYTES && LOG_BATCH < LOG_APPENDS);
 
 /// Writes, and their bytes, that a leader may have queued for its own lagging disk while followers
 /// commit. Enough for the election timeout after which it transfers leadership.

@@ -145,7 +145,7 @@ fn items(response: &TransactionResponse) -> usize {
 
 /// Whether a response of any method has too many keys to encode on the executor.
 #[inline]
-pub(super) fn is_wide(response: &dyn Any) -> bool {
+pub(super) fn has_many_keys(response: &dyn Any) -> bool {
     fn keys(response: &TxnResponse) -> usize {
         let count = |operation: &ResponseOp| match &operation.response {
             Some(Response::Range(range)) => range.kvs.len(),

@@ -124,12 +124,14 @@ impl Unary {
         if !Q::WAITS {
             latency::begin(Api::Etcd, None, call.begun_us);
         }
-        let Some(waited_us) = wait_to_begin(Class::Ordinary, Group::ETCD_CALLS, call.begun_us, || 0).await else {
+        let Some(waited_us) =
+            wait_to_begin(Class::Ordinary, Group::ETCD_CALLS, call.begun_us, || 0).await
+        else {
             let status = grpc::too_busy();
             call.end(status.code);
             return grpc::refuse(&status);
         };
-let timeout = timeout.map(|whole| whole.saturating_sub(Duration::from_micros(waited_us)));
+        let timeout = timeout.map(|whole| whole.saturating_sub(Duration::from_micros(waited_us)));
         let received = &call;
         let request_bytes = server.options.request_bytes;
         let response = async move |bytes: Bytes| {
@@ -158,13 +160,14 @@ let timeout = timeout.map(|whole| whole.saturating_sub(Duration::from_micros(wai
         };
         let most = limits::message_bytes(request_bytes);
         let result = grpc::unary_undecoded(body, timeout, most, response).await;
-        let is_wide = result.as_ref().is_ok_and(|message| kv::is_wide(message));
+        let has_many_keys = result.as_ref().is_ok_and(|message| kv::has_many_keys(message));
         let measure = move || (result.as_ref().map_or(0, Message::encoded_len), result);
-        let (bytes, result) = if is_wide { Box::pin(offload(measure)).await } else { measure() };
+        let (bytes, result) =
+            if has_many_keys { Box::pin(offload(measure)).await } else { measure() };
         call.sent(bytes);
         call.end(result.as_ref().map_or_else(|status| status.code, |_| Code::Ok));
         match result {
-            Ok(message) if is_wide || bytes > limits::INLINE_RESPONSE_BYTES => {
+            Ok(message) if has_many_keys || bytes > limits::INLINE_RESPONSE_BYTES => {
                 let encoded = offload(move || grpc::encode(&message));
                 Box::pin(grpc::large_response(bytes, Q::READS, encoded)).await
             }

@@ -140,7 +140,7 @@ async fn create_all(
         client.ensure("scheduling.k8s.io", "priorityclasses", "", name, class)
     }));
     // The members of a cluster share their CAs. Servers on an external etcd need not.
-    let publish = if client.is_embedded() { Publish::Replace } else { Publish::Add };
+    let publish = if client.shares_authorities() { Publish::Replace } else { Publish::Add };
     let service = async {
         unless_refused(create_service(client, options).await)?;
         if !announces {

@@ -76,8 +76,8 @@ pub trait Client {
     /// Paces the attempts of one read-modify-write.
     fn attempts(&self) -> Attempts<'_>;
 
-    /// Whether the store is in this process.
-    fn is_embedded(&self) -> bool;
+    /// Whether all servers of the store have the same certificate authorities.
+    fn shares_authorities(&self) -> bool;
 }
 
 impl dyn Client + '_ {

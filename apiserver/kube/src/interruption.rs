@@ -57,7 +57,7 @@ pub(crate) async fn offload<T: Send + 'static>(work: impl FnOnce() -> T + Send +
 /// Whether a stored object takes long to decode, by its punctuation. It is only for decisions that cannot
 /// wait for a measurement.
 #[inline]
-pub(crate) fn is_wide(stored: &[u8]) -> bool {
+pub(crate) fn is_large(stored: &[u8]) -> bool {
     let marks =
         || b",[{".map(|mark| memchr::memchr_iter(mark, stored).count()).iter().sum::<usize>();
     stored.len() > WIDE_BYTES && (!stored.starts_with(b"{") || marks() > WIDE_VALUES)

@@ -228,9 +228,9 @@ pub(crate) const HANDOVER_QUEUE: usize = 32;
 /// The resources whose informers a write waits for: roles, admission configuration, volumes and CRDs.
 pub(crate) const INFORMER_DIRECTORIES: usize = 16;
 
-/// How long it waits. An informer takes microseconds, unless its core is blocked or a webhook delays the
-/// CRD controller.
-pub(crate) const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a write waits for the informers of its resource. An informer takes microseconds, unless its core
+/// is blocked or a webhook delays the CRD controller.
+pub(crate) const INFORMER_TIMEOUT: Duration = Duration::from_secs(10);
 
 // Lists and indexes
 
@@ -264,7 +264,7 @@ pub(crate) const BY_NODE_IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 pub(crate) const BY_NODE_STARTUP_WAIT: Duration = Duration::from_secs(5);
 
 /// A list of up to this many objects scans them instead of building an index.
-pub(crate) const BY_NODE_FEW: usize = 100;
+pub(crate) const SCAN_OBJECTS_MAX: usize = 100;
 
 /// How many lists may wait for an index, and how long each waits for it to catch up. Beyond
 /// either limit a list scans all objects.
@@ -436,17 +436,21 @@ pub(crate) const PLUGIN_CALLS: usize = 8;
 /// Equal watches on one core that form a group. For fewer, its task would cost more than it saves.
 pub(crate) const GROUP_WATCHES_MIN: usize = 8;
 
+/// A group's batch ends with the event that reaches this size. Even with a full EndpointSlice as that event,
+/// it is then within [`LIST_CHUNK_BYTES`], and takes one send.
+pub(crate) const GROUP_BATCH_BYTES: usize = 48 * 1024;
+
 /// From this size on, a busy group gathers changes between its passes. Most of an event's cost is its
 /// send, which several events can share. A smaller group's pass takes about a millisecond.
 pub(crate) const GATHERING_WATCHES_MIN: usize = 64;
 
-/// It gathers for so many times as long as its last pass took, which leaves its core three quarters.
+/// A group gathers for so many times as long as its last pass took, which leaves its core three quarters.
 pub(crate) const GATHER_PER_PASS: u32 = 3;
 
-/// The longest that it gathers. kube-proxy applies changes once a second.
-pub(crate) const GATHER_MAX: Duration = Duration::from_secs(1);
+/// The longest that a group gathers. kube-proxy applies changes once a second.
+pub(crate) const GATHER_MAX: Duration = Duration::from_millis(500);
 
-/// How often it checks meanwhile whether its feed waits for it.
+/// How often a gathering group checks whether its feed waits for it.
 pub(crate) const GATHER_STEP: Duration = Duration::from_millis(5);
 
 /// The longest that a feed waits for its groups once it is a quarter of its capacity ahead of them. A

@@ -27,7 +27,7 @@ impl Flag {
     }
 
     /// Waits until the flag is raised, then clears it.
-    pub async fn lowered(&self) {
+    pub async fn wait(&self) {
         poll_fn(|context| {
             if self.raised.replace(false) {
                 return Poll::Ready(());

@@ -32,7 +32,7 @@ pub(super) fn depth(latency_us: u64) -> usize {
 
 /// How many batches may be in flight.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Allowance {
+pub(super) struct PipelineLimit {
     pub(super) depth: usize,
     /// The time after which there may be more, even without a commit.
     pub(super) until_more_us: Option<u64>,
@@ -84,18 +84,18 @@ impl CommitLatency {
 
     /// What a leader may propose now. While its WAL is flushing, `flush_us` is the time that the last
     /// flush took.
-    pub(super) fn allowance(&self, flush_us: Option<u64>, now_us: u64) -> Allowance {
+    pub(super) fn allowance(&self, flush_us: Option<u64>, now_us: u64) -> PipelineLimit {
         let latency_us = self.latency_us();
         let is_near = latency_us < DEPTH as u64 * WAIT_US;
         let depth = if is_near { 1 } else { DEPTH };
         // The followers commit without a disk that is slower than a commit.
         let awaits_flush = is_near && flush_us.is_some_and(|flush_us| flush_us <= latency_us);
         if awaits_flush || !(WAIT_US..u64::MAX).contains(&latency_us) {
-            return Allowance { depth, until_more_us: None };
+            return PipelineLimit { depth, until_more_us: None };
         }
         match (self.last_proposed_us + WAIT_US.max(latency_us / INTERVALS)).saturating_sub(now_us) {
-            0 => Allowance { depth: PACED_DEPTH, until_more_us: None },
-            left_us => Allowance { depth, until_more_us: Some(left_us) },
+            0 => PipelineLimit { depth: PACED_DEPTH, until_more_us: None },
+            left_us => PipelineLimit { depth, until_more_us: Some(left_us) },
         }
     }
 
@@ -154,7 +154,7 @@ mod tests {
             let allowance = latency.allowance(flush_us, 1_000_000 + waited_us);
             assert_eq!(
                 allowance,
-                Allowance { depth, until_more_us },
+                PipelineLimit { depth, until_more_us },
                 "{latency_us:?} {flush_us:?}"
             );
         }

@@ -202,7 +202,7 @@ impl Restored {
         loop {
             let durable = number.map_err(io::Error::other)?;
             log.writer.wait_blocking(durable).map_err(io::Error::other)?;
-            let batch = entries.next_batch(limits::ENTRY_BYTES, limits::LOG_BUNCH)?;
+            let batch = entries.next_batch(limits::ENTRY_BYTES, limits::LOG_BATCH)?;
             let Some(last) = batch.last().map(|entry| entry.index) else { break };
             for entry in batch {
                 log.writer.append_entry(entry).map_err(io::Error::other)?;

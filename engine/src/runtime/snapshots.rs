@@ -664,7 +664,7 @@ impl SnapshotManager {
         let mut incoming = Some(incoming.entries());
         while let Some(mut entries) = incoming.take() {
             let (rest, batch) = blocking(move || {
-                let batch = entries.next_batch(limits::ENTRY_BYTES, limits::LOG_BUNCH);
+                let batch = entries.next_batch(limits::ENTRY_BYTES, limits::LOG_BATCH);
                 (entries, batch)
             })
             .await;

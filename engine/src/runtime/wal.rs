@@ -16,7 +16,7 @@ use mainstay_runtime::timing::background::Kind;
 use super::disk::{HistoryReader, LogFailure, LogWriter, Partial, RingOptions, Stager};
 use super::io_backend::{self, IoBackend};
 use super::local::{Flag, exit_after};
-use super::pipeline::{self, Allowance, CommitLatency};
+use super::pipeline::{self, CommitLatency, PipelineLimit};
 use super::timer::monotonic_us;
 use super::{blocking, scheduler, spawn_local};
 use crate::log::frame::{HEADER_BYTES, frame_bytes};
@@ -187,7 +187,7 @@ impl WalHandle {
     }
 
     /// The current limit of batches in flight.
-    pub(super) fn allowance(&self) -> Allowance {
+    pub(super) fn allowance(&self) -> PipelineLimit {
         let flush_us = self.writer.borrow().as_ref().map_or(0, LogWriter::write_us);
         match self.shared.is_clustered() {
             true => {
@@ -196,7 +196,7 @@ impl WalHandle {
                     .borrow()
                     .allowance(is_flushing.then_some(flush_us), monotonic_us())
             }
-            false => Allowance { depth: pipeline::depth(flush_us), until_more_us: None },
+            false => PipelineLimit { depth: pipeline::depth(flush_us), until_more_us: None },
         }
     }
 
@@ -260,7 +260,7 @@ impl WalHandle {
                 return write;
             }
             let log = pin!(self.durable_after(self.durable_number.get()));
-            let side = pin!(self.side.progress.lowered());
+            let side = pin!(self.side.progress.wait());
             match select(log, side).await {
                 Either::Left((Ok(number), _)) => self.durable_number.set(number),
                 Either::Left((Err(failure), _)) => {

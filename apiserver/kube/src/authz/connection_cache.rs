@@ -8,11 +8,11 @@ use std::cell::RefCell;
 use mainstay_gate::User;
 
 use super::Attributes;
-use super::rbac::{Allowance, Policy};
+use super::rbac::{GrantedRules, Policy};
 
 /// The cache of one connection, which may carry requests of several users.
 #[derive(Default)]
-pub(super) struct ConnectionCache(RefCell<Option<(User, Allowance)>>);
+pub(super) struct ConnectionCache(RefCell<Option<(User, GrantedRules)>>);
 
 impl ConnectionCache {
     /// Gives the same verdict as [`Policy::allows`], but possibly cites another binding.

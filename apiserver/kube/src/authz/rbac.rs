@@ -107,7 +107,7 @@ impl Grant<'_> {
 }
 
 /// The rules that one binding granted at one generation of the policy.
-pub(super) struct Allowance {
+pub(super) struct GrantedRules {
     generation: u64,
     /// Empty at the cluster scope.
     namespace: String,
@@ -125,7 +125,7 @@ impl Policy {
         Policy(self.0.clone())
     }
 
-    /// Every mutation goes through this, which invalidates all [`Allowance`]s.
+    /// Every mutation goes through this, which invalidates all [`GrantedRules`]s.
     fn change(&self) -> RwLockWriteGuard<'_, State> {
         let state = self.0.state.write().unwrap_or_else(PoisonError::into_inner);
         // Under the lock, so that whoever reads the new generation then finds the new state.
@@ -223,12 +223,12 @@ impl Policy {
         &self,
         user: &User,
         attributes: &Attributes<'_>,
-    ) -> Result<Allowance, Vec<String>> {
+    ) -> Result<GrantedRules, Vec<String>> {
         let (generation, mut found) = (self.generation(), None);
         let missing = self.visit(user, attributes.namespace, &mut |grant| {
             if grant.rule.allows(attributes) {
                 let (namespace, rules) = (grant.binding.namespace.clone(), grant.rules.clone());
-                found = Some(Allowance { generation, namespace, rules, reason: grant.reason() });
+                found = Some(GrantedRules { generation, namespace, rules, reason: grant.reason() });
             }
             found.is_some()
         });
@@ -236,7 +236,7 @@ impl Policy {
     }
 
     /// Whether an allowance is still valid and covers another request of its user.
-    pub(super) fn allows_by(&self, allowance: &Allowance, attributes: &Attributes<'_>) -> bool {
+    pub(super) fn allows_by(&self, allowance: &GrantedRules, attributes: &Attributes<'_>) -> bool {
         allowance.generation == self.generation()
             && (allowance.namespace.is_empty() || allowance.namespace == attributes.namespace)
             && allowance.rules.iter().any(|rule| rule.allows(attributes))

@@ -306,8 +306,8 @@ impl<T: Facade> Client for T {
         self.as_client().attempts()
     }
 
-    fn is_embedded(&self) -> bool {
-        self.as_client().is_embedded()
+    fn shares_authorities(&self) -> bool {
+        self.as_client().shares_authorities()
     }
 }
 

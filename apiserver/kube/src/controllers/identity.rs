@@ -201,7 +201,7 @@ impl Client for Identified {
         self.inner.attempts()
     }
 
-    fn is_embedded(&self) -> bool {
-        self.inner.is_embedded()
+    fn shares_authorities(&self) -> bool {
+        self.inner.shares_authorities()
     }
 }

@@ -42,7 +42,7 @@ use self::update::UpdatePath;
 use crate::authn::User;
 use crate::catalog::Target;
 use crate::interruption::Attempt;
-use crate::limits::FOLLOWER_TIMEOUT;
+use crate::limits::INFORMER_TIMEOUT;
 use crate::registry::update_request::GeneralUpdate;
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
@@ -95,7 +95,7 @@ pub(crate) async fn begin_write<G: 'static>(
             Some(UpdatePath::Heartbeat(heartbeat)) => {
                 // It only waits for the next commit now. With seats, a level could pass no more heartbeats
                 // per commit than it has seats. An external etcd needs that protection.
-                if kube.reader.storage.is_embedded() {
+                if kube.reader.storage.properties().bounds_pending_writes {
                     drop(call.flow_control().take());
                 }
                 let storing = heartbeat.store(kube.generic_registry.clone(), request.target);
@@ -214,7 +214,7 @@ impl ResourceRequest<'_> {
         let section = if is_collection { Section::COMMITTED } else { kube.reader.repeatable() };
         let response = section.run(pin!(watched)).await?;
         if let Some(informers) = informers
-            && Box::pin(timer::timeout(FOLLOWER_TIMEOUT, informers.applied())).await.is_none()
+            && Box::pin(timer::timeout(INFORMER_TIMEOUT, informers.applied())).await.is_none()
         {
             call.warnings.add(
                 "the server is busy, and the latest changes of this resource are not in effect yet",

@@ -16,7 +16,7 @@ use super::ObjectReader;
 use super::encoding_cache::EncodingCache;
 use super::lengths::Lengths;
 use crate::catalog::Entry;
-use crate::interruption::is_wide;
+use crate::interruption::is_large;
 use crate::limits::{CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
 use crate::storage::Stored;
 use crate::storage::cache::segments::SegmentCache;
@@ -86,7 +86,7 @@ impl ObjectReader {
         // Events are numerous and rarely updated, and would evict pods.
         // A custom object decodes differently after its CRD changes.
         let is_json = !stored.value.starts_with(mainstay_machinery::value::PROTOBUF_PREFIX);
-        if is_wide(&stored.value) {
+        if is_large(&stored.value) {
             // Its next update decodes it on another thread.
             return;
         }

@@ -11,7 +11,7 @@ use mainstay_resources::changes::CORRUPT_OBJECT_DETAILS;
 use super::ObjectReader;
 use crate::catalog::{Catalog, Target};
 use crate::limits::{LIST_CHUNK_RECORDS, LISTED_CORRUPT_OBJECTS};
-use crate::storage::{Storage, Stored, Unreadable, corruption, storage_error};
+use crate::storage::{Stored, Unreadable, corruption, storage_error};
 
 /// How a server with this catalog reports a value that it cannot read.
 pub(crate) fn reporting(catalog: &Catalog) -> Unreadable {
@@ -25,7 +25,8 @@ impl ObjectReader {
     /// The record of an object as it is stored, if it exists and is corrupt.
     pub(crate) async fn find_corrupt(&self, target: &Target) -> Result<Option<Stored>, ApiError> {
         let key = target.key();
-        let (found, _) = self.undecoded().get(key.as_bytes()).await.map_err(storage_error)?;
+        let (found, _) =
+            self.storage.undecoded().get(key.as_bytes()).await.map_err(storage_error)?;
         let Some(record) = found else { return Ok(None) };
         let opened = self.storage.open(record.clone()).await;
         let is_readable =
@@ -52,7 +53,8 @@ impl ObjectReader {
         let is_listed = |one: &Stored| target.name.is_empty() || one.key.ends_with(name.as_bytes());
         let (mut start, mut revision, mut found) = (directory.clone(), 0, Vec::new());
         loop {
-            let reading = self.undecoded().range(&directory, &start, LIST_CHUNK_RECORDS, revision);
+            let reading =
+                self.storage.undecoded().range(&directory, &start, LIST_CHUNK_RECORDS, revision);
             let page = reading.await.map_err(storage_error)?;
             let last = page.items.last().filter(|_| page.remaining > 0);
             let next = last.map(|last| [&last.key[..], b"\0"].concat());
@@ -73,11 +75,6 @@ impl ObjectReader {
                 revision = page.revision;
             }
         }
-    }
-
-    /// The storage beneath the codec.
-    fn undecoded(&self) -> &dyn Storage {
-        self.storage.inner().unwrap_or(&*self.storage)
     }
 }
 

@@ -7,15 +7,18 @@ use mainstay_machinery::value::PROTOBUF_PREFIX;
 
 use super::ObjectReader;
 use super::selectable::SelectableFields;
-use crate::interruption::is_wide;
+use crate::interruption::is_large;
 use crate::limits::{EARLY_CONVERSION_INTERVAL, EARLY_CONVERSION_SHARE, LIST_CHUNK_RECORDS};
 use crate::storage::{Storage, StorageError};
 
 impl ObjectReader {
     /// Runs on one core. An external etcd is left alone, because all its data would have to be fetched.
     pub(crate) async fn keep_imported_converted(&self) {
-        let embedded = self.storage.inner().filter(|inner| inner.is_embedded());
-        let Some((raw, versions)) = embedded.zip(self.storage.versions()) else { return };
+        let raw = self.storage.undecoded();
+        let Some(versions) = self.storage.versions().filter(|_| raw.properties().has_local_reads)
+        else {
+            return;
+        };
         loop {
             let room_bytes = versions.limit_bytes() / EARLY_CONVERSION_SHARE;
             if let Err(error) = self.convert_imported(raw, room_bytes).await {
@@ -45,7 +48,7 @@ impl ObjectReader {
                     }
                     pacer.step(0).await;
                     if stored.value.starts_with(PROTOBUF_PREFIX)
-                        && !is_wide(&stored.value)
+                        && !is_large(&stored.value)
                         && let Some(value) = self.storage.open_early(stored)
                     {
                         let object =

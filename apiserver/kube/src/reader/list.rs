@@ -21,7 +21,8 @@ use super::selection::Selection;
 use super::versions::count_within;
 use crate::catalog::Target;
 use crate::limits::{
-    BY_NODE_FEW, CONVERTED_CHUNK_BYTES, LIST_CHUNK_RECORDS, LIST_COPIED_BYTES, SELECTED_AT_ONCE,
+    CONVERTED_CHUNK_BYTES, LIST_CHUNK_RECORDS, LIST_COPIED_BYTES, SCAN_OBJECTS_MAX,
+    SELECTED_AT_ONCE,
 };
 use crate::storage::continue_token::ContinueToken;
 use crate::storage::{StorageError, Stored, records_after, storage_error};
@@ -134,8 +135,9 @@ impl ListReader {
         }
         let chunk = chunks.read_chunk().await;
         let chunk = chunk.map_err(|error| chunks.first_error(error, has_token))?;
-        let needs_index =
-            !is_indexed && start.revision == 0 && chunk.items.len() + chunk.remaining > BY_NODE_FEW;
+        let needs_index = !is_indexed
+            && start.revision == 0
+            && chunk.items.len() + chunk.remaining > SCAN_OBJECTS_MAX;
         if !(needs_index && chunks.read_index(&terms, freshness).await?) {
             chunks.first = Some(chunks.in_version(chunk).await?);
         }
@@ -249,7 +251,8 @@ impl ListReader {
     /// Whether a key and a revision determine an object. An external etcd that is restored reuses
     /// revisions, and a conversion webhook may change.
     fn has_fixed_versions(&self) -> bool {
-        self.reader.storage.is_embedded() && self.selection.entry.conversion().is_none()
+        self.reader.storage.properties().has_unique_revisions
+            && self.selection.entry.conversion().is_none()
     }
 
     /// Names a `variant` of the objects, and this unread list in that variant. `None` unless it can be

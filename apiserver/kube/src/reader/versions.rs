@@ -129,7 +129,7 @@ impl ObjectReader {
             }
             None => object,
         };
-        encode_converted(entry, object, self.storage.is_embedded())
+        encode_converted(entry, object, self.storage.properties().limits_request_size)
     }
 
     /// Converts an object between two versions of its resource. A webhook's result gets no defaults.
@@ -224,7 +224,11 @@ fn is_in_other_version(entry: &Entry, value: &[u8]) -> bool {
 }
 
 /// The bytes to store for an object that needs no conversion webhook.
-fn encode_converted(entry: &Entry, object: &Object, is_embedded: bool) -> Result<Bytes, ApiError> {
+fn encode_converted(
+    entry: &Entry,
+    object: &Object,
+    has_size_limit: bool,
+) -> Result<Bytes, ApiError> {
     crate::depth::check(object)?;
     let is_stored_version = entry.api_version == entry.stored_api_version();
     let json = match is_stored_version {
@@ -237,7 +241,7 @@ fn encode_converted(entry: &Entry, object: &Object, is_embedded: bool) -> Result
         );
     }
     // JSON's escapes and base64 can exceed a limit that kube-apiserver's protobuf stays within.
-    if json.len() > REMOTE_JSON_BYTES && !is_embedded && is_stored_version {
+    if json.len() > REMOTE_JSON_BYTES && has_size_limit && is_stored_version {
         return Ok(encoding::smaller_as_protobuf(entry, object, json));
     }
     Ok(json)

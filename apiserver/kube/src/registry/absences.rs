@@ -47,7 +47,7 @@ impl GenericRegistry {
     }
 
     fn has_other_servers(&self) -> bool {
-        !self.storage.is_embedded() || self.storage.is_replicated()
+        self.storage.properties().has_other_servers
     }
 
     pub(super) async fn are_absent(&self, paths: &[String], read: Read) -> Result<bool, ApiError> {
@@ -72,8 +72,12 @@ impl GenericRegistry {
     }
 
     fn trust_absences(&self, paths: Vec<String>, since_ms: u64) {
-        let until_ms =
-            since_ms + if self.storage.is_embedded() { ABSENCE_MS } else { ABSENCE_EXTERNAL_MS };
+        let until_ms = since_ms
+            + if self.storage.properties().compares_directories {
+                ABSENCE_MS
+            } else {
+                ABSENCE_EXTERNAL_MS
+            };
         let mut absences = self.absences.borrow_mut();
         if absences.len() >= ABSENCES {
             absences.clear();
@@ -89,7 +93,7 @@ impl GenericRegistry {
         paths: Vec<String>,
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        if context.options.dry_run || !self.storage.is_embedded() {
+        if context.options.dry_run || !self.storage.properties().compares_directories {
             self.confirm_absences(paths).await?;
             return self.admit_and_create(target, object, &[], context).await;
         }

@@ -85,7 +85,7 @@ impl Client for GenericRegistry {
         Attempts::new(&*self.storage)
     }
 
-    fn is_embedded(&self) -> bool {
-        self.storage.is_embedded()
+    fn shares_authorities(&self) -> bool {
+        self.storage.properties().shares_authorities
     }
 }

@@ -52,7 +52,7 @@ impl GenericRegistry {
         now: Now,
     ) -> Result<(), ApiError> {
         let mut reader = list.clone();
-        let mut deleted = self.storage.is_embedded().then(Vec::new);
+        let mut deleted = self.storage.properties().has_local_reads.then(Vec::new);
         while let Some(chunk) = reader.next_chunk().await? {
             self.delete_chunk(target, &chunk, options, deletion, now).await?;
             if let Some(deleted) = &mut deleted {
@@ -120,7 +120,7 @@ impl GenericRegistry {
 
 fn deletions_in_flight(chunk: &[Stored]) -> usize {
     if chunk.len() <= ORDERED_DELETIONS
-        || chunk.iter().any(|one| crate::interruption::is_wide(&one.value))
+        || chunk.iter().any(|one| crate::interruption::is_large(&one.value))
     {
         return 1;
     }

@@ -137,14 +137,17 @@ impl GenericRegistry {
 
     pub(crate) fn with_size_limit(self, object_bytes: Option<usize>) -> GenericRegistry {
         GenericRegistry {
-            object_bytes: object_bytes.filter(|_| self.storage.is_embedded()),
+            object_bytes: object_bytes.filter(|_| !self.storage.properties().limits_request_size),
             ..self
         }
     }
 
     /// Writes do not wait for the watches of an external etcd, which may lag by any time.
     pub(crate) fn with_informers(self, informers: &Arc<Informers>) -> GenericRegistry {
-        GenericRegistry { informers: self.storage.is_embedded().then(|| informers.clone()), ..self }
+        GenericRegistry {
+            informers: self.storage.properties().has_prompt_watches.then(|| informers.clone()),
+            ..self
+        }
     }
 
     /// The informers that a write of this key has to wait for, if any.

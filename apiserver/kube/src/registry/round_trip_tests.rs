@@ -11,13 +11,12 @@ use super::patch::PatchKind;
 use super::tests::{World, done, later};
 use crate::authz::Attributes;
 use crate::catalog::Target;
+use crate::storage::backend::{Backend, Health, Pending, Range, at_once};
 use crate::storage::memory::Memory;
 use crate::storage::{
-    ChangeStream, LocalFuture, Outcomes, Page, SideWrite, Storage, StorageError, Stored,
-    Transaction, Write, Written,
+    ChangeStream, LocalFuture, Outcomes, Page, Properties, SideWrite, Storage, Stored, Transaction,
+    Usage, Write, WriteQueues, Written,
 };
-
-type Stores<'a, T> = LocalFuture<'a, Result<T, StorageError>>;
 
 /// A cluster member. Each write and each linearizable read is one round trip.
 #[derive(Default)]
@@ -55,78 +54,77 @@ impl Member {
     }
 }
 
-impl Storage for Member {
-    fn get<'a>(&'a self, key: &'a [u8]) -> Stores<'a, (Option<Stored>, i64)> {
-        self.quorum().get(key)
+impl Backend for Member {
+    fn properties(&self) -> Properties {
+        self.cluster.properties()
     }
 
-    fn get_recent<'a>(&'a self, key: &'a [u8]) -> Stores<'a, (Option<Stored>, i64)> {
+    fn health(&self) -> Health<'_> {
+        Health::default()
+    }
+
+    fn queues(&self) -> Option<&WriteQueues> {
+        None
+    }
+
+    fn read<'a>(&'a self, key: &'a [u8], is_recent: bool) -> Pending<'a, (Option<Stored>, i64)> {
+        if !is_recent {
+            return self.quorum().get(key);
+        }
         Box::pin(async move {
             let page = self.range_recent(key, key, 1, 0).await?;
             Ok((page.items.into_iter().find(|stored| stored.key == key), page.revision))
         })
     }
 
-    fn range<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> Stores<'a, Page> {
-        self.quorum().range(prefix, start, limit, revision)
-    }
-
-    fn range_recent<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> Stores<'a, Page> {
-        self.cluster.range(
-            prefix,
-            start,
-            limit,
-            if revision > 0 { revision } else { self.applied.get() },
-        )
-    }
-
-    fn write(&self, write: Write) -> Stores<'_, Written> {
-        self.quorum().write(write)
-    }
-
-    fn transact(&self, write: Write, side_writes: Vec<SideWrite>) -> Stores<'_, Written> {
-        let revision_of =
-            |key| done(self.cluster.get(key)).unwrap().0.map_or(0, |one| one.revision);
-        if side_writes
-            .iter()
-            .any(|side| revision_of(&side.key) != side.to_write().expected_revision)
-        {
-            let found = done(self.quorum().get(&write.key)).unwrap().0;
-            return Box::pin(async { Ok(Written::Lost(found)) });
+    fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
+        match range.is_recent {
+            true if range.revision == 0 => {
+                self.cluster.read_range(Range { revision: self.applied.get(), ..range })
+            }
+            true => self.cluster.read_range(range),
+            false => self.quorum().read_range(range),
         }
-        self.quorum().transact(write, side_writes)
     }
 
-    fn transact_in_order(&self, transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
-        self.quorum().transact_in_order(transactions)
+    fn check_history<'a>(&'a self, _key: &'a [u8], _revision: i64) -> Pending<'a, ()> {
+        at_once(())
     }
 
-    fn watch<'a>(
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> Pending<'a, Usage> {
+        self.cluster.usage(directory)
+    }
+
+    fn commit(&self, write: Write, side_writes: Vec<SideWrite>) -> Pending<'_, Written> {
+        self.quorum().commit(write, side_writes)
+    }
+
+    fn commit_in_order(&self, transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
+        self.quorum().commit_in_order(transactions)
+    }
+
+    fn changes<'a>(
         &'a self,
         prefix: &'a [u8],
         single: bool,
         start_revision: i64,
-    ) -> Stores<'a, Box<dyn ChangeStream>> {
+    ) -> Pending<'a, Box<dyn ChangeStream>> {
         self.cluster.watch(prefix, single, start_revision)
     }
 
-    fn revision(&self, key: &[u8]) -> i64 {
+    fn request_progress(&self, _key: &[u8], _revision: i64) -> bool {
+        false
+    }
+
+    fn known_revision(&self, key: &[u8]) -> i64 {
         self.cluster.revision(key)
     }
 
-    fn compact(&self, revision: i64) -> Stores<'_, ()> {
+    fn fetch_revision<'a>(&'a self, key: &'a [u8]) -> Pending<'a, i64> {
+        at_once(self.known_revision(key))
+    }
+
+    fn compact_to(&self, revision: i64) -> Pending<'_, ()> {
         self.cluster.compact(revision)
     }
 }

@@ -61,7 +61,7 @@ impl GenericRegistry {
 
     /// Whether the write is known to conflict, which would also fail the rest of its group.
     async fn would_fail(&self, write: &Write, view: View<'_>) -> Result<bool, ApiError> {
-        Ok(self.storage.is_embedded()
+        Ok(self.storage.properties().has_local_reads
             && revision_of(view.get(&*self.reader, &write.key).await?.as_ref())
                 != write.expected_revision)
     }
@@ -69,6 +69,6 @@ impl GenericRegistry {
     /// A member reports a conflict only when it has applied the write that caused it. The cache of an
     /// external etcd may still lack that.
     pub(super) fn read_after_conflict(&self) -> Read {
-        if self.storage.is_embedded() { Read::Local } else { Read::Quorum }
+        if self.storage.properties().has_local_reads { Read::Local } else { Read::Quorum }
     }
 }

@@ -3,6 +3,7 @@
 //! An unencrypted value in this server's own encoding passes untouched. Any other is decrypted and
 //! normalized once, and then comes from the process's [`Versions`].
 
+use std::any::Any;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -12,8 +13,8 @@ use mainstay_encryption::providers::ENCRYPTED;
 use super::cache::{Fault, Recipe, Versions};
 use super::encryption::{self, Transformer};
 use super::keys::ROOT;
-use super::transform::{Transform, Transformed};
-use super::{LocalFuture, Storage, StorageError, Unreadable};
+use super::transform::{Transform, Transformed, open_record};
+use super::{LocalFuture, Storage, StorageError, Stored, Unreadable};
 
 /// Takes the key and the value of an object that another writer stored. Returns the value to serve,
 /// `None` for the stored one, or the reason why it cannot be decoded.
@@ -127,19 +128,6 @@ impl Transform for Codec {
         if is_plain { None } else { Some(Box::pin(self.decode(key, value))) }
     }
 
-    fn open_early(&self, key: &[u8], value: &[u8]) -> Option<Bytes> {
-        let Parts { transformer, normalize, versions, recipe, .. } = &*self.parts;
-        let version = versions.identify(key, value, encryption::key_generation());
-        if transformer.as_ref().is_some_and(|one| !one.leaves_alone(key, value)) {
-            return None;
-        }
-        let cached = versions.get(*recipe, version).or_else(|| {
-            let normal = normalize.as_ref()?(key, value).ok()??;
-            Some(versions.put(*recipe, version, &[&[0][..], &normal].concat()))
-        });
-        cached.filter(|cached| cached[0] & AS_STORED == 0).map(|cached| cached.slice(1..))
-    }
-
     fn within(&self, prefix: &[u8]) -> Codec {
         let is_across = prefix.len() <= ROOT.len();
         let across_resources = is_across.then(|| self.parts.versions.recoveries());
@@ -154,9 +142,46 @@ impl Transform for Codec {
             _ => Ok(()),
         }
     }
+}
 
-    fn versions(&self) -> Option<&Versions> {
-        Some(&self.parts.versions)
+/// The codec is the outermost wrapper of a server's storage. Without one, values are served as stored.
+impl dyn Storage + '_ {
+    fn codec(&self) -> Option<&Transformed<Rc<dyn Storage>, Codec>> {
+        (self.backend()? as &dyn Any).downcast_ref()
+    }
+
+    /// The storage beneath the codec.
+    pub(crate) fn undecoded(&self) -> &dyn Storage {
+        self.codec().map_or(self, |codec| &*codec.inner)
+    }
+
+    /// The process's cache of decrypted, normalized and converted objects.
+    pub(crate) fn versions(&self) -> Option<&Versions> {
+        Some(&self.codec()?.transform.parts.versions)
+    }
+
+    /// What a read makes of an undecoded record. Fails only if its value cannot be read.
+    pub(crate) async fn open(&self, stored: Stored) -> Result<Stored, StorageError> {
+        match self.codec() {
+            Some(codec) => open_record(&codec.transform, stored).await,
+            None => Ok(stored),
+        }
+    }
+
+    /// Caches what `open` makes of a record, and returns that value. It passes over a record that needs a key
+    /// or cannot be read, and reports no fault.
+    pub(crate) fn open_early(&self, Stored { key, value, .. }: &Stored) -> Option<Bytes> {
+        let Parts { transformer, normalize, versions, recipe, .. } =
+            &*self.codec()?.transform.parts;
+        let version = versions.identify(key, value, encryption::key_generation());
+        if transformer.as_ref().is_some_and(|one| !one.leaves_alone(key, value)) {
+            return None;
+        }
+        let cached = versions.get(*recipe, version).or_else(|| {
+            let normal = normalize.as_ref()?(key, value).ok()??;
+            Some(versions.put(*recipe, version, &[&[0][..], &normal].concat()))
+        });
+        cached.filter(|cached| cached[0] & AS_STORED == 0).map(|cached| cached.slice(1..))
     }
 }
 

@@ -1,4 +1,4 @@
-//! [`Storage`] on the embedded store.
+//! [`Storage`](super::Storage) on the embedded store.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -15,10 +15,11 @@ use mainstay_engine::runtime::timer;
 use mainstay_engine::{Record, Store, StoreError, Watcher};
 use mainstay_net::trace::Span;
 
+use super::backend::{Backend, Health, Pending, Range, at_once, sample_usage};
 use super::leases::{SharedLease, granted_seconds};
 use super::{
-    Change, ChangeStream, Changes, LocalFuture, Outcomes, Page, SideWrite, Storage, StorageError,
-    Stored, Write, WriteQueues, Written, is_pending, request_scope,
+    Change, ChangeStream, Changes, LocalFuture, Outcomes, Page, Properties, SideWrite,
+    StorageError, Stored, Usage, Write, WriteQueues, Written, is_pending, request_scope,
 };
 use crate::limits::WATCH_BATCH_BYTES;
 
@@ -52,41 +53,6 @@ impl Embedded {
             self.has_caught_up.set(true);
             request_scope::note_read_index();
         }
-    }
-
-    async fn read(
-        &self,
-        key: &[u8],
-        serializable: bool,
-    ) -> Result<(Option<Stored>, i64), StorageError> {
-        let serializable = self.is_local(serializable);
-        let reading = self.store.get(key, serializable);
-        let (record, revision) = reading.await.map_err(to_storage_error)?;
-        self.note_read(serializable);
-        Ok((record.as_ref().map(stored), revision))
-    }
-
-    async fn read_range(
-        &self,
-        prefix: &[u8],
-        start: &[u8],
-        limit: usize,
-        revision: i64,
-        serializable: bool,
-    ) -> Result<Page, StorageError> {
-        let mut range = KeyRange::prefix(prefix);
-        if let KeyRange::Interval { start: first, .. } = &mut range
-            && start > &first[..]
-        {
-            *first = Bytes::copy_from_slice(start);
-        }
-        let serializable = self.is_local(serializable);
-        let request = RangeRequest { limit, revision, serializable, ..RangeRequest::new(range) };
-        let response = self.store.range(request).await.map_err(to_storage_error)?;
-        self.note_read(serializable);
-        let items: Vec<Stored> = response.records.iter().map(stored).collect();
-        let remaining = response.count.saturating_sub(items.len());
-        Ok(Page { revision: response.revision, items, remaining })
     }
 
     /// The shared lease for an object with this TTL. A new one is granted about once a minute.
@@ -176,46 +142,59 @@ fn effective_ttl_seconds(write: &Write) -> i64 {
     if write.value.is_some() { write.ttl_seconds } else { 0 }
 }
 
-impl Storage for Embedded {
-    fn get<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        Box::pin(self.read(key, false))
+impl Backend for Embedded {
+    fn properties(&self) -> Properties {
+        Properties { has_other_servers: self.store.is_clustered(), ..Properties::EMBEDDED }
     }
 
-    fn get_recent<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        Box::pin(self.read(key, true))
+    fn health(&self) -> Health<'_> {
+        let disk_is_stalled = self.store.disk_is_stalled() || self.store.obstacle().is_some();
+        Health { disk_is_stalled, separate_prefixes: Vec::new() }
     }
 
-    fn range<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(self.read_range(prefix, start, limit, revision, false))
+    fn queues(&self) -> Option<&WriteQueues> {
+        Some(&self.write_queues)
     }
 
-    fn range_recent<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(self.read_range(prefix, start, limit, revision, true))
+    fn read<'a>(&'a self, key: &'a [u8], is_recent: bool) -> Pending<'a, (Option<Stored>, i64)> {
+        Box::pin(async move {
+            let serializable = self.is_local(is_recent);
+            let reading = self.store.get(key, serializable);
+            let (record, revision) = reading.await.map_err(to_storage_error)?;
+            self.note_read(serializable);
+            Ok((record.as_ref().map(stored), revision))
+        })
     }
 
-    fn transact(
-        &self,
-        write: Write,
-        side_writes: Vec<SideWrite>,
-    ) -> LocalFuture<'_, Result<Written, StorageError>> {
+    fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
+        let Range { prefix, start, limit, revision, is_recent, .. } = range;
+        Box::pin(async move {
+            let mut range = KeyRange::prefix(prefix);
+            if let KeyRange::Interval { start: first, .. } = &mut range
+                && start > &first[..]
+            {
+                *first = Bytes::copy_from_slice(start);
+            }
+            let serializable = self.is_local(is_recent);
+            let request =
+                RangeRequest { limit, revision, serializable, ..RangeRequest::new(range) };
+            let response = self.store.range(request).await.map_err(to_storage_error)?;
+            self.note_read(serializable);
+            let items: Vec<Stored> = response.records.iter().map(stored).collect();
+            let remaining = response.count.saturating_sub(items.len());
+            Ok((Page { revision: response.revision, items, remaining }, 0))
+        })
+    }
+
+    fn check_history<'a>(&'a self, _key: &'a [u8], _revision: i64) -> Pending<'a, ()> {
+        at_once(())
+    }
+
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> Pending<'a, Usage> {
+        sample_usage(self, directory)
+    }
+
+    fn commit(&self, write: Write, side_writes: Vec<SideWrite>) -> Pending<'_, Written> {
         let span = Span::child(|| "Commit".to_owned());
         if effective_ttl_seconds(&write) != 0 {
             return Box::pin(async move {
@@ -228,27 +207,16 @@ impl Storage for Embedded {
         Box::pin(writing.map(|outcome| outcome.map(written).map_err(to_storage_error)))
     }
 
-    fn transact_in_order(
-        &self,
-        transactions: Vec<super::Transaction>,
-    ) -> LocalFuture<'_, Outcomes> {
+    fn commit_in_order(&self, transactions: Vec<super::Transaction>) -> LocalFuture<'_, Outcomes> {
         Box::pin(self.submit_in_order(transactions))
     }
 
-    fn write_queues(&self) -> Option<&WriteQueues> {
-        Some(&self.write_queues)
-    }
-
-    fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        self.transact(write, Vec::new())
-    }
-
-    fn watch<'a>(
+    fn changes<'a>(
         &'a self,
         prefix: &'a [u8],
         single: bool,
         start_revision: i64,
-    ) -> LocalFuture<'a, Result<Box<dyn ChangeStream>, StorageError>> {
+    ) -> Pending<'a, Box<dyn ChangeStream>> {
         Box::pin(async move {
             let range = if single {
                 KeyRange::Single(Bytes::copy_from_slice(prefix))
@@ -267,26 +235,22 @@ impl Storage for Embedded {
         })
     }
 
-    fn revision(&self, _key: &[u8]) -> i64 {
-        self.store.revision()
-    }
-
-    fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
-        Box::pin(async move {
-            self.store.compact(revision, false).await.map(drop).map_err(to_storage_error)
-        })
-    }
-
-    fn is_embedded(&self) -> bool {
+    fn request_progress(&self, _key: &[u8], _revision: i64) -> bool {
         true
     }
 
-    fn is_replicated(&self) -> bool {
-        self.store.is_clustered()
+    fn known_revision(&self, _key: &[u8]) -> i64 {
+        self.store.revision()
     }
 
-    fn disk_is_stalled(&self) -> bool {
-        self.store.disk_is_stalled() || self.store.obstacle().is_some()
+    fn fetch_revision<'a>(&'a self, key: &'a [u8]) -> Pending<'a, i64> {
+        at_once(self.known_revision(key))
+    }
+
+    fn compact_to(&self, revision: i64) -> Pending<'_, ()> {
+        Box::pin(async move {
+            self.store.compact(revision, false).await.map(drop).map_err(to_storage_error)
+        })
     }
 }
 

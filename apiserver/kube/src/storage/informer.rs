@@ -166,7 +166,7 @@ impl Informer {
 
     /// The size of the next page. etcd counts all remaining keys for each one, so its pages grow.
     fn limit_after(&self, page: &[Stored]) -> usize {
-        if self.storage.is_embedded() {
+        if self.storage.properties().has_local_reads {
             return LIST_CHUNK_RECORDS;
         }
         let bytes: usize = page.iter().map(|stored| stored.value.len()).sum();

@@ -1,8 +1,9 @@
-//! Object storage: a small trait (get, range, write, watch), the key layout and the value encoding.
+//! Object storage: one contract (`backend`), the key layout and the value encoding.
 //! It is implemented by the embedded store (`embedded`), an external etcd (`remote`) and a router
 //! over several of those (`prefix_router`). Above them, `codec` turns stored values into served ones, and
 //! `cache` holds what is not in this process's memory otherwise.
 
+pub(crate) mod backend;
 pub(crate) mod bridge;
 #[doc(hidden)]
 pub mod cache;
@@ -10,6 +11,8 @@ mod catch_up;
 mod codec;
 pub(crate) mod contention;
 pub mod continue_token;
+#[cfg(test)]
+mod contract_tests;
 pub mod embedded;
 pub mod encryption;
 mod error;
@@ -20,6 +23,7 @@ mod leases;
 pub mod memory;
 pub mod prefix_router;
 pub mod prefixed;
+mod properties;
 pub mod remote;
 mod request_scope;
 mod transaction;
@@ -30,7 +34,7 @@ use std::pin::Pin;
 
 use bytes::Bytes;
 
-use self::cache::Versions;
+use self::backend::Backend;
 use crate::limits::{LIST_CHUNK_RECORDS, LIST_COPIED_BYTES};
 
 pub(crate) use self::catch_up::catch_up;
@@ -39,6 +43,7 @@ pub use self::contention::WriteQueues;
 pub(crate) use self::contention::{Attempts, SharedKey};
 pub use self::error::storage_error;
 pub(crate) use self::error::{TOO_LARGE, Unreadable, corruption};
+pub(crate) use self::properties::Properties;
 pub(crate) use self::request_scope::{forget_read_index, time_left};
 pub use self::transaction::{Outcomes, SideWrite, Transaction};
 pub(crate) use self::transaction::{PENDING, is_pending};
@@ -144,30 +149,16 @@ pub trait ChangeStream {
     fn pass_over(&mut self, _prefixes: &'static [&'static str]) {}
 
     /// Asks for an empty batch when the stream has advanced without a change and a reader
-    /// [waits](Storage::request_progress) for that.
+    /// waits for that.
     #[doc(hidden)]
     fn report_progress(&mut self) {}
 }
 
 /// A versioned key-value store for objects.
 pub trait Storage {
-    /// The storage that this one wraps, and whose properties it has by default.
+    /// The whole contract, for a storage of this crate.
     #[doc(hidden)]
-    fn inner(&self) -> Option<&dyn Storage> {
-        None
-    }
-
-    /// What a read makes of a record of the [inner](Storage::inner) storage. Fails only if its value cannot
-    /// be read.
-    #[doc(hidden)]
-    fn open(&self, stored: Stored) -> LocalFuture<'_, Result<Stored, StorageError>> {
-        Box::pin(std::future::ready(Ok(stored)))
-    }
-
-    /// Caches what [`open`](Storage::open) makes of a record, and returns that value. It
-    /// passes over a record that needs a key or cannot be read, and reports no fault.
-    #[doc(hidden)]
-    fn open_early(&self, _stored: &Stored) -> Option<Bytes> {
+    fn backend(&self) -> Option<&dyn Backend> {
         None
     }
 
@@ -206,24 +197,6 @@ pub trait Storage {
         self.range(prefix, start, limit, revision)
     }
 
-    /// [`range`](Storage::range) or [`range_recent`](Storage::range_recent), for a reader that goes on while
-    /// records remain. The page ends early if values must be copied, as to receive or decrypt them. Also returns
-    /// the bytes of those copies.
-    #[doc(hidden)]
-    fn range_part<'a>(
-        &'a self,
-        [prefix, start]: [&'a [u8]; 2],
-        limit: usize,
-        revision: i64,
-        is_recent: bool,
-    ) -> LocalFuture<'a, Result<(Page, usize), StorageError>> {
-        let reading = match is_recent {
-            true => self.range_recent(prefix, start, limit, revision),
-            false => self.range(prefix, start, limit, revision),
-        };
-        Box::pin(async { Ok((reading.await?, 0)) })
-    }
-
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>>;
 
     /// Makes a write and its side writes, all or none. [`Written::Lost`] holds the current
@@ -236,16 +209,9 @@ pub trait Storage {
         Box::pin(transaction::one_by_one(self, write, side_writes))
     }
 
-    /// Makes transactions in order, each with its own revision and outcome. One may expect what an
-    /// earlier one writes. The embedded store needs one round trip for all; the default, one for each.
-    #[doc(hidden)]
-    fn transact_in_order(&self, transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
-        Box::pin(transaction::in_sequence(self, transactions))
-    }
-
     /// Where the writers of a contended key queue. Without queues they retry at once.
     fn write_queues(&self) -> Option<&WriteQueues> {
-        self.inner()?.write_queues()
+        None
     }
 
     /// Changes of keys that begin with `prefix` (or of that one key, when `single`), from
@@ -260,44 +226,9 @@ pub trait Storage {
     /// The latest locally known revision of the store that holds `key`.
     fn revision(&self, key: &[u8]) -> i64;
 
-    /// The latest committed revision of the store that holds `key`.
+    /// Like [`revision`](Storage::revision), after asking an external store.
     fn newest_revision<'a>(&'a self, key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
         Box::pin(std::future::ready(Ok(self.revision(key))))
-    }
-
-    /// Makes the watches of a key's resource reach a committed revision soon, even if the resource does not
-    /// change. Returns false if it cannot.
-    #[doc(hidden)]
-    fn request_progress(&self, _key: &[u8], _revision: i64) -> bool {
-        self.is_embedded()
-    }
-
-    /// Fails if a revision that a client named is compacted, and a range would not notice because it is
-    /// served from a cache.
-    #[doc(hidden)]
-    fn check_history<'a>(
-        &'a self,
-        _key: &'a [u8],
-        _revision: i64,
-    ) -> LocalFuture<'a, Result<(), StorageError>> {
-        Box::pin(std::future::ready(Ok(())))
-    }
-
-    /// The recent size of a resource. By default its first object stands for all.
-    #[doc(hidden)]
-    fn usage<'a>(&'a self, directory: &'a [u8]) -> LocalFuture<'a, Result<Usage, StorageError>> {
-        Box::pin(async move {
-            let page = self.range_recent(directory, directory, 1, 0).await?;
-            let objects = page.items.len() + page.remaining;
-            let each = page.items.first().map_or(0, |first| first.value.len());
-            Ok(Usage { objects, bytes: objects * each })
-        })
-    }
-
-    /// The process's cache of decrypted, normalized and converted objects.
-    #[doc(hidden)]
-    fn versions(&self) -> Option<&Versions> {
-        None
     }
 
     /// Compacts history up to `revision`. A router compacts only its default store.
@@ -305,27 +236,21 @@ pub trait Storage {
 
     /// The key prefixes that are in other stores than the default one.
     fn separate_prefixes(&self) -> Vec<&str> {
-        self.inner().map(Storage::separate_prefixes).unwrap_or_default()
+        Vec::new()
     }
 
     /// Whether the store is in this process, with all current objects in its memory.
     fn is_embedded(&self) -> bool {
-        self.inner().is_some_and(Storage::is_embedded)
+        false
     }
 
     /// Whether the store is in this process and its disk does not complete writes.
     fn disk_is_stalled(&self) -> bool {
-        self.inner().is_some_and(Storage::disk_is_stalled)
-    }
-
-    /// Whether this is a member of a cluster, whose memory may lack acknowledged writes.
-    #[doc(hidden)]
-    fn is_replicated(&self) -> bool {
-        self.inner().is_some_and(Storage::is_replicated)
+        false
     }
 }
 
-/// How many records to ask for after a [part](Storage::range_part) of `records` with `copied_bytes`, so
+/// How many records to ask for after a part of `records` with `copied_bytes`, so
 /// that few are read and dropped.
 pub(crate) fn records_after(records: usize, copied_bytes: usize) -> usize {
     (LIST_COPIED_BYTES * records)

@@ -5,8 +5,12 @@
 
 use std::rc::Rc;
 
-use super::{ChangeStream, LocalFuture, Page, Storage, StorageError, Stored, Write, Written};
-use super::{SideWrite, Usage, transaction};
+use super::backend::{Backend, Health, Pending, Range};
+use super::transaction::{in_sequence, one_by_one};
+use super::{
+    ChangeStream, LocalFuture, Outcomes, Page, Properties, SideWrite, Storage, Stored, Transaction,
+    Usage, Write, WriteQueues, Written,
+};
 
 /// A default store, and other stores by key prefix.
 pub struct PrefixRouter {
@@ -26,110 +30,77 @@ impl PrefixRouter {
     }
 }
 
-impl Storage for PrefixRouter {
-    fn inner(&self) -> Option<&dyn Storage> {
-        Some(&*self.rest)
-    }
-
-    fn get<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        self.of(key).get(key)
-    }
-
-    fn range<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        self.of(prefix).range(prefix, start, limit, revision)
-    }
-
-    fn get_recent<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        self.of(key).get_recent(key)
-    }
-
-    fn range_recent<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        self.of(prefix).range_recent(prefix, start, limit, revision)
-    }
-
-    fn range_part<'a>(
-        &'a self,
-        keys @ [prefix, _]: [&'a [u8]; 2],
-        limit: usize,
-        revision: i64,
-        is_recent: bool,
-    ) -> LocalFuture<'a, Result<(Page, usize), StorageError>> {
-        self.of(prefix).range_part(keys, limit, revision, is_recent)
-    }
-
-    fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        self.of(&write.key).write(write)
-    }
-
-    fn transact(
-        &self,
-        write: Write,
-        side_writes: Vec<SideWrite>,
-    ) -> LocalFuture<'_, Result<Written, StorageError>> {
-        let store = self.of(&write.key);
-        match side_writes.iter().all(|side| std::ptr::addr_eq(self.of(&side.key), store)) {
-            true => store.transact(write, side_writes),
-            false => Box::pin(transaction::one_by_one(self, write, side_writes)),
+impl Backend for PrefixRouter {
+    fn properties(&self) -> Properties {
+        // Transactions that span stores are made key by key.
+        Properties {
+            pipelines_transactions: false,
+            compares_directories: false,
+            ..self.rest.properties()
         }
     }
 
-    fn watch<'a>(
+    fn health(&self) -> Health<'_> {
+        let separate_prefixes =
+            self.parts.iter().map(|(directory, _)| directory.as_str()).collect();
+        Health { separate_prefixes, ..Health::of(&*self.rest) }
+    }
+
+    fn queues(&self) -> Option<&WriteQueues> {
+        self.rest.write_queues()
+    }
+
+    fn read<'a>(&'a self, key: &'a [u8], is_recent: bool) -> Pending<'a, (Option<Stored>, i64)> {
+        self.of(key).read(key, is_recent)
+    }
+
+    fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
+        self.of(range.prefix).read_range(range)
+    }
+
+    fn check_history<'a>(&'a self, key: &'a [u8], revision: i64) -> Pending<'a, ()> {
+        self.of(key).check_history(key, revision)
+    }
+
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> Pending<'a, Usage> {
+        self.of(directory).usage(directory)
+    }
+
+    fn commit(&self, write: Write, side_writes: Vec<SideWrite>) -> Pending<'_, Written> {
+        let store = self.of(&write.key);
+        match side_writes.iter().all(|side| std::ptr::addr_eq(self.of(&side.key), store)) {
+            true => store.transact(write, side_writes),
+            false => Box::pin(one_by_one(self, write, side_writes)),
+        }
+    }
+
+    fn commit_in_order(&self, transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
+        Box::pin(in_sequence(self, transactions))
+    }
+
+    fn changes<'a>(
         &'a self,
         prefix: &'a [u8],
         single: bool,
         start_revision: i64,
-    ) -> LocalFuture<'a, Result<Box<dyn ChangeStream>, StorageError>> {
+    ) -> Pending<'a, Box<dyn ChangeStream>> {
         self.of(prefix).watch(prefix, single, start_revision)
-    }
-
-    fn revision(&self, key: &[u8]) -> i64 {
-        self.of(key).revision(key)
-    }
-
-    fn newest_revision<'a>(&'a self, key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
-        self.of(key).newest_revision(key)
     }
 
     fn request_progress(&self, key: &[u8], revision: i64) -> bool {
         self.of(key).request_progress(key, revision)
     }
 
-    fn check_history<'a>(
-        &'a self,
-        key: &'a [u8],
-        revision: i64,
-    ) -> LocalFuture<'a, Result<(), StorageError>> {
-        self.of(key).check_history(key, revision)
+    fn known_revision(&self, key: &[u8]) -> i64 {
+        self.of(key).revision(key)
     }
 
-    fn usage<'a>(&'a self, directory: &'a [u8]) -> LocalFuture<'a, Result<Usage, StorageError>> {
-        self.of(directory).usage(directory)
+    fn fetch_revision<'a>(&'a self, key: &'a [u8]) -> Pending<'a, i64> {
+        self.of(key).newest_revision(key)
     }
 
-    fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
+    fn compact_to(&self, revision: i64) -> Pending<'_, ()> {
         self.rest.compact(revision)
-    }
-
-    fn separate_prefixes(&self) -> Vec<&str> {
-        self.parts.iter().map(|(directory, _)| directory.as_str()).collect()
     }
 }
 

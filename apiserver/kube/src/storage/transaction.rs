@@ -25,8 +25,8 @@ impl SideWrite {
         SideWrite { key, expected_revision: -revision, value: None, previous: None }
     }
 
-    /// The condition that a key does not exist. On the embedded store, a key that ends in a slash stands for its
-    /// whole directory.
+    /// The condition that a key does not exist. Where the store compares directories, a key that ends in a
+    /// slash stands for a whole one.
     pub(crate) fn absent(key: Bytes) -> SideWrite {
         SideWrite::unchanged(key, 0)
     }
@@ -42,7 +42,7 @@ impl SideWrite {
 }
 
 /// Set in the revision of a record that an earlier transaction of the same
-/// [`transact_in_order`](Storage::transact_in_order) writes. The other bits are its last committed revision.
+/// [`commit_in_order`](super::Backend::commit_in_order) writes. The other bits are its last committed revision.
 pub(crate) const PENDING: i64 = 1 << 62;
 
 pub(crate) fn is_pending(revision: i64) -> bool {
@@ -73,12 +73,9 @@ impl Transaction {
     }
 }
 
-/// [`Storage::transact_in_order`] for a store that may reorder concurrent requests. A transaction that
+/// [`commit_in_order`](super::Backend::commit_in_order) for a store that may reorder concurrent requests. A transaction that
 /// depends on a failed one is not sent, and conflicts without a record.
-pub(super) async fn in_sequence<S: Storage + ?Sized>(
-    storage: &S,
-    transactions: Vec<Transaction>,
-) -> Outcomes {
+pub(super) async fn in_sequence(storage: &dyn Storage, transactions: Vec<Transaction>) -> Outcomes {
     let (mut outcomes, mut positions) = (Outcomes::new(), HashMap::<Bytes, usize>::new());
     for transaction in transactions {
         let written: Vec<_> = transaction.writes().map(|one| (one.key, outcomes.len())).collect();

@@ -4,18 +4,15 @@ use std::borrow::Cow;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use futures_util::TryFutureExt as _;
 use mainstay_engine::runtime::pacer::pace;
 use mainstay_request::Section;
 
-use super::cache::Versions;
+use super::backend::{Backend, Health, Pending, Range};
 use super::{
-    Change, ChangeStream, Changes, LocalFuture, Outcomes, Page, SideWrite, Storage, StorageError,
-    Stored, Transaction, Usage, Write, Written,
+    Change, ChangeStream, Changes, LocalFuture, Outcomes, Page, Properties, SideWrite, Storage,
+    StorageError, Stored, Transaction, Usage, Write, WriteQueues, Written,
 };
 use crate::limits::{INLINE_BODY_BYTES, LIST_COPIED_BYTES, LIST_DECODED_AT_ONCE};
-
-type Outcome<'a, T> = LocalFuture<'a, Result<T, StorageError>>;
 
 /// How keys and values change on their way to the inner storage and back. By default they do not.
 pub trait Transform: Clone + 'static {
@@ -38,12 +35,7 @@ pub trait Transform: Clone + 'static {
 
     /// The work that yields the outer value and whether it is [stale](Stored::stale). `None` if the
     /// value stays as it is.
-    fn open<'a>(&'a self, _key: &'a [u8], _value: &'a Bytes) -> Option<Outcome<'a, (Bytes, bool)>> {
-        None
-    }
-
-    /// See [`Storage::open_early`].
-    fn open_early(&self, _key: &[u8], _value: &[u8]) -> Option<Bytes> {
+    fn open<'a>(&'a self, _key: &'a [u8], _value: &'a Bytes) -> Option<Pending<'a, (Bytes, bool)>> {
         None
     }
 
@@ -56,18 +48,14 @@ pub trait Transform: Clone + 'static {
     fn check_watch(&self) -> Result<(), StorageError> {
         Ok(())
     }
-
-    fn versions(&self) -> Option<&Versions> {
-        None
-    }
 }
 
 /// A storage or a change stream behind a transform of its keys or values.
 pub struct Transformed<S, T> {
-    inner: S,
-    transform: T,
+    pub(super) inner: S,
+    pub(super) transform: T,
     /// The batch that a stream is working on, so that a cancelled call loses nothing.
-    opening: Option<Outcome<'static, Changes>>,
+    opening: Option<Pending<'static, Changes>>,
 }
 
 impl<S, T> Transformed<S, T> {
@@ -76,7 +64,10 @@ impl<S, T> Transformed<S, T> {
     }
 }
 
-async fn open_record(transform: &impl Transform, stored: Stored) -> Result<Stored, StorageError> {
+pub(super) async fn open_record(
+    transform: &impl Transform,
+    stored: Stored,
+) -> Result<Stored, StorageError> {
     let stored = Stored { key: transform.outer_key(stored.key), ..stored };
     let opened = match transform.open(&stored.key, &stored.value) {
         Some(opening) => Some(opening.await?),
@@ -134,43 +125,7 @@ async fn open_changes(
 }
 
 impl<T: Transform> Transformed<Rc<dyn Storage>, T> {
-    async fn read(
-        &self,
-        key: &[u8],
-        is_recent: bool,
-    ) -> Result<(Option<Stored>, i64), StorageError> {
-        let key = self.transform.inner_key(key);
-        let reading = if is_recent { self.inner.get_recent(&key) } else { self.inner.get(&key) };
-        match reading.await? {
-            (Some(stored), revision) => {
-                Ok((Some(open_record(&self.transform, stored).await?), revision))
-            }
-            missing => Ok(missing),
-        }
-    }
-
-    async fn read_range(
-        &self,
-        [prefix, start]: [&[u8]; 2],
-        limit: usize,
-        revision: i64,
-        is_recent: bool,
-        most_bytes: usize,
-    ) -> Result<(Page, usize), StorageError> {
-        let transform = self.transform.within(prefix);
-        let [prefix, start] = [prefix, start.max(prefix)].map(|key| transform.inner_key(key));
-        let (page, received_bytes) = match is_recent {
-            _ if most_bytes < usize::MAX => {
-                self.inner.range_part([&prefix, &start], limit, revision, is_recent).await?
-            }
-            true => (self.inner.range_recent(&prefix, &start, limit, revision).await?, 0),
-            false => (self.inner.range(&prefix, &start, limit, revision).await?, 0),
-        };
-        let (page, copied_bytes) = open_page(transform, page, most_bytes).await?;
-        Ok((page, copied_bytes.max(received_bytes)))
-    }
-
-    async fn commit(&self, mut transaction: Transaction) -> Result<Written, StorageError> {
+    async fn seal_and_commit(&self, mut transaction: Transaction) -> Result<Written, StorageError> {
         self.seal_all(&mut transaction)?;
         self.opened(self.inner.transact(transaction.write, transaction.side_writes).await).await
     }
@@ -213,86 +168,73 @@ impl<T: Transform> Transformed<Rc<dyn Storage>, T> {
     }
 }
 
-impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
-    fn inner(&self) -> Option<&dyn Storage> {
-        Some(&*self.inner)
+impl<T: Transform> Backend for Transformed<Rc<dyn Storage>, T> {
+    fn properties(&self) -> Properties {
+        self.inner.properties()
     }
 
-    fn open(&self, stored: Stored) -> Outcome<'_, Stored> {
-        Box::pin(open_record(&self.transform, stored))
+    fn health(&self) -> Health<'_> {
+        Health::of(&*self.inner)
     }
 
-    fn open_early(&self, stored: &Stored) -> Option<Bytes> {
-        self.transform.open_early(&stored.key, &stored.value)
+    fn queues(&self) -> Option<&WriteQueues> {
+        self.inner.write_queues()
     }
 
-    fn get<'a>(&'a self, key: &'a [u8]) -> Outcome<'a, (Option<Stored>, i64)> {
-        Box::pin(self.read(key, false))
+    fn read<'a>(&'a self, key: &'a [u8], is_recent: bool) -> Pending<'a, (Option<Stored>, i64)> {
+        Box::pin(async move {
+            let key = self.transform.inner_key(key);
+            match self.inner.read(&key, is_recent).await? {
+                (Some(stored), revision) => {
+                    Ok((Some(open_record(&self.transform, stored).await?), revision))
+                }
+                missing => Ok(missing),
+            }
+        })
     }
 
-    fn get_recent<'a>(&'a self, key: &'a [u8]) -> Outcome<'a, (Option<Stored>, i64)> {
-        Box::pin(self.read(key, true))
+    fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
+        Box::pin(async move {
+            let transform = self.transform.within(range.prefix);
+            let [prefix, start] =
+                [range.prefix, range.start.max(range.prefix)].map(|key| transform.inner_key(key));
+            let (page, received_bytes) =
+                self.inner.read_range(Range { prefix: &prefix, start: &start, ..range }).await?;
+            let most_bytes = if range.may_end_early { LIST_COPIED_BYTES } else { usize::MAX };
+            let (page, copied_bytes) = open_page(transform, page, most_bytes).await?;
+            Ok((page, copied_bytes.max(received_bytes)))
+        })
     }
 
-    fn range<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> Outcome<'a, Page> {
+    fn check_history<'a>(&'a self, key: &'a [u8], revision: i64) -> Pending<'a, ()> {
         Box::pin(
-            self.read_range([prefix, start], limit, revision, false, usize::MAX)
-                .map_ok(|(page, _)| page),
+            async move { self.inner.check_history(&self.transform.inner_key(key), revision).await },
         )
     }
 
-    fn range_recent<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> Outcome<'a, Page> {
-        Box::pin(
-            self.read_range([prefix, start], limit, revision, true, usize::MAX)
-                .map_ok(|(page, _)| page),
-        )
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> Pending<'a, Usage> {
+        Box::pin(async move { self.inner.usage(&self.transform.inner_key(directory)).await })
     }
 
-    fn range_part<'a>(
-        &'a self,
-        keys: [&'a [u8]; 2],
-        limit: usize,
-        revision: i64,
-        is_recent: bool,
-    ) -> Outcome<'a, (Page, usize)> {
-        Box::pin(self.read_range(keys, limit, revision, is_recent, LIST_COPIED_BYTES))
-    }
-
-    fn write(&self, write: Write) -> Outcome<'_, Written> {
-        self.transact(write, Vec::new())
-    }
-
-    fn transact(&self, write: Write, side_writes: Vec<SideWrite>) -> Outcome<'_, Written> {
+    fn commit(&self, write: Write, side_writes: Vec<SideWrite>) -> Pending<'_, Written> {
         Section::commit();
         match self.transform.changes_writes() {
-            true => Box::pin(self.commit(Transaction { write, side_writes })),
+            true => Box::pin(self.seal_and_commit(Transaction { write, side_writes })),
             false => self.inner.transact(write, side_writes),
         }
     }
 
-    fn transact_in_order(&self, mut transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
+    fn commit_in_order(&self, mut transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
         Section::commit();
         if !self.transform.changes_writes() {
-            return self.inner.transact_in_order(transactions);
+            return self.inner.commit_in_order(transactions);
         }
         Box::pin(async move {
             let (count, mut outcomes) = (transactions.len(), Vec::new());
             let failure = (transactions.iter_mut().enumerate())
                 .find_map(|(position, one)| Some((position, self.seal_all(one).err()?)));
             transactions.truncate(failure.as_ref().map_or(count, |(position, _)| *position));
-            for outcome in self.inner.transact_in_order(transactions).await {
+            for outcome in self.inner.commit_in_order(transactions).await {
                 outcomes.push(self.opened(outcome).await);
             }
             // Those after one that cannot be encrypted may depend on it, so their writers try again.
@@ -302,12 +244,12 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
         })
     }
 
-    fn watch<'a>(
+    fn changes<'a>(
         &'a self,
         prefix: &'a [u8],
         single: bool,
         start_revision: i64,
-    ) -> Outcome<'a, Box<dyn ChangeStream>> {
+    ) -> Pending<'a, Box<dyn ChangeStream>> {
         Box::pin(async move {
             let transform = self.transform.within(prefix);
             let inner =
@@ -316,39 +258,25 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
         })
     }
 
-    fn revision(&self, key: &[u8]) -> i64 {
-        self.inner.revision(&self.transform.inner_key(key))
-    }
-
-    fn newest_revision<'a>(&'a self, key: &'a [u8]) -> Outcome<'a, i64> {
-        Box::pin(async move { self.inner.newest_revision(&self.transform.inner_key(key)).await })
-    }
-
     fn request_progress(&self, key: &[u8], revision: i64) -> bool {
         self.inner.request_progress(&self.transform.inner_key(key), revision)
     }
 
-    fn check_history<'a>(&'a self, key: &'a [u8], revision: i64) -> Outcome<'a, ()> {
-        Box::pin(
-            async move { self.inner.check_history(&self.transform.inner_key(key), revision).await },
-        )
+    fn known_revision(&self, key: &[u8]) -> i64 {
+        self.inner.revision(&self.transform.inner_key(key))
     }
 
-    fn usage<'a>(&'a self, directory: &'a [u8]) -> Outcome<'a, Usage> {
-        Box::pin(async move { self.inner.usage(&self.transform.inner_key(directory)).await })
+    fn fetch_revision<'a>(&'a self, key: &'a [u8]) -> Pending<'a, i64> {
+        Box::pin(async move { self.inner.newest_revision(&self.transform.inner_key(key)).await })
     }
 
-    fn compact(&self, revision: i64) -> Outcome<'_, ()> {
+    fn compact_to(&self, revision: i64) -> Pending<'_, ()> {
         self.inner.compact(revision)
-    }
-
-    fn versions(&self) -> Option<&Versions> {
-        self.transform.versions()
     }
 }
 
 impl<T: Transform> ChangeStream for Transformed<Box<dyn ChangeStream>, T> {
-    fn next(&mut self) -> Outcome<'_, Changes> {
+    fn next(&mut self) -> Pending<'_, Changes> {
         Box::pin(async move {
             let opening = match &mut self.opening {
                 Some(opening) => opening,
@@ -372,7 +300,7 @@ impl<T: Transform> ChangeStream for Transformed<Box<dyn ChangeStream>, T> {
             // A failed stream stays failed, since it has lost the batch.
             self.opening =
                 opened.as_ref().err().cloned().map(|error| {
-                    Box::pin(std::future::ready(Err(error))) as Outcome<'static, Changes>
+                    Box::pin(std::future::ready(Err(error))) as Pending<'static, Changes>
                 });
             opened
         })

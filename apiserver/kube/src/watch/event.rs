@@ -9,7 +9,7 @@ use mainstay_machinery::request::negotiation::{Encoding, Shape};
 use mainstay_machinery::status::ApiError;
 
 use crate::catalog::Entry;
-use crate::interruption::is_wide;
+use crate::interruption::is_large;
 use crate::limits::EVENT_GROWTH_BYTES;
 use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
@@ -46,7 +46,7 @@ pub(super) struct Event {
     pub key: Bytes,
     pub revision: i64,
     /// Its objects take too long to decode on an executor.
-    pub is_wide: bool,
+    pub is_large: bool,
     /// When a feed read it as a new change; otherwise 0.
     pub read_us: u64,
     before: Option<SelectableFields>,
@@ -72,11 +72,11 @@ thread_local! {
 impl Event {
     pub(super) fn new(change: Change) -> Event {
         let Change { key, revision, value, previous } = change;
-        let is_wide = value.iter().chain(&previous).any(|value| is_wide(value));
+        let is_large = value.iter().chain(&previous).any(|value| is_large(value));
         let selectable = |value| SelectableFields::new(key.clone(), value, revision);
         let (before, after) = (previous.map(selectable), value.map(selectable));
         let (field, written) = Default::default();
-        Event { key, revision, is_wide, read_us: 0, before, after, field, written }
+        Event { key, revision, is_large, read_us: 0, before, after, field, written }
     }
 
     /// The directory of the object's namespace or resource, and its name.
@@ -146,7 +146,7 @@ impl Event {
         if let Some(bytes) = known(&written) {
             return Ok(bytes);
         }
-        let retained = (!self.is_wide && !in_background).then_some(written);
+        let retained = (!self.is_large && !in_background).then_some(written);
         let bytes = write()?;
         // A feed is bounded by its stored bytes, which defaults can multiply.
         if bytes.len() > 2 * self.size() + EVENT_GROWTH_BYTES {
@@ -184,7 +184,7 @@ impl Event {
     /// Every kubelet that resumes passes over all changes of pods.
     pub(super) fn read_field_of(&self, selector: &Selector, entry: &Entry, reader: &ObjectReader) {
         if let Some((field, _)) = selector.exact_field()
-            && !self.is_wide
+            && !self.is_large
             && self.field.get().is_none()
         {
             let _recurs_in_the_watch = self.values_of(field, entry, reader);

@@ -74,7 +74,7 @@ impl<'a> EventWriter<'a> {
                 && self.selector.selects_all()
                 && event.is_served_as_stored(self.entry)
         };
-        if (!event.is_wide || is_copied())
+        if (!event.is_large || is_copied())
             && let Some(result) = Section::attempt(|| self.event_at_once(event))
         {
             return result;

@@ -436,7 +436,8 @@ impl Filter {
     /// Whether a change matches, or matching fails with an error. For a wide one, the watch finds out.
     fn wants(&self, event: &Event, entry: &Entry, reader: &ObjectReader) -> bool {
         self.covers(event)
-            && (event.is_wide || !matches!(event.classify(&self.selector, entry, reader), Ok(None)))
+            && (event.is_large
+                || !matches!(event.classify(&self.selector, entry, reader), Ok(None)))
     }
 }
 

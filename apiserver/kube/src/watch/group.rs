@@ -31,8 +31,8 @@ use super::{definition, gzip};
 use crate::catalog::Entry;
 use crate::limits::FAN_OUT_SLICE;
 use crate::limits::{
-    GATHER_MAX, GATHER_PER_PASS, GATHER_STEP, GATHERING_WATCHES_MIN, GROUP_WATCHES_MIN,
-    LIST_CHUNK_BYTES,
+    GATHER_MAX, GATHER_PER_PASS, GATHER_STEP, GATHERING_WATCHES_MIN, GROUP_BATCH_BYTES,
+    GROUP_WATCHES_MIN,
 };
 use crate::metrics::watch_cache::{self, EVENTS, WAKE_UPS};
 use crate::reader::ObjectReader;
@@ -142,7 +142,7 @@ impl Batch {
     fn time_to_gather(&self, members: usize, pass: Duration, has_more: bool) -> Duration {
         let is_busy = has_more || self.events > 1;
         // After a full batch, waiting would only add to the backlog.
-        match is_busy && members >= GATHERING_WATCHES_MIN && self.bytes.len() < LIST_CHUNK_BYTES {
+        match is_busy && members >= GATHERING_WATCHES_MIN && self.bytes.len() < GROUP_BATCH_BYTES {
             true => (pass * GATHER_PER_PASS).min(GATHER_MAX),
             false => Duration::ZERO,
         }
@@ -297,7 +297,7 @@ impl FanOut {
                 bytes += encoded.len();
                 events.push(encoded);
             }
-            Ok(bytes >= LIST_CHUNK_BYTES)
+            Ok(bytes >= GROUP_BATCH_BYTES)
         });
         match (delivering.await, span) {
             (Ok(Step::Delivered(_)), None) => return false,
@@ -426,8 +426,8 @@ mod tests {
             ("a lone change", 5000, 1, 100, false, 50, 0),
             ("a change during the pass", 5000, 1, 100, true, 50, 150),
             ("gathering has paid off", 5000, 2, 100, false, 50, 150),
-            ("a slow pass", 5000, 2, 100, true, 900, 1000),
-            ("a backlog", 5000, 30, LIST_CHUNK_BYTES, true, 50, 0),
+            ("a slow pass", 5000, 2, 100, true, 900, 500),
+            ("a backlog", 5000, 30, GROUP_BATCH_BYTES, true, 50, 0),
             ("a small group", 10, 2, 100, true, 50, 0),
         ] {
             let batch = Batch { events, bytes: vec![0; bytes].into(), ..Batch::default() };

@@ -91,7 +91,7 @@ impl Index {
             let unlabelled = buckets.get("");
             found.extend(unlabelled.into_iter().flatten());
             // Labels are read only if some watch selects by label.
-            if event.is_wide {
+            if event.is_large {
                 // It may have far more labels than there are buckets.
                 let has = |(label, _): &(&String, _)| event.may_have_label(label, entry, reader);
                 found.extend(buckets.iter().filter(has).flat_map(|(_, slots)| slots));

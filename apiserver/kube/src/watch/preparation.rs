@@ -48,7 +48,7 @@ impl Preparation {
     /// Reads what the index needs of the wide events, on another thread. Their watches transcode them.
     pub(super) async fn read_wide(&self, entry: &Entry, reader: &ObjectReader) {
         let Needs { fields, labels, .. } = &self.needs;
-        for event in self.events.iter().filter(|event| event.is_wide) {
+        for event in self.events.iter().filter(|event| event.is_large) {
             if *labels || !fields.is_empty() {
                 let (event, fields, labels) = (event.clone(), fields.clone(), *labels);
                 let reading = reader.in_background(entry, move |reader, entry| {
@@ -68,7 +68,7 @@ impl Preparation {
         let entry = own.filter(|_| entry.custom.is_none()).map_or(entry, |own| &**own);
         let mut transcoded = 0;
         while let Some(event) = self.events.get(self.next.fetch_add(1, Ordering::Relaxed)) {
-            if event.is_wide {
+            if event.is_large {
                 continue;
             }
             event.read(&self.needs.fields, self.needs.labels, entry, reader);

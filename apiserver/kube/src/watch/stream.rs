@@ -106,7 +106,7 @@ enum Source {
 }
 
 /// Why a watch woke.
-enum Happened {
+enum WakeReason {
     Changes(Result<Changes, StorageError>),
     SharedChanges,
     Delivery(Delivery),
@@ -250,7 +250,7 @@ impl Watch {
         Box::pin(self.reader.in_background(&self.request.target.entry, move |_, _| encode())).await
     }
 
-    /// Whether it is about one object.
+    /// Whether the watch names a single object.
     fn is_single(&self) -> bool {
         let target = &self.request.target;
         !target.name.is_empty()
@@ -340,7 +340,7 @@ impl Watch {
                 return Ok(None);
             }
             match happened {
-                Happened::Changes(Ok(mut batch)) => {
+                WakeReason::Changes(Ok(mut batch)) => {
                     let (entry, selects) =
                         (&self.request.target.entry, !self.selection.selects_all());
                     Box::pin(convert_changes(&self.reader, entry, &mut batch.changes, selects))
@@ -352,18 +352,18 @@ impl Watch {
                         break;
                     }
                 }
-                Happened::Changes(Err(error)) => return Err(self.watch_error(error)),
-                Happened::SharedChanges => self.write_shared(&mut out).await?,
-                Happened::Delivery(Delivery::Events { bytes, revision, uncounted }) => {
+                WakeReason::Changes(Err(error)) => return Err(self.watch_error(error)),
+                WakeReason::SharedChanges => self.write_shared(&mut out).await?,
+                WakeReason::Delivery(Delivery::Events { bytes, revision, uncounted }) => {
                     watch_cache::count(&EVENTS, &self.request.target.entry, uncounted);
                     self.bookmarks.delivered(revision);
                     out.push(bytes);
                 }
-                Happened::Delivery(Delivery::Left { from_revision }) => {
+                WakeReason::Delivery(Delivery::Left { from_revision }) => {
                     Box::pin(self.leave_group(from_revision)).await?;
                 }
-                Happened::TimePassed => {}
-                Happened::Stopping => return Ok(None),
+                WakeReason::TimePassed => {}
+                WakeReason::Stopping => return Ok(None),
             }
             self.write_bookmark_if_due(&mut out);
             if out.is_empty() {
@@ -375,7 +375,7 @@ impl Watch {
     }
 
     /// Waits for changes, but no longer than until something else is due.
-    async fn wait(&mut self, now_ms: u64) -> Happened {
+    async fn wait(&mut self, now_ms: u64) -> WakeReason {
         self.share();
         self.join_group();
         let until_ms = self.bookmarks.wake_ms(self.deadline_ms);
@@ -388,7 +388,7 @@ impl Watch {
         let (stopping, alarm, woken) = (&mut self.stopping, &mut self.alarm, &mut self.woken);
         let (shutdown, outdated) = (&self.shutdown, &mut self.outdated);
         let (mut own, shared, member) = match &mut self.source {
-            Source::Nothing => return Happened::Stopping,
+            Source::Nothing => return WakeReason::Stopping,
             Source::Own(changes) => (Some(changes.next()), None, None),
             Source::Shared(subscription) => (None, Some(subscription), None),
             Source::Group(membership) => (None, None, Some(&*membership)),
@@ -396,22 +396,22 @@ impl Watch {
         poll_fn(|context| {
             let is_known = woken.as_ref().is_some_and(|waker| waker.will_wake(context.waker()));
             if shutdown.is_requested() || (!is_known && stopping.poll_unpin(context).is_ready()) {
-                return Poll::Ready(Happened::Stopping);
+                return Poll::Ready(WakeReason::Stopping);
             }
             if let Some(Poll::Ready(delivery)) = member.map(|member| member.poll_next(context)) {
-                return Poll::Ready(Happened::Delivery(delivery));
+                return Poll::Ready(WakeReason::Delivery(delivery));
             }
             if let Some(Poll::Ready(batch)) = own.as_mut().map(|next| next.poll_unpin(context)) {
-                return Poll::Ready(Happened::Changes(batch));
+                return Poll::Ready(WakeReason::Changes(batch));
             }
             if shared
                 .as_ref()
                 .is_some_and(|subscription| subscription.poll_ready(context).is_ready())
             {
-                return Poll::Ready(Happened::SharedChanges);
+                return Poll::Ready(WakeReason::SharedChanges);
             }
             if outdated.as_mut().is_some_and(|outdated| outdated.poll_unpin(context).is_ready()) {
-                return Poll::Ready(Happened::Stopping);
+                return Poll::Ready(WakeReason::Stopping);
             }
             let is_due = |(due_ms, sleep): &mut (u64, LocalBoxFuture<'static, ()>)| match is_known {
                 true => timer::monotonic_ms() >= *due_ms,
@@ -419,7 +419,7 @@ impl Watch {
             };
             if alarm.as_mut().is_some_and(is_due) {
                 *alarm = None;
-                return Poll::Ready(Happened::TimePassed);
+                return Poll::Ready(WakeReason::TimePassed);
             }
             if !is_known {
                 *woken = Some(context.waker().clone());

@@ -19,7 +19,7 @@ use crate::runtime::{run_blocking, yield_now};
 impl CoreState {
     pub(super) async fn resume_work(self: Rc<Self>) {
         loop {
-            self.resume.lowered().await;
+            self.resume.wait().await;
             loop {
                 yield_now().await;
                 self.drive(|replica, out| replica.resume(monotonic_ms(), out));
@@ -32,7 +32,7 @@ impl CoreState {
 
     pub(super) async fn work(self: Rc<Self>) {
         loop {
-            self.work.lowered().await;
+            self.work.wait().await;
             while self.drive(|replica, out| replica.work_slice(monotonic_ms(), out)) {
                 yield_now().await;
             }
@@ -56,7 +56,7 @@ impl CoreState {
 
     pub(super) async fn compact(self: Rc<Self>) {
         loop {
-            self.compact.lowered().await;
+            self.compact.wait().await;
             let _running = Kind::Compaction.begin();
             while self.drive(|replica, out| replica.compact_slice(monotonic_ms(), out)) {
                 pace().await;
@@ -67,7 +67,7 @@ impl CoreState {
     /// Frees the snapshot chunks whose records have partly been overwritten or deleted.
     pub(super) async fn relocate(self: Rc<Self>) {
         loop {
-            self.relocate.lowered().await;
+            self.relocate.wait().await;
             while !self.drive(|replica, _| replica.relocate_slice()) {
                 pace().await;
             }

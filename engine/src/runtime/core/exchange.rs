@@ -128,7 +128,7 @@ impl CoreState {
 
     pub(super) async fn wake_cores(self: Rc<Self>) {
         loop {
-            self.has_cores_to_wake.lowered().await;
+            self.has_cores_to_wake.wait().await;
             let ends_gathering = self.is_busy.take() && self.shared.clear_busy(self.number);
             let cores = self.cores_to_wake.take() | u64::from(ends_gathering);
             cores_in(cores).for_each(|core| self.mesh.wake(core));

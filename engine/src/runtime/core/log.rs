@@ -33,9 +33,9 @@ impl CoreState {
         loop {
             match pause_us {
                 Some(pause_us) => {
-                    _ = timeout(Duration::from_micros(pause_us), self.pump.lowered()).await
+                    _ = timeout(Duration::from_micros(pause_us), self.pump.wait()).await
                 }
-                None => self.pump.lowered().await,
+                None => self.pump.wait().await,
             }
             yield_now().await;
             // A single client has no further request to gather, and looking costs a system call.
@@ -63,7 +63,7 @@ impl CoreState {
             self.shared.begin_gathering();
             let all_sent = async {
                 while self.shared.has_busy_cores() {
-                    self.has_received.lowered().await;
+                    self.has_received.wait().await;
                 }
             };
             timeout(Duration::from_micros(left_us), all_sent).await;
@@ -180,7 +180,7 @@ impl CoreState {
                 replica.pump(depth, out);
             });
             self.stop_snapshots();
-            self.snapshots_stopped.lowered().await;
+            self.snapshots_stopped.wait().await;
             watchdog::stop();
             wal.close().await;
         }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use super::CoreState;
 use crate::error::StoreError;
-use crate::limits::{DISK_READ_TIMEOUT, LOOKUP_BUNCHES, LOOKUP_BYTES, LOOKUPS_AT_ONCE};
+use crate::limits::{DISK_READ_TIMEOUT, LOOKUP_BATCHES, LOOKUP_BYTES, LOOKUPS_AT_ONCE};
 use crate::mvcc::Lookup;
 use crate::record::Record;
 use crate::runtime::disk::HistoryError;
@@ -20,12 +20,12 @@ impl CoreState {
     /// key index rebuild does not block the others.
     pub(super) async fn serve_lookups(self: Rc<Self>) {
         loop {
-            let batch = match self.lookup_batches.get() < LOOKUP_BUNCHES {
+            let batch = match self.lookup_batches.get() < LOOKUP_BATCHES {
                 true => self.next_lookups(),
                 false => Vec::new(),
             };
             if batch.is_empty() {
-                self.look_up.lowered().await;
+                self.look_up.wait().await;
                 continue;
             }
             self.lookup_batches.set(self.lookup_batches.get() + 1);
@@ -86,7 +86,7 @@ impl CoreState {
         self.history.logged(index, newest, DISK_READ_TIMEOUT).await?;
         // The index may be published after the revision, so ask the WAL what it holds.
         let cached_up_to = committed.min(self.history.logged_revision());
-        let max_bytes = (memory::room_bytes() / LOOKUP_BUNCHES).max(LOOKUP_BYTES);
+        let max_bytes = (memory::room_bytes() / LOOKUP_BATCHES).max(LOOKUP_BYTES);
         self.history.versions(lookups, cached_up_to, DISK_READ_TIMEOUT, max_bytes).await
     }
 

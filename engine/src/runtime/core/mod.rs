@@ -196,7 +196,7 @@ impl CoreState {
 
     /// Waits for Raft's storage requests and takes all of them.
     pub(super) async fn wanted(&self) -> StorageRequests {
-        self.has_storage_requests.lowered().await;
+        self.has_storage_requests.wait().await;
         take(&mut *self.wanted.borrow_mut())
     }
 

@@ -72,7 +72,7 @@ impl CoreState {
         self.peer_hashes.pending.borrow_mut().insert(number, Rc::clone(&pending));
         let request = PeerMessage::Request { number, request: Request::HashKv { revision } };
         self.send_to_peers(vec![(id, request)], false);
-        timeout(PEER_HASH_TIMEOUT, pending.has_outcome.lowered()).await;
+        timeout(PEER_HASH_TIMEOUT, pending.has_outcome.wait()).await;
         self.peer_hashes.pending.borrow_mut().remove(&number);
         match pending.outcome.take() {
             Some(Ok(Response::HashKv(hash))) => Ok(hash),

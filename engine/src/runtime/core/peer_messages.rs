@@ -40,7 +40,7 @@ impl CoreState {
     pub(super) async fn send_held_notices(self: Rc<Self>) {
         loop {
             let deadline_ms = self.notices.held.borrow().deadline_ms();
-            let changed = self.notices.has_new_deadline.lowered();
+            let changed = self.notices.has_new_deadline.wait();
             match deadline_ms.map(|deadline_ms| deadline_ms.saturating_sub(monotonic_ms())) {
                 None => changed.await,
                 Some(0) => self.send_to_peers(Vec::new(), true),

@@ -19,7 +19,7 @@ impl CoreState {
     /// Continues the reads that can go on, in turn.
     pub(super) async fn run_reads(self: Rc<Self>) {
         loop {
-            self.has_runnable_reads.lowered().await;
+            self.has_runnable_reads.wait().await;
             let mut keys_left = simulated::at_most(KEYS_AT_ONCE);
             while keys_left > 0 {
                 let Some(read) = self.replica.borrow_mut().take_next_read() else { break };

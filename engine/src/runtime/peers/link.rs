@@ -215,7 +215,7 @@ impl Inner {
             let pause = if removed { REMOVED_PAUSE } else { backoff.next_pause() };
             // Ignore earlier incoming connections.
             link.redial.lower();
-            let _woken = timeout(pause, link.redial.lowered()).await;
+            let _woken = timeout(pause, link.redial.wait()).await;
         }
     }
 
@@ -282,7 +282,7 @@ async fn write(
             if link.is_ended() {
                 return ConnectionError::Over;
             }
-            link.wake.lowered().await;
+            link.wake.wait().await;
             continue;
         }
         progress.writing_ms.set(Some(monotonic_ms()));

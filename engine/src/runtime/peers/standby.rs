@@ -125,7 +125,7 @@ async fn send(
     let peer = handshake(&mut stream, &mut session, &Roster::default).await?;
     let (mut outbox, mut bytes) = (Outbox::default(), Vec::new());
     outbox.connect(peer.version);
-    while timeout(STANDBY_IDLE, slot.is_filled.lowered()).await.is_some() {
+    while timeout(STANDBY_IDLE, slot.is_filled.wait()).await.is_some() {
         let Some(message) = slot.message.take() else { continue };
         let _queued = outbox.push(&PeerMessage::Raft(message));
         bytes.clear();

@@ -151,9 +151,10 @@ pub(super) async fn count(
         let row = &entry.resource;
         let possible = usage(row, &Object::new());
         let core = ["pods", "services", "persistentvolumeclaims"];
-        let is_wide =
+        let is_large =
             (row.group.is_empty() && core.contains(&row.plural.as_str())) || is_resource_claim(row);
-        if !row.namespaced || !(is_wide || possible.keys().any(|name| nothing.contains_key(name))) {
+        if !row.namespaced || !(is_large || possible.keys().any(|name| nothing.contains_key(name)))
+        {
             continue;
         }
         let directory = entry.directory(object::namespace(quota));

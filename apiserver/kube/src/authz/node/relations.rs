@@ -11,7 +11,7 @@ use memchr::memmem;
 
 use super::super::Attributes;
 use crate::authz::authorizers::Authorizers;
-use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS};
+use crate::limits::{LIST_CHUNK_RECORDS, SCAN_OBJECTS_MAX};
 use crate::lister::{Lister, Read};
 use crate::pod_references;
 use crate::storage::Stored;
@@ -35,7 +35,7 @@ impl Related {
 pub(crate) async fn build_index(lister: &dyn Lister) -> Result<(), ApiError> {
     let entries = ["nodes", "pods"].map(|resource| lister.catalog().entry("", "v1", resource));
     if let [Some(nodes), Some(pods)] = entries
-        && lister.page(nodes, "", b"", BY_NODE_FEW).await?.remaining > 0
+        && lister.page(nodes, "", b"", SCAN_OBJECTS_MAX).await?.remaining > 0
     {
         lister.on_node(pods, "", "", true).await?;
     }
@@ -192,7 +192,7 @@ async fn find_pod(
         return search(&page.items);
     }
     let read = async |start: &[u8], limit: usize| lister.page(pods, namespace, start, limit).await;
-    let mut page = read(prefix, BY_NODE_FEW).await?;
+    let mut page = read(prefix, SCAN_OBJECTS_MAX).await?;
     if page.remaining > 0
         && let Some(page) = lister.on_node(pods, namespace, node, true).await?
     {

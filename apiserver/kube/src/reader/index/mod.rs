@@ -174,7 +174,7 @@ impl Indexes {
         // An empty read gives the revision that the index must reach, or fails if that is compacted.
         let (storage, nothing) = (&reader.storage, entry.key("", "/").into_bytes());
         let revision = match freshness {
-            Freshness::Local if storage.is_embedded() => storage.revision(&nothing),
+            Freshness::Local if storage.properties().has_local_reads => storage.revision(&nothing),
             Freshness::Local => {
                 // The cache first waits for this process's writes below the prefix.
                 let (prefix, end) =

@@ -182,7 +182,7 @@ impl ObjectReader {
     /// An object's protobuf message, or `None` if the object must be decoded first.
     pub(crate) fn message(&self, entry: &Entry, stored: &Stored) -> Option<Bytes> {
         // A restored etcd may have another value of the same length at the same revision.
-        let encodings = match self.storage.is_embedded() {
+        let encodings = match self.storage.properties().has_unique_revisions {
             true => CachingEncoder::new(self, entry, CachedEncoding::Message),
             false => CachingEncoder::uncached(CachedEncoding::Message),
         };

@@ -25,9 +25,11 @@ use self::objects::Objects;
 use self::resource::Resource;
 pub use self::versions::Versions;
 pub(crate) use self::versions::{Fault, Recipe};
+use super::backend::{Backend, Health, Pending, Range};
+use super::transaction::in_sequence;
 use super::{
-    ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Usage, Write,
-    Written, keys,
+    ChangeStream, LocalFuture, Outcomes, Page, Properties, SideWrite, Storage, StorageError,
+    Stored, Transaction, Usage, Write, WriteQueues, Written, keys,
 };
 use crate::limits::{CACHE_BUDGET_SHARE, CACHE_PROGRESS_WAIT};
 
@@ -132,13 +134,40 @@ impl Cached {
         all.iter().for_each(|resource| resource.end());
     }
 
+    /// A linearizable read, which also checks the cache.
+    fn read_current<'a>(&'a self, key: &'a [u8]) -> Pending<'a, (Option<Stored>, i64)> {
+        let read = |all: &mut Objects| (all.get(key), all.revision());
+        let Some((cached, cached_at)) = self.resources.of(key).and_then(|one| one.read_now(read))
+        else {
+            return self.store.get(key);
+        };
+        // A restored etcd reuses revisions, so only the value itself shows that the cache is right.
+        Box::pin(async move {
+            let known = self.store.revision(key);
+            let (found, revision) = self.store.get(key).await?;
+            let is_cached = |found: &Stored| {
+                cached
+                    .as_ref()
+                    .is_some_and(|own| own.revision == found.revision && own.value == found.value)
+            };
+            if !self.has_gone_back(known.max(cached_at), revision)
+                && found
+                    .as_ref()
+                    .is_some_and(|found| found.revision <= cached_at && !is_cached(found))
+            {
+                tracing::warn!(
+                    "etcd's history has changed, as after a restore from a backup; restart this server so that its watches follow"
+                );
+                self.end_all();
+            }
+            Ok((found, revision))
+        })
+    }
+
     /// Any range, if the cache can serve it.
     async fn cached_range(
         &self,
-        [prefix, start]: [&[u8]; 2],
-        limit: usize,
-        revision: i64,
-        is_recent: bool,
+        Range { prefix, start, limit, revision, is_recent, .. }: Range<'_>,
     ) -> Result<Option<Page>, StorageError> {
         let range = |objects: &mut Objects| objects.range(prefix, start, limit, 0);
         let page = match revision {
@@ -182,47 +211,23 @@ impl Cached {
     }
 }
 
-impl Storage for Cached {
-    fn inner(&self) -> Option<&dyn Storage> {
-        Some(&*self.store)
+impl Backend for Cached {
+    fn properties(&self) -> Properties {
+        Properties { pipelines_transactions: false, ..self.store.properties() }
     }
 
-    fn get<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        let read = |all: &mut Objects| (all.get(key), all.revision());
-        let Some((cached, cached_at)) = self.resources.of(key).and_then(|one| one.read_now(read))
-        else {
-            return self.store.get(key);
-        };
-        // A restored etcd reuses revisions, so only the value itself shows that the cache is right.
-        Box::pin(async move {
-            let known = self.store.revision(key);
-            let (found, revision) = self.store.get(key).await?;
-            let is_cached = |found: &Stored| {
-                cached
-                    .as_ref()
-                    .is_some_and(|own| own.revision == found.revision && own.value == found.value)
-            };
-            if !self.has_gone_back(known.max(cached_at), revision)
-                && found
-                    .as_ref()
-                    .is_some_and(|found| found.revision <= cached_at && !is_cached(found))
-            {
-                tracing::warn!(
-                    "etcd's history has changed, as after a restore from a backup; restart this server so that its watches follow"
-                );
-                self.end_all();
-            }
-            Ok((found, revision))
-        })
+    fn health(&self) -> Health<'_> {
+        Health::of(&*self.store)
     }
 
-    fn get_recent<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
+    fn queues(&self) -> Option<&WriteQueues> {
+        self.store.write_queues()
+    }
+
+    fn read<'a>(&'a self, key: &'a [u8], is_recent: bool) -> Pending<'a, (Option<Stored>, i64)> {
+        if !is_recent {
+            return self.read_current(key);
+        }
         Box::pin(async move {
             let found = match self.start(key) {
                 Some(resource) => {
@@ -237,60 +242,37 @@ impl Storage for Cached {
         })
     }
 
-    fn range<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+    fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
         Box::pin(async move {
-            match self.cached_range([prefix, start], limit, revision, false).await? {
-                Some(page) => Ok(page),
-                None => self.store.range(prefix, start, limit, revision).await,
-            }
-        })
-    }
-
-    fn range_recent<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(async move {
-            match self.cached_range([prefix, start], limit, revision, true).await? {
-                Some(page) => Ok(page),
-                None => self.store.range_recent(prefix, start, limit, revision).await,
-            }
-        })
-    }
-
-    fn range_part<'a>(
-        &'a self,
-        keys: [&'a [u8]; 2],
-        limit: usize,
-        revision: i64,
-        is_recent: bool,
-    ) -> LocalFuture<'a, Result<(Page, usize), StorageError>> {
-        Box::pin(async move {
-            match self.cached_range(keys, limit, revision, is_recent).await? {
+            match self.cached_range(range).await? {
                 Some(page) => Ok((page, 0)),
-                None => self.store.range_part(keys, limit, revision, is_recent).await,
+                None => self.store.read_range(range).await,
             }
         })
     }
 
-    fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        self.transact(write, Vec::new())
+    fn check_history<'a>(&'a self, key: &'a [u8], revision: i64) -> Pending<'a, ()> {
+        Box::pin(async move {
+            if self.resources.of(key).is_none() {
+                return Ok(());
+            }
+            let nothing = [directory_of(key), b"/"].concat();
+            match self.store.range_recent(&nothing, &nothing, 1, revision).await {
+                Err(compacted @ StorageError::Compacted { .. }) => Err(compacted),
+                // The cache does not depend on etcd otherwise.
+                _ => Ok(()),
+            }
+        })
     }
 
-    fn transact(
-        &self,
-        write: Write,
-        side_writes: Vec<SideWrite>,
-    ) -> LocalFuture<'_, Result<Written, StorageError>> {
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> Pending<'a, Usage> {
+        match self.resources.of(directory).and_then(|resource| resource.usage()) {
+            Some(usage) => Box::pin(std::future::ready(Ok(usage))),
+            None => self.store.usage(directory),
+        }
+    }
+
+    fn commit(&self, write: Write, side_writes: Vec<SideWrite>) -> Pending<'_, Written> {
         Box::pin(async move {
             let keys: Vec<Bytes> = side_writes
                 .iter()
@@ -314,21 +296,17 @@ impl Storage for Cached {
         })
     }
 
-    fn watch<'a>(
+    fn commit_in_order(&self, transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
+        Box::pin(in_sequence(self, transactions))
+    }
+
+    fn changes<'a>(
         &'a self,
         prefix: &'a [u8],
         single: bool,
         start_revision: i64,
-    ) -> LocalFuture<'a, Result<Box<dyn ChangeStream>, StorageError>> {
+    ) -> Pending<'a, Box<dyn ChangeStream>> {
         self.store.watch(prefix, single, start_revision)
-    }
-
-    fn revision(&self, key: &[u8]) -> i64 {
-        self.store.revision(key)
-    }
-
-    fn newest_revision<'a>(&'a self, key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
-        self.store.newest_revision(key)
     }
 
     fn request_progress(&self, key: &[u8], revision: i64) -> bool {
@@ -336,32 +314,15 @@ impl Storage for Cached {
             && self.store.request_progress(key, revision)
     }
 
-    fn check_history<'a>(
-        &'a self,
-        key: &'a [u8],
-        revision: i64,
-    ) -> LocalFuture<'a, Result<(), StorageError>> {
-        Box::pin(async move {
-            if self.resources.of(key).is_none() {
-                return Ok(());
-            }
-            let nothing = [directory_of(key), b"/"].concat();
-            match self.store.range_recent(&nothing, &nothing, 1, revision).await {
-                Err(compacted @ StorageError::Compacted { .. }) => Err(compacted),
-                // The cache does not depend on etcd otherwise.
-                _ => Ok(()),
-            }
-        })
+    fn known_revision(&self, key: &[u8]) -> i64 {
+        self.store.revision(key)
     }
 
-    fn usage<'a>(&'a self, directory: &'a [u8]) -> LocalFuture<'a, Result<Usage, StorageError>> {
-        match self.resources.of(directory).and_then(|resource| resource.usage()) {
-            Some(usage) => Box::pin(std::future::ready(Ok(usage))),
-            None => self.store.usage(directory),
-        }
+    fn fetch_revision<'a>(&'a self, key: &'a [u8]) -> Pending<'a, i64> {
+        self.store.newest_revision(key)
     }
 
-    fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
+    fn compact_to(&self, revision: i64) -> Pending<'_, ()> {
         self.store.compact(revision)
     }
 }

@@ -197,7 +197,7 @@ impl<'a> Attempts<'a> {
             let Transaction { write, side_writes } = transactions.remove(0);
             vec![storage.transact(write, side_writes).await]
         } else {
-            storage.transact_in_order(transactions).await
+            storage.commit_in_order(transactions).await
         };
         if outcomes.iter().all(|outcome| matches!(outcome, Ok(Written::Lost(_)))) {
             before.replace_current();
@@ -211,8 +211,8 @@ impl<'a> Attempts<'a> {
         mut transactions: Vec<Transaction>,
     ) -> Outcomes {
         // An external etcd takes one transaction at a time, so a group would gain nothing.
-        if !storage.is_embedded() {
-            return storage.transact_in_order(transactions).await;
+        if !storage.properties().pipelines_transactions {
+            return storage.commit_in_order(transactions).await;
         }
         let new = || Group::new(timer::monotonic_ms() + GROUP_COMMIT_MS);
         let (permit, group) = (self.permits.remove(0), self.group.clone().unwrap_or_else(new));
@@ -223,7 +223,7 @@ impl<'a> Attempts<'a> {
             // It took so long that the others went on.
             return match self.group {
                 Some(_) => vec![Ok(Written::Lost(None)); transactions.len()],
-                None => storage.transact_in_order(transactions).await,
+                None => storage.commit_in_order(transactions).await,
             };
         };
         if let Some(entry) = opened {

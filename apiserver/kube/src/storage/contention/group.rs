@@ -121,7 +121,7 @@ impl Group {
             drop(open);
             let transactions = take(&mut lock(&self.content).transactions);
             let _permits = take(&mut lock(&self.content).permits);
-            let _unread = sender.send(Arc::new(storage.transact_in_order(transactions).await));
+            let _unread = sender.send(Arc::new(storage.commit_in_order(transactions).await));
         }
     }
 

@@ -182,7 +182,7 @@ impl Transformer {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use futures_util::FutureExt as _;
     use mainstay_json::json;
 
@@ -190,7 +190,7 @@ mod tests {
     use super::super::memory::Memory;
     use super::*;
 
-    fn plan(keys: &[(&str, &str)]) -> Plan {
+    pub(crate) fn plan(keys: &[(&str, &str)]) -> Plan {
         let keys: Vec<_> =
             keys.iter().map(|(name, secret)| json!({"name": name, "secret": secret})).collect();
         let providers = json!([{"secretbox": {"keys": keys}}, {"identity": {}}]);
@@ -203,7 +203,7 @@ mod tests {
         configuration.plan().unwrap()
     }
 
-    const ONE: (&str, &str) = ("one", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
+    pub(crate) const ONE: (&str, &str) = ("one", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
     const TWO: (&str, &str) = ("two", "ICECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
 
     #[test]

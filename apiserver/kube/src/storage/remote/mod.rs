@@ -25,10 +25,12 @@ use mainstay_proto::{KeyValue, ResponseHeader};
 
 use self::cache::WatchCache;
 use self::endpoints::{Endpoints, RANGE, had_no_effect, is_transient};
+use super::backend::{Backend, Health, Pending, Range, at_once, sample_usage};
 use super::leases::{SharedLease, granted_seconds};
+use super::transaction::in_sequence;
 use super::{
-    ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues,
-    Written, keys,
+    ChangeStream, LocalFuture, Outcomes, Page, Properties, SideWrite, Storage, StorageError,
+    Stored, Transaction, Usage, Write, WriteQueues, Written, keys,
 };
 use crate::backoff::Backoff;
 use crate::limits::{
@@ -89,16 +91,15 @@ impl Remote {
         }
     }
 
-    async fn read(&self, request: RangeRequest) -> Result<Page, StorageError> {
-        let revision = request.revision;
-        self.read_up_to(request, usize::MAX).await.map_err(|status| self.error(&status, revision))
-    }
-
     /// etcd limits a range only by its number of keys, so one that turns out too large is read again
     /// with fewer.
-    async fn read_part(&self, mut request: RangeRequest) -> Result<(Page, usize), StorageError> {
+    async fn read_part(
+        &self,
+        mut request: RangeRequest,
+        may_end_early: bool,
+    ) -> Result<(Page, usize), StorageError> {
         loop {
-            let may_shrink = request.limit > 1;
+            let may_shrink = may_end_early && request.limit > 1;
             let response_bytes = if may_shrink { REMOTE_PAGE_BYTES } else { usize::MAX };
             match self.read_up_to(request.clone(), response_bytes).await {
                 Err(status) if may_shrink && status.code == Code::ResourceExhausted => {
@@ -151,16 +152,6 @@ impl Remote {
             self.endpoints.go_back_to(revision);
             self.watches.close_all();
         }
-    }
-
-    async fn read_one(
-        &self,
-        key: &[u8],
-        serializable: bool,
-    ) -> Result<(Option<Stored>, i64), StorageError> {
-        let key = Bytes::copy_from_slice(key);
-        let mut page = self.read(RangeRequest { key, serializable, ..Default::default() }).await?;
-        Ok((page.items.pop(), page.revision))
     }
 
     /// The shared lease for an object with this TTL. A new one is granted about once a minute.
@@ -224,79 +215,59 @@ impl Remote {
     }
 }
 
-impl Storage for Remote {
-    fn get<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        Box::pin(self.read_one(key, false))
+impl Backend for Remote {
+    fn properties(&self) -> Properties {
+        Properties::EXTERNAL
     }
 
-    fn get_recent<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        Box::pin(self.read_one(key, true))
+    fn health(&self) -> Health<'_> {
+        Health::default()
     }
 
-    fn range<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(self.read(range_request(prefix, start, limit, revision)))
+    fn queues(&self) -> Option<&WriteQueues> {
+        Some(&self.write_queues)
     }
 
-    fn range_recent<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(self.read(RangeRequest {
-            serializable: true,
-            ..range_request(prefix, start, limit, revision)
-        }))
+    fn read<'a>(&'a self, key: &'a [u8], is_recent: bool) -> Pending<'a, (Option<Stored>, i64)> {
+        Box::pin(async move {
+            let request = RangeRequest {
+                key: Bytes::copy_from_slice(key),
+                serializable: is_recent,
+                ..Default::default()
+            };
+            let (mut page, _) = self.read_part(request, false).await?;
+            Ok((page.items.pop(), page.revision))
+        })
     }
 
-    fn range_part<'a>(
-        &'a self,
-        [prefix, start]: [&'a [u8]; 2],
-        limit: usize,
-        revision: i64,
-        is_recent: bool,
-    ) -> LocalFuture<'a, Result<(Page, usize), StorageError>> {
-        let request = range_request(prefix, start, limit, revision);
-        Box::pin(self.read_part(RangeRequest { serializable: is_recent, ..request }))
+    fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
+        Box::pin(self.read_part(range_request(range), range.may_end_early))
     }
 
-    fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        self.transact(write, Vec::new())
+    fn check_history<'a>(&'a self, _key: &'a [u8], _revision: i64) -> Pending<'a, ()> {
+        at_once(())
     }
 
-    fn transact(
-        &self,
-        write: Write,
-        side_writes: Vec<SideWrite>,
-    ) -> LocalFuture<'_, Result<Written, StorageError>> {
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> Pending<'a, Usage> {
+        sample_usage(self, directory)
+    }
+
+    fn commit(&self, write: Write, side_writes: Vec<SideWrite>) -> Pending<'_, Written> {
         Box::pin(async move {
             self.write_leased(&write, &side_writes).await.map_err(|status| self.error(&status, 0))
         })
     }
 
-    fn write_queues(&self) -> Option<&WriteQueues> {
-        Some(&self.write_queues)
+    fn commit_in_order(&self, transactions: Vec<Transaction>) -> LocalFuture<'_, Outcomes> {
+        Box::pin(in_sequence(self, transactions))
     }
 
-    fn watch<'a>(
+    fn changes<'a>(
         &'a self,
         prefix: &'a [u8],
         single: bool,
         start_revision: i64,
-    ) -> LocalFuture<'a, Result<Box<dyn ChangeStream>, StorageError>> {
+    ) -> Pending<'a, Box<dyn ChangeStream>> {
         Box::pin(async move {
             let from = match start_revision {
                 1.. => start_revision,
@@ -306,21 +277,21 @@ impl Storage for Remote {
         })
     }
 
-    fn revision(&self, _key: &[u8]) -> i64 {
+    fn request_progress(&self, key: &[u8], revision: i64) -> bool {
+        self.watches.request_progress(key, revision)
+    }
+
+    fn known_revision(&self, _key: &[u8]) -> i64 {
         self.endpoints.latest_revision()
     }
 
-    fn newest_revision<'a>(&'a self, _key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
+    fn fetch_revision<'a>(&'a self, _key: &'a [u8]) -> Pending<'a, i64> {
         Box::pin(
             async move { self.get(&self.endpoints.health_key).await.map(|(_, revision)| revision) },
         )
     }
 
-    fn request_progress(&self, key: &[u8], revision: i64) -> bool {
-        self.watches.request_progress(key, revision)
-    }
-
-    fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
+    fn compact_to(&self, revision: i64) -> Pending<'_, ()> {
         Box::pin(async move {
             let request = CompactionRequest { revision, physical: false };
             let path = "/etcdserverpb.KV/Compact";
@@ -332,12 +303,15 @@ impl Storage for Remote {
     }
 }
 
-fn range_request(prefix: &[u8], start: &[u8], limit: usize, revision: i64) -> RangeRequest {
+fn range_request(
+    Range { prefix, start, limit, revision, is_recent, .. }: Range<'_>,
+) -> RangeRequest {
     RangeRequest {
         key: Bytes::copy_from_slice(start.max(prefix)),
         range_end: end_of(prefix),
         limit: i64::try_from(limit).unwrap_or(i64::MAX),
         revision,
+        serializable: is_recent,
         ..Default::default()
     }
 }
