@@ -86,7 +86,7 @@ guide() {
     awk -v heading="## $1" -v wanted="${2:-1}" '
         /^## / {found = ($0 == heading)}
         found && /^```/ {fences++; next}
-        found && fences == 2 * wanted - 1' "$project"/docs/*/"${3:-getting-started}.md" | sed 's/192\.168\.1\./10.200.0./g'
+        found && fences == 2 * wanted - 1' "$project"/docs/*/"${3:-run-pods}.md" | sed 's/192\.168\.1\./10.200.0./g'
 }
 
 # Prepares the directories in which the guide's components run. A bed's kernel settings are

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the commands of "One machine" and "Add a node" in docs/tutorials/getting-started.md.
+# Runs the commands of "One machine" and "Add a node" in docs/tutorials/run-pods.md.
 # shellcheck source-path=SCRIPTDIR source=common.sh
 . "$(dirname "$0")/common.sh"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the commands of "Three members" in docs/tutorials/getting-started.md, then loses the first machine.
+# Runs the commands of "Three members" in docs/tutorials/run-pods.md, then loses the first machine.
 # shellcheck source-path=SCRIPTDIR source=common.sh
 . "$(dirname "$0")/common.sh"
 

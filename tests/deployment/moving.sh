@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Moves a cluster with a running pod from etcd and kube-apiserver to Mainstay and back, with the
-# commands in docs/tutorials/getting-started.md.
+# commands in docs/tutorials/run-pods.md.
 # shellcheck source-path=SCRIPTDIR source=common.sh
 . "$(dirname "$0")/common.sh"
 export PATH=$programs:$PATH ETCDCTL_API=3
