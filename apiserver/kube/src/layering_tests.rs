@@ -44,7 +44,7 @@ impl Patterns {
     fn new() -> Patterns {
         let [ignored, import, group, storage, facade] = [
             // Comments, unit tests, and the released names that a module passes on from `compat`.
-            r"(?m)^\s*//.*|(?s:^#\[cfg\(test\)\]\nmod tests \{.*)|pub use crate::compat::[^;]*;",
+            r"(?m)^\s*//.*|(?s:^#\[cfg\(test\)\]\n(?:pub\(super\) )?mod tests \{.*)|pub use crate::compat::[^;]*;",
             r"\b(crate::|(?:super::)+)(\w+|\{[^;]*\})",
             r"::\{[^{}]*\}",
             r"\bStorage\b",

@@ -185,7 +185,7 @@ mod tests {
                 let (key, value) = (key_of(number), exists.then(|| Bytes::from(revision.to_string())));
                 let expected_revision = objects.get(&key).map_or(0, |stored| stored.revision);
                 done(store.write(Write { key: key.clone(), expected_revision, value: value.clone(), ttl_seconds: 0 })).unwrap();
-                objects.apply(vec![Change { key, revision, value, previous: Some(Bytes::new()) }], revision);
+                objects.apply(vec![Change { key, revision, value, previous: (expected_revision > 0).then(Bytes::new) }], revision);
                 let first = objects.range(b"/r/", b"", 1, 0);
                 prop_assert_eq!(first, done(store.range(b"/r/", b"", 1, 0)).ok());
                 let (start, past) = (key_of(start), (revision - age).max(1));
