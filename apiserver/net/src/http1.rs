@@ -79,8 +79,10 @@ async fn discard(mut body: RequestBody) -> bool {
 
 /// Refuses a request that a proxy in front of this server might read differently.
 fn refusal(headers: &HeaderMap) -> Option<Response<BoxedBody>> {
-    let is_host_byte =
-        |byte: &u8| byte.is_ascii_alphanumeric() || b"!$%&'()*+,-.:;=[]_~".contains(byte);
+    let is_host_byte = |byte: &u8| {
+        byte.is_ascii_alphanumeric()
+            || matches!(byte, b'!' | b'$'..=b'.' | b':' | b';' | b'=' | b'[' | b']' | b'_' | b'~')
+    };
     let (mut hosts, mut codings) =
         (headers.get_all(HOST).iter(), headers.get_all(TRANSFER_ENCODING).iter());
     let (status, text) =

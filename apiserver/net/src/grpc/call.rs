@@ -170,12 +170,11 @@ where
     B::Error: Into<BoxError>,
     F: Future<Output = Result<A, Status>>,
 {
-    let call = async move {
+    // Pinned in place: moving the future would copy it, and double the space that it takes.
+    let call = pin!(async move {
         let message = timing::waiting(Stage::Receive, pin!(single(body, limit))).await?;
         handle(message).await
-    };
-    // Pinned in place: moving the future would double the space that it takes.
-    let call = pin!(call);
+    });
     match timeout {
         None => call.await,
         Some(timeout) => timer::timeout(timeout, call).await.unwrap_or_else(|| {

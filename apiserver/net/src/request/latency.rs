@@ -65,7 +65,7 @@ pub fn begin(api: Api, audit_id: Option<HeaderValue>, now_us: u64) {
         audit_id,
         details: Mutex::default(),
     });
-    with_current(|request| _ = request.whole().timed.get_or_init(|| timed));
+    with_current(|request| _ = request.whole().timed.set(timed));
 }
 
 /// Names the current request's first key, or its object if the path does not.

@@ -25,6 +25,7 @@ use mainstay_runtime::classes::Priority;
 pub use mainstay_runtime::limits::OFFLOADING_USERS;
 use mainstay_runtime::meter::{self, Meter};
 use mainstay_runtime::{spawn_local, timer};
+use once_cell::race::OnceBox;
 
 use self::memory::Memory;
 pub use self::memory::Purpose;
@@ -50,7 +51,7 @@ pub struct RequestState {
     pub(crate) requester: OnceLock<Requester>,
     pub(crate) cpu: OnceLock<Arc<Meter>>,
     pub(crate) span: OnceLock<Span>,
-    timed: OnceLock<Box<latency::Timed>>,
+    timed: OnceBox<latency::Timed>,
     features: OnceLock<Box<dyn Any + Send + Sync>>,
     priority: Priority,
     /// 0 for none.
@@ -173,7 +174,7 @@ impl RequestState {
 
     #[inline]
     fn timed(&self) -> Option<&latency::Timed> {
-        self.whole().timed.get().map(Box::as_ref)
+        self.whole().timed.get()
     }
 
     pub fn span(&self) -> Option<&Span> {
