@@ -120,6 +120,9 @@ pub(crate) const CACHE_PROTECTED_PART: f64 = 0.75;
 /// shorter ones would cost throughput, because fewer requests share a flush and a send.
 pub(crate) const CLASS_SHARES_US: [u64; 3] = [2000, 1500, 1500];
 
+/// The periods that are half as long after an urgent request has begun, unless it goes on sooner.
+pub(crate) const SHORT_PERIODS: u8 = 6;
+
 /// What the bulk class gets while no other class waits. It then has all periods, and short ones delay a
 /// request less.
 pub(crate) const LONE_BULK_US: u64 = 500;

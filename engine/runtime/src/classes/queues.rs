@@ -10,7 +10,7 @@ use super::Class;
 use super::fair_queue::{FairQueue, Group, Position};
 use crate::limits::{
     CLASS_DEBT_US, CLASS_SHARES_US, FAN_OUT_WEIGHT, LONE_BULK_US, PERIOD_SCALE_MAX,
-    QUEUED_SLICE_US, RESUME_DEBT_US, SLICE_US, UNCLASSIFIED_SHARE_US,
+    QUEUED_SLICE_US, RESUME_DEBT_US, SHORT_PERIODS, SLICE_US, UNCLASSIFIED_SHARE_US,
 };
 
 /// One class.
@@ -38,6 +38,8 @@ pub(crate) struct Queues {
     running: Option<Slice>,
     /// The start of the period, plus the time of its slices.
     classified_until_us: u64,
+    /// How many of the next periods are half as long.
+    short_periods: u8,
     slowdown: u64,
 }
 
@@ -51,7 +53,7 @@ impl Queues {
             slice_ns: 1000 * QUEUED_SLICE_US,
             first_woken: None,
         });
-        Queues { queues, running: None, classified_until_us: now_us, slowdown }
+        Queues { queues, running: None, classified_until_us: now_us, short_periods: 0, slowdown }
     }
 
     /// Ends the running slice, and begins a new one unless that has to wait. Work that is not new may pass
@@ -64,6 +66,9 @@ impl Queues {
             true => queue.credit_us > 0 && !queue.is_contended,
             false => queue.credit_us > -((RESUME_DEBT_US * self.slowdown) as i64),
         };
+        if class == Class::Urgent {
+            self.short_periods = if is_new && may_begin { SHORT_PERIODS } else { 0 };
+        }
         self.running = may_begin.then_some(Slice { class, position: None, begun_us: now_us });
         may_begin
     }
@@ -170,7 +175,10 @@ impl Queues {
         let mut shares_us = CLASS_SHARES_US;
         if self.waiting(Class::Urgent) + self.waiting(Class::Ordinary) == 0 {
             shares_us[Class::Bulk as usize] = LONE_BULK_US;
+        } else if self.short_periods > 0 {
+            shares_us = shares_us.map(|share_us| share_us / 2);
         }
+        self.short_periods = self.short_periods.saturating_sub(1);
         for (queue, share_us) in self.queues.iter_mut().zip(shares_us) {
             let debt_max_us = if queue.waiting.len() == 0 { 0 } else { CLASS_DEBT_US as i64 };
             queue.credit_us = queue.credit_us.clamp(-debt_max_us, 0) + (share_us * scale) as i64;

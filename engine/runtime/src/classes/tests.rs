@@ -5,7 +5,7 @@ use std::task::Waker;
 use futures_util::FutureExt as _;
 
 use super::*;
-use crate::limits::{CLASS_SHARES_US, RESUME_DEBT_US, UNCLASSIFIED_SHARE_US};
+use crate::limits::{CLASS_SHARES_US, RESUME_DEBT_US, SHORT_PERIODS, UNCLASSIFIED_SHARE_US};
 use crate::scheduler::on_each_backend;
 use crate::{spawn_local, yield_now};
 
@@ -110,6 +110,18 @@ fn begun_requests_precede_new_ones_within_a_bounded_debt() {
     let mut queue = fair_queue::FairQueue::default();
     let [new, begun] = [true, false].map(|is_new| queue.push(LEVEL, 1, is_new).arrival);
     assert_eq!([queue.pop(), queue.pop()].map(|woken| woken.unwrap().0), [begun, new]);
+}
+
+#[test]
+fn periods_are_short_while_an_urgent_request_waits_for_its_commit() {
+    let mut queues = Queues::new(1, 0);
+    queues.enqueue(Class::Ordinary, LEVEL, 1, true);
+    assert!(queues.try_begin(Class::Urgent, true, 0));
+    for period in 0..=SHORT_PERIODS {
+        queues.begin_period(0);
+        let parts = CLASS_SHARES_US[Class::Ordinary as usize] / queues.credit_us(Class::Ordinary);
+        assert_eq!(parts, if period < SHORT_PERIODS { 2 } else { 1 });
+    }
 }
 
 #[test]
