@@ -163,6 +163,9 @@ pub(crate) struct Measurement {
     /// The longest time for which any node had no renewal of its Lease acknowledged.
     #[serde(default)]
     pub(crate) longest_lease_gap_seconds: Option<f64>,
+    /// The latest error of an informer, if some had no watch at the end.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) last_watch_error: Option<String>,
     /// Whether the store compacted its history during the window, if that is known.
     #[serde(default)]
     pub(crate) compacted: Option<bool>,
@@ -293,6 +296,7 @@ impl Measurement {
             fault.recovered_seconds = later(fault.recovered_seconds, other.recovered_seconds);
             fault.in_sync_seconds = later(fault.in_sync_seconds, other.in_sync_seconds);
         }
+        self.last_watch_error = self.last_watch_error.take().or(other.last_watch_error.clone());
         let gaps = [self.longest_lease_gap_seconds, other.longest_lease_gap_seconds];
         self.longest_lease_gap_seconds = gaps.into_iter().flatten().reduce(f64::max);
         self.loader_lag_p99_us = self.loader_lag_p99_us.max(other.loader_lag_p99_us);

@@ -76,6 +76,8 @@ impl Objectives {
         }
         warnings.extend(measurement.by_endpoint.warnings());
         warnings.extend(caveats(measurement));
+        let refusal = measurement.last_watch_error.as_ref();
+        warnings.extend(refusal.map(|error| format!("the last error of a watch was: {error}")));
         let (holds, short_window) = (violations.is_empty(), measurement.has_short_window());
         let outcome = Some(measurement.outcome_if(holds));
         Verdict { holds, outcome, short_window, violations, loader_was_the_limit, warnings }
@@ -163,6 +165,13 @@ mod tests {
             assert_eq!(verdict.violations.first().map(String::as_str), expected);
             assert_eq!(verdict.holds, expected.is_none());
         }
+    }
+
+    #[test]
+    fn the_error_of_watches_that_stay_closed_is_named() {
+        let refused =
+            Measurement { last_watch_error: Some("HTTP 429".into()), ..Measurement::default() };
+        assert!(OBJECTIVES.judge(&refused).warnings.iter().any(|text| text.ends_with("HTTP 429")));
     }
 
     #[test]

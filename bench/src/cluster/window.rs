@@ -146,6 +146,12 @@ impl<B: Backend> Simulation<B> {
         measurement.by_endpoint = ByEndpoint::of(&window.by_endpoint);
         measurement.counts = window.counts;
         measurement.counts.watches_down = self.recorder.disconnected.count();
+        if measurement.counts.watches_down > 0
+            && measurement.counts.watch_errors > 0
+            && let Some(error) = &*self.recorder.last_watch_error.borrow()
+        {
+            measurement.last_watch_error = Some(error.to_string());
+        }
         [measurement.write_timeline, measurement.watch_timeline] = window.timelines();
         measurement.loader_lag_p99_us = Latencies::of(&window.lag.latencies).p99_us;
         measurement.costs = ended.costs(measurement.requests());
