@@ -62,7 +62,7 @@ impl Executor {
         Arc::strong_count(&self.0) - 1
     }
 
-    /// Queues `work` for the current request. Jobs run to their end, and none passes one of the server itself.
+    /// Queues `work` for the current request. Jobs begin in order, and run to their end.
     pub(crate) fn spawn<P: 'static>(&self, work: impl AsyncFnOnce(Rc<P>) + Send + 'static) {
         let (request, load) = (RequestScope::current(), self.clone());
         let _stopped = self.0.unbounded_send(Box::new(move |parts| {

@@ -11,6 +11,7 @@ use futures_util::{future, lock};
 use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_net::grpc::unary_unix;
+use mainstay_net::request::call_timeout;
 use prost::Message;
 
 use crate::limits::PLUGIN_CALLS;
@@ -31,7 +32,7 @@ pub(crate) async fn call<A: Message + Default>(
     let permits = PERMITS.locked(|all| all.entry(socket.to_owned()).or_default().clone());
     let begun_ms = timer::monotonic_ms();
     let first_free = async { future::select_all(permits.iter().map(lock::Mutex::lock)).await.0 };
-    let Some(_permit) = timer::timeout(timeout, first_free).await else {
+    let Some(_permit) = call_timeout(timeout, first_free).await else {
         return Err(format!("earlier calls have not ended within {timeout:?}"));
     };
     let left = timeout.saturating_sub(Duration::from_millis(timer::monotonic_ms() - begun_ms));

@@ -16,7 +16,7 @@ use std::thread::LocalKey;
 
 #[doc(hidden)]
 pub use account::identify;
-pub(crate) use account::{Account, Name, current_user, is_dismissed};
+pub(crate) use account::{Account, Name, current_user, is_dismissed, is_identified};
 pub(crate) use charge::Charge;
 #[doc(hidden)]
 pub use charge::charged;

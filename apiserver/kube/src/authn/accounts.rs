@@ -4,7 +4,6 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
-use mainstay_engine::runtime::timer;
 use mainstay_gate::issuer::Claims;
 use mainstay_gate::jwt::{LEEWAY_SECONDS, Untimely, check_times};
 use mainstay_gate::{account_of, names};
@@ -12,6 +11,7 @@ use mainstay_json::Value;
 use mainstay_machinery::clock::{Now, parse_time};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{object, value};
+use mainstay_net::request::call_timeout;
 
 use super::bearer::{Authenticated, TokenResult, secret_text};
 use super::{Authentication, User, token_use};
@@ -301,8 +301,7 @@ async fn read<T>(
     if local.as_ref().is_some_and(fits) {
         return local;
     }
-    match timer::timeout(TOKEN_QUORUM_WAIT, lister.record(entry, key.as_bytes(), Read::Quorum))
-        .await
+    match call_timeout(TOKEN_QUORUM_WAIT, lister.record(entry, key.as_bytes(), Read::Quorum)).await
     {
         Some(Ok(stored)) => decode(&stored?),
         _ => local,

@@ -110,6 +110,7 @@ impl Kube {
 }
 
 pub(super) async fn run(kube: Rc<Kube>, job: Box<Job>, counter: &'static Counter<2>) {
+    job.scope.wait_for_executor().await;
     let Job { head, info, query, audit, user, body, scope, definition: served, reply } = *job;
     let (warnings, flow_control) = Default::default();
     let call = Rc::new(RequestContext {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use mainstay_engine::runtime::timer;
 use mainstay_machinery::request::query::Query;
 use mainstay_machinery::status::quoted;
 use mainstay_net::readiness::Condition;
+use mainstay_net::request::call_timeout;
 
 #[doc(hidden)]
 pub use crate::compat::handlers_health::*;
@@ -121,7 +121,7 @@ pub async fn storage_works(reader: &ObjectReader) -> bool {
 }
 
 async fn in_time<T>(reading: impl Future<Output = Result<T, StorageError>>) -> Result<(), String> {
-    match timer::timeout(STORAGE_CHECK_TIMEOUT, reading).await {
+    match call_timeout(STORAGE_CHECK_TIMEOUT, reading).await {
         Some(result) => result.map(drop).map_err(|error| error.to_string()),
         None => Err(format!("the store did not respond within {STORAGE_CHECK_TIMEOUT:?}")),
     }

@@ -13,13 +13,13 @@ use http::{HeaderName, HeaderValue};
 use http::{Request, Uri, header};
 use http_body_util::BodyExt as _;
 use hyper::client::conn::http2::SendRequest;
-use mainstay_runtime::timer;
 use prost::Message;
 
 use super::connect::{Connector, Destination, Pings};
 use super::{Failure, Route};
 use super::{TlsFiles, TlsOptions, Tunnel};
 use crate::grpc::{Code, Replies, Status};
+use crate::request::call_timeout;
 use crate::trace::{Collector, Span};
 use crate::{BoxedBody, grpc};
 
@@ -165,7 +165,7 @@ impl Calls {
             let response = self.exchange(path, frame, span.as_ref(), response_bytes).await?;
             A::decode(response).map_err(|error| unreadable(&error.to_string()))
         });
-        let result = timer::timeout(timeout, call).await.unwrap_or_else(|| {
+        let result = call_timeout(timeout, call).await.unwrap_or_else(|| {
             Err(Status::new(Code::DeadlineExceeded, "context deadline exceeded"))
         });
         if let Some(span) = &span {

@@ -11,7 +11,7 @@ use http::Uri;
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper::client::conn::http2;
 use mainstay_runtime::net::{Stream, look_up};
-use mainstay_runtime::{spawn_local, timer};
+use mainstay_runtime::spawn_local;
 use rustls::pki_types::ServerName;
 
 use super::proxy::{self, FROM_ENVIRONMENT, Proxy};
@@ -20,6 +20,7 @@ use super::tls::{Configurations, TlsOptions};
 use super::tunnel::{Dialer, Tunnel};
 use super::{Connection, Failure, Route};
 use crate::raw::RawStream;
+use crate::request::call_timeout;
 use crate::request_line::RequestLines;
 use crate::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
 use crate::{BoxedBody, limits};
@@ -288,7 +289,7 @@ impl Connector {
         if to.tls.is_some() {
             let authority = to.authority();
             let connecting = proxy::connect(&mut stream, &authority, proxy.authorization.as_ref());
-            let connected = timer::timeout(limits::DIAL_TIMEOUT, connecting).await;
+            let connected = call_timeout(limits::DIAL_TIMEOUT, connecting).await;
             connected.ok_or(Failure::Deadline)?.map_err(broken)?;
         }
         Ok(stream)
@@ -318,7 +319,7 @@ impl Connector {
         let name = ServerName::try_from(name.to_owned())
             .map_err(|_| Failure::Tls(format!("\"{name}\" is not a valid server name")))?;
         let handshake = TlsConnector::from(config).connect(name, stream);
-        match timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake).await {
+        match call_timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake).await {
             Some(Ok(stream)) => {
                 let is_http2 = stream.get_ref().1.alpn_protocol() == Some(HTTP2);
                 Ok((Box::new(stream), is_http2))

@@ -52,6 +52,7 @@ use super::metrics::{Counter, REGISTRY};
 use super::raw::RawStream;
 use super::trace::Span;
 use super::{BoxedBody, limits};
+use crate::request::{call_timeout, wait_to_resume};
 
 static REQUESTS: Counter<3> = Counter::new(
     &REGISTRY,
@@ -138,10 +139,9 @@ impl Client {
     ) -> Result<Response<Bytes>, ClientError> {
         let to_error = ClientError::about(request.method(), request.uri());
         let fetching = Box::pin(self.fetch_all(request, route, bounds));
-        match timer::timeout(bounds.timeout, fetching).await {
-            Some(response) => response,
-            None => Err(to_error(Failure::Deadline)),
-        }
+        let response = call_timeout(bounds.timeout, fetching).await;
+        wait_to_resume().await;
+        response.ok_or_else(|| to_error(Failure::Deadline))?
     }
 
     /// Like [`fetch`](Client::fetch), but waits and repeats the request while a server error or a 429
@@ -169,7 +169,9 @@ impl Client {
                 timer::sleep(delay.min(bounds.timeout)).await;
             }
         });
-        timer::timeout(bounds.timeout, fetching).await.ok_or_else(|| to_error(Failure::Deadline))?
+        let response = call_timeout(bounds.timeout, fetching).await;
+        wait_to_resume().await;
+        response.ok_or_else(|| to_error(Failure::Deadline))?
     }
 
     async fn fetch_all(
@@ -228,7 +230,7 @@ impl Client {
     ) -> Result<Response<ResponseBody>, ClientError> {
         let to_error = ClientError::about(request.method(), request.uri());
         let response = Box::pin(self.round_trip(request, route, Sharing::Exclusive));
-        timer::timeout(timeout, response).await.ok_or_else(|| to_error(Failure::Deadline))?
+        call_timeout(timeout, response).await.ok_or_else(|| to_error(Failure::Deadline))?
     }
 
     async fn round_trip(
@@ -283,7 +285,7 @@ impl Client {
     ) -> Result<Upgrade, ClientError> {
         let to_error = ClientError::about(request.method(), request.uri());
         let upgrading = Box::pin(self.switch(request, route));
-        let responded = timer::timeout(timeout, upgrading).await;
+        let responded = call_timeout(timeout, upgrading).await;
         responded.unwrap_or(Err(Failure::Deadline)).map_err(to_error)
     }
 

@@ -12,6 +12,7 @@ use super::{Failure, TlsFiles, TlsOptions, TlsPaths, konnectivity, proxy};
 use crate::limits::DIAL_TIMEOUT;
 use crate::metrics::{Counter, Histogram, REGISTRY};
 use crate::raw::RawStream;
+use crate::request::call_timeout;
 
 static STARTS: Counter<2> = Counter::new(
     &REGISTRY,
@@ -114,8 +115,7 @@ impl Dialer {
             FAILURES.add([protocol, "connect", transport], 1);
             Failure::Broken(format!("cannot reach the egress proxy at {tunnel}: {failure}"))
         })?;
-        let opened =
-            timer::timeout(DIAL_TIMEOUT, Box::pin(self.open(connector, stream, authority)));
+        let opened = call_timeout(DIAL_TIMEOUT, Box::pin(self.open(connector, stream, authority)));
         let opened = opened.await.unwrap_or_else(|| Err("i/o timeout".to_owned()));
         let stream = opened.map_err(|reason| {
             FAILURES.add([protocol, "proxy", transport], 1);

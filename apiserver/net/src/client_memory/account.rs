@@ -230,6 +230,11 @@ pub(crate) fn is_dismissed() -> bool {
     with_current(|account| account.is_dismissed.load(Ordering::Relaxed)).unwrap_or(false)
 }
 
+/// Whether the connection that is being served is charged to a user, and not to its address.
+pub(crate) fn is_identified() -> bool {
+    with_current(|account| account.user().is_authenticated()).unwrap_or(false)
+}
+
 /// The user of the connection that is being served, for log lines.
 pub(crate) fn current_user() -> String {
     with_current(|account| account.user().describe()).unwrap_or_default()

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use bytes::Bytes;
-use mainstay_runtime::timer;
 
 use super::{Status, frame};
 use crate::client::Calls;
+use crate::request::call_timeout;
 
 /// The maximum response size.
 const RESPONSE_BYTES: usize = 1 << 20;
@@ -29,7 +29,7 @@ pub async fn unary_unix(
             format!("rpc error: code = {code:?} desc = {message}")
         })
     });
-    let result = timer::timeout(timeout, call).await;
+    let result = call_timeout(timeout, call).await;
     let result = result.unwrap_or_else(|| Err(format!("no response within {timeout:?}")));
     result.map_err(|reason| format!("unix://{}: {reason}", path.display()))
 }

@@ -16,7 +16,7 @@ use std::future::poll_fn;
 use std::ops::Deref;
 use std::pin::Pin;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
 use std::sync::{Arc, OnceLock};
 use std::task::ready;
 
@@ -32,7 +32,7 @@ pub use self::memory::Purpose;
 pub(crate) use self::metrics::encode_metrics;
 pub use self::metrics::report;
 pub(crate) use self::scheduling::Resumption;
-pub use self::scheduling::wait_to_begin;
+pub use self::scheduling::{Exemption, call_timeout, wait_to_begin, wait_to_resume};
 use crate::client_memory::{Account, Requester};
 use crate::trace::Span;
 use crate::{limits, usage};
@@ -54,6 +54,7 @@ pub struct RequestState {
     timed: OnceBox<latency::Timed>,
     features: OnceLock<Box<dyn Any + Send + Sync>>,
     priority: Priority,
+    exemptions: AtomicU32,
     /// 0 for none.
     deadline_ms: AtomicU64,
     is_abandoned: AtomicBool,
@@ -130,20 +131,18 @@ impl RequestScope {
         if let Some(cpu) = self.whole().cpu.get() {
             usage::charge_like(cpu);
         }
-        self.run_in_class(work, false)
+        self.run_in_class(work)
     }
 
-    /// Like [`run`](Self::run), with a slice of the request's class for each poll. The first may have its
-    /// caller's.
+    /// Like [`run`](Self::run), with a slice of the request's class for each poll after the first.
     fn run_in_class<F: Future + ?Sized>(
         self,
         mut work: Pin<&mut F>,
-        mut has_slice: bool,
     ) -> impl Future<Output = F::Output> {
-        let mut resumption = Resumption::default();
+        let (mut resumption, mut is_first) = (Resumption::default(), true);
         poll_fn(move |context| {
             self.enter(|| {
-                if !std::mem::take(&mut has_slice) {
+                if !std::mem::take(&mut is_first) {
                     ready!(resumption.poll(&self, context));
                 }
                 work.as_mut().poll(context)
@@ -151,12 +150,17 @@ impl RequestScope {
         })
     }
 
+    /// Waits until an executor that has been given this request may begin it.
+    pub async fn wait_for_executor(&self) {
+        self.enter(|| self.whole().priority.resume(true)).await;
+    }
+
     /// Continues the request in a new task of this executor.
     pub fn spawn(self, mut work: impl Future<Output = ()> + Unpin + 'static) {
         let cpu = meter::current();
         spawn_local(async move {
             cpu.iter().for_each(meter::charge_to);
-            self.run_in_class(Pin::new(&mut work), true).await;
+            self.run_in_class(Pin::new(&mut work)).await;
         });
     }
 }

@@ -1,13 +1,17 @@
 //! Runs a request in slices of its scheduling class. What it holds while it waits for one counts against its
 //! user's share of the clients' memory.
 
+use std::fmt;
+use std::future::poll_fn;
 use std::pin::Pin;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use mainstay_runtime::classes::{Class, Group, Wait};
-use mainstay_runtime::timer::monotonic_us;
+use mainstay_runtime::timer::{self, monotonic_us};
 
-use super::{RequestState, with_current};
+use super::{RequestScope, RequestState, with_current};
 use crate::client_memory::{self, Pressure, ReservedBytes};
 use crate::limits::{WAITING_REQUEST_BYTES, WAITING_REQUESTS_ALWAYS};
 
@@ -28,7 +32,9 @@ pub async fn wait_to_begin(
         Some(backlog)
             if backlog > WAITING_REQUESTS_ALWAYS && client_memory::pressure() == Pressure::Over =>
         {
-            (class == Class::Urgent).then_some(0)?
+            // Several users may share an address, so their requests are refused once they can be told apart.
+            let is_unknown = group == Group::LONG_URLS && !client_memory::is_identified();
+            (class == Class::Urgent || is_unknown).then_some(0)?
         }
         Some(_) => {
             // A watch waits before its handler is allocated.
@@ -60,7 +66,8 @@ impl Resumption {
     pub(crate) fn poll(&mut self, request: &RequestState, context: &mut Context<'_>) -> Poll<()> {
         let queued = match &mut self.0 {
             Some(queued) => queued,
-            none => match request.whole().priority.resume() {
+            None if request.whole().exemptions.load(Relaxed) > 0 => return Poll::Ready(()),
+            none => match request.whole().priority.resume(false) {
                 wait if wait.is_queued() => {
                     none.insert(Box::new((wait, reserve(WAITING_REQUEST_BYTES))))
                 }
@@ -71,4 +78,44 @@ impl Resumption {
         self.0 = None;
         Poll::Ready(())
     }
+}
+
+/// While it exists, its request does not wait for its class. That is for a request that others wait for, or
+/// whose delay would be taken for another server's.
+pub struct Exemption(RequestScope);
+
+impl Exemption {
+    pub fn of_current() -> Exemption {
+        let current = RequestScope::current();
+        let request = current.whole.clone().unwrap_or(current);
+        request.exemptions.fetch_add(1, Relaxed);
+        Exemption(request)
+    }
+}
+
+impl Drop for Exemption {
+    fn drop(&mut self) {
+        self.0.exemptions.fetch_sub(1, Relaxed);
+    }
+}
+
+impl fmt::Debug for Exemption {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str("Exemption")
+    }
+}
+
+/// Like [`timer::timeout`], for a call to another server. No wait for a class uses up that server's time.
+pub async fn call_timeout<F: Future>(limit: Duration, call: F) -> Option<F::Output> {
+    let _exemption = Exemption::of_current();
+    timer::timeout(limit, call).await
+}
+
+/// Returns the current request to its class after an [`Exemption`].
+pub async fn wait_to_resume() {
+    let mut resumption = Resumption::default();
+    poll_fn(|context| {
+        with_current(|request| resumption.poll(request, context)).unwrap_or(Poll::Ready(()))
+    })
+    .await;
 }

@@ -1,11 +1,15 @@
+use std::cell::Cell;
 use std::pin::pin;
+use std::rc::Rc;
+use std::time::Duration;
 
 use futures_channel::oneshot;
 use mainstay_request::allocation::{charge, credit};
 use mainstay_request::{Section, steps};
+use mainstay_runtime::classes::{Class, Group};
 use mainstay_runtime::context::Context;
 use mainstay_runtime::thread::offload;
-use mainstay_runtime::{blocking, run_standalone};
+use mainstay_runtime::{blocking, run_standalone, yield_now};
 
 use super::*;
 use crate::client_memory::{self, total_bytes};
@@ -72,4 +76,44 @@ fn a_request_reaches_its_jobs_and_tasks_but_not_those_of_the_server() {
         request.run(hops).await
     });
     assert_eq!(seen.unwrap(), [Some(7), Some(7), Some(7), None]);
+}
+
+#[test]
+fn a_call_to_another_server_does_not_wait_behind_its_users_requests() {
+    const BACKLOG: usize = 100;
+    const STEPS: usize = 10;
+    let passed_by = |is_call| {
+        run_standalone(move || async move {
+            let (done, (sender, counts)) = (Rc::new(Cell::new(0)), oneshot::channel());
+            let begun = || {
+                let request = RequestScope::begin();
+                request.priority.set(Class::Ordinary, Group::ETCD_CALLS);
+                request
+            };
+            for done in std::iter::repeat_n(done.clone(), BACKLOG) {
+                begun().spawn(Box::pin(async move {
+                    yield_now().await;
+                    std::thread::sleep(Duration::from_millis(2));
+                    done.update(|count| count + 1);
+                }));
+            }
+            begun().spawn(Box::pin(async move {
+                let call = async {
+                    for _ in 0..STEPS {
+                        yield_now().await;
+                    }
+                };
+                match is_call {
+                    true => call_timeout(Duration::from_secs(60), call).await.unwrap(),
+                    false => call.await,
+                }
+                sender.send(done.get()).unwrap();
+            }));
+            counts.await.unwrap()
+        })
+    };
+    assert_eq!(
+        [true, false].map(|is_call| passed_by(is_call).unwrap() < BACKLOG / 2),
+        [true, false]
+    );
 }

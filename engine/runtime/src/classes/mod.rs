@@ -93,16 +93,16 @@ impl Priority {
         self.class.store(class as u8 + 1, Relaxed);
     }
 
-    /// Waits until the request may go on after it has waited for something else.
+    /// Waits until the request may go on. Work that `is_new` to this executor follows that which has begun.
     #[inline]
-    pub fn resume(&self) -> Wait {
+    pub fn resume(&self, is_new: bool) -> Wait {
         let class = match self.class.load(Relaxed) {
             0 => return Wait(None),
             1 => Class::Urgent,
             2 => Class::Ordinary,
             _ => Class::Bulk,
         };
-        class.wait(Group(self.group.load(Relaxed)), false, monotonic_us())
+        class.wait(Group(self.group.load(Relaxed)), is_new, monotonic_us())
     }
 }
 

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
 use mainstay_engine::runtime::context::ServerLocal;
+use mainstay_net::request::Exemption;
 
 use super::claims::Claims;
 use super::group::Group;
@@ -62,6 +63,8 @@ pub(super) struct QueueEntry {
     queues: Arc<Queues>,
     pub(super) key: String,
     number: u64,
+    /// Later writers wait for this one, so it must not wait behind its user's other requests.
+    _exemption: Exemption,
 }
 
 impl WriteQueues {
@@ -89,7 +92,12 @@ impl WriteQueues {
         }
         by_key.entry(key.to_owned()).or_default().waiting.insert(number, None);
         self.queues.count.store(by_key.len(), Ordering::Relaxed);
-        Some(QueueEntry { queues: self.queues.clone(), key: key.to_owned(), number })
+        Some(QueueEntry {
+            queues: self.queues.clone(),
+            key: key.to_owned(),
+            number,
+            _exemption: Exemption::of_current(),
+        })
     }
 }
 
@@ -147,7 +155,12 @@ impl QueueEntry {
             let number = self.queues.next_number.fetch_add(1, Ordering::Relaxed);
             let group = group.clone();
             queue.open = Some(OpenGroup { group, number, waker: None, is_complete: false });
-            QueueEntry { queues: self.queues.clone(), key: self.key.clone(), number }
+            QueueEntry {
+                queues: self.queues.clone(),
+                key: self.key.clone(),
+                number,
+                _exemption: Exemption::of_current(),
+            }
         });
         Some((add(), entry))
     }
@@ -187,6 +200,10 @@ impl Drop for QueueEntry {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt as _;
+    use mainstay_engine::runtime::{classes, run_standalone, timer};
+    use mainstay_net::request::{RequestScope, wait_to_begin, wait_to_resume};
+
     use super::*;
 
     fn join<const N: usize>(queues: &WriteQueues) -> [QueueEntry; N] {
@@ -195,6 +212,21 @@ mod tests {
 
     fn takes_permit(entry: &QueueEntry, now_ms: u64) -> bool {
         entry.poll_permit(&Context::from_waker(Waker::noop()), true, now_ms).is_ready()
+    }
+
+    #[test]
+    fn a_writer_in_a_queue_does_not_wait_for_its_class() {
+        let goes_on = || async {
+            let (class, group) = (classes::Class::Ordinary, classes::Group::ETCD_CALLS);
+            wait_to_begin(class, group, timer::monotonic_us(), || 0).await;
+            std::thread::sleep(std::time::Duration::from_millis(50));
+            let entries = join::<1>(&WriteQueues::default());
+            let in_queue = wait_to_resume().now_or_never();
+            drop(entries);
+            [in_queue, wait_to_resume().now_or_never()]
+        };
+        let test = async move || RequestScope::begin().run(std::pin::pin!(goes_on())).await;
+        assert_eq!(run_standalone(test).unwrap(), [Some(()), None]);
     }
 
     #[test]

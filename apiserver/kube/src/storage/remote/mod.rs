@@ -15,6 +15,7 @@ use bytes::Bytes;
 use mainstay_engine::runtime::timer;
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
+use mainstay_net::request::wait_to_resume;
 use mainstay_proto::kv::{
     CompactionRequest, CompactionResponse, Compare, CompareResult, CompareTarget,
     DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, Request, RequestOp, Response,
@@ -86,7 +87,10 @@ impl Remote {
                 Err(status) if may_retry(&status) && timer::monotonic_ms() < deadline_ms => {
                     timer::sleep(backoff.next_pause()).await;
                 }
-                result => return result,
+                result => {
+                    wait_to_resume().await;
+                    return result;
+                }
             }
         }
     }
