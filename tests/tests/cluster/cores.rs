@@ -31,9 +31,12 @@ struct Row {
 }
 
 /// Only the first creations in a namespace are coordinated.
+///
+/// At a follower, a write takes two messages if its client is not on core 0. If its key is not, it takes three
+/// at the leader and two at each follower. That is 5.5 with half of the keys, and their share varies.
 const CREATE: Row = Row {
     name: "create",
-    messages: [3.2, 5.5],
+    messages: [3.2, 7.0],
     coordinated: 0.03,
     has_quota: false,
     request: |space, client, name| client.post(&space.path("pods"), &pod(name, 1)).status,
