@@ -87,6 +87,9 @@ pub(super) const DISPATCH_STEPS: usize = 1024;
 pub(super) const DISPATCH_STEP_BYTES: usize = 1 << 10;
 pub(super) const DISPATCH_READ_STEPS: usize = 16;
 
+/// A watch stream that has sent this much without a pause has a backlog, and goes on as bulk work.
+pub(super) const WATCH_UNPACED_BYTES: usize = WATCH_BATCH_BYTES / 2;
+
 /// The batch size for the current memory pressure.
 pub(super) fn watch_batch_bytes() -> usize {
     match client_memory::pressure() {

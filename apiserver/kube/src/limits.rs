@@ -418,8 +418,9 @@ pub(crate) const FEED_BACKFILL_WINDOW_MS: u64 = 60_000;
 pub(crate) const FEED_BACKFILL_MISSES: usize = 32;
 pub(crate) const FEED_BACKFILL_MISSES_MS: u64 = 5000;
 
-/// What one feed holds meanwhile, and the part of the memory budget for all feeds. A watch resumes from a
-/// bookmark that is up to a minute old, and the pods of 5,000 nodes change by about 1 MiB a second.
+/// What one feed holds meanwhile, or for a group that is behind, and the part of the memory budget for all
+/// feeds. A watch resumes from a bookmark that is up to a minute old, and the pods of 5,000 nodes change by
+/// about 1 MiB a second.
 pub(crate) const FEED_BACKFILL_CHANGES: usize = 64 << 10;
 pub(crate) const FEED_BACKFILL_BYTES: usize = 256 << 20;
 pub(crate) const FEED_BACKFILL_BUDGET_PARTS: u64 = 16;

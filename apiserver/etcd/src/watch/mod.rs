@@ -15,6 +15,8 @@ mod recent;
 mod requests;
 mod rights;
 mod session;
+#[cfg(test)]
+mod tests;
 mod watchers;
 
 pub(super) use dispatcher::Dispatcher;

@@ -9,7 +9,7 @@ use futures_util::future::{FutureExt, LocalBoxFuture};
 use futures_util::stream;
 use http::Response;
 use mainstay_engine::request::{KeyRange, WatchBatch};
-use mainstay_engine::runtime::{timer, yield_now};
+use mainstay_engine::runtime::{pacer, timer, yield_now};
 use mainstay_engine::{Revision, StoreError, request};
 use mainstay_net::client_memory::ReservedBytes;
 use mainstay_net::grpc::Status;
@@ -28,7 +28,7 @@ use super::rights::Rights;
 use super::watchers::{Entry, Slot, Watchers};
 use super::{capacity, message};
 use crate::metrics::{CallGuard, Counted};
-use crate::{Caller, EtcdServer, convert, errors};
+use crate::{Caller, EtcdServer, convert, errors, limits};
 
 /// Watchers rechecked against changed permissions before yielding: about a millisecond.
 const RECHECKS_PER_TURN: usize = 512;
@@ -82,6 +82,8 @@ struct Session {
     outgoing: VecDeque<Bytes>,
     /// The memory of the events among them.
     reserved: ReservedBytes,
+    /// The bytes of events since the stream was last idle, or took a slice of the bulk class.
+    unpaced_bytes: usize,
     /// Paused during an async step, and while a progress notification waits.
     outlet: Outlet,
     _counted: Counted,
@@ -103,6 +105,7 @@ enum Trigger {
     Batch(Slot, Result<WatchBatch, StoreError>),
     IntervalPassed,
     RightsChanged,
+    Backlog,
     End(Status),
 }
 
@@ -159,6 +162,7 @@ impl Session {
             }),
             outgoing: VecDeque::new(),
             reserved: ReservedBytes::connection(),
+            unpaced_bytes: 0,
             outlet: Outlet::default(),
             _counted: server.metrics.count(|core| &core.watch_streams),
             server,
@@ -175,9 +179,11 @@ impl Session {
             if let Some(bytes) = self.outgoing.pop_front() {
                 self.reserved.set(self.reserved.bytes().saturating_sub(bytes.len()));
                 self.call.sent(bytes.len());
+                self.unpaced_bytes += bytes.len();
                 return Poll::Ready(Next::Message(bytes));
             }
             if is_idle {
+                self.unpaced_bytes = 0;
                 self.outlet.set_paused(self.progress.is_pending());
                 return Poll::Pending;
             }
@@ -185,6 +191,9 @@ impl Session {
                 self.wake_flag.poll(context, |context| self.rare.poll(&mut self.rights, context));
             if rare.is_ready() {
                 return rare.map(Next::AsyncStep);
+            }
+            if self.unpaced_bytes >= limits::WATCH_UNPACED_BYTES {
+                return Poll::Ready(Next::AsyncStep(Trigger::Backlog));
             }
             match self.watchers.poll_next(context, self.rights.version()) {
                 Poll::Ready((slot, batch))
@@ -216,6 +225,10 @@ impl Session {
         match trigger {
             Trigger::End(status) => return Err(status),
             Trigger::RightsChanged => {}
+            Trigger::Backlog => {
+                self.unpaced_bytes = 0;
+                pacer::pace().await;
+            }
             Trigger::Request(bytes) => {
                 self.call.received(bytes.len());
                 self.request(grpc::decode(bytes)?).await?;

@@ -2,14 +2,15 @@
 //! so that a change wakes only those that it may match, and so only their cores.
 //!
 //! A watch has no queue, only a [`Subscription`] with the revision of its first unsent change. A
-//! watch that falls behind the feed continues with its own cursor (`stream`).
+//! watch that falls behind the feed continues with its own cursor (`stream`). For a group that is behind,
+//! the feed first grows to the limits of a backfill, because each member would need such a cursor.
 //!
 //! One lock guards a feed. Objects are read for the index, and events are transcoded, before it is
 //! taken (`preparation`).
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
@@ -39,19 +40,8 @@ pub struct Feed {
 /// The part of a feed that the cores share.
 pub(super) struct SharedFeed {
     state: Mutex<State>,
-    /// The groups that are delivering changes.
-    busy_groups: AtomicUsize,
-    /// It takes no more changes until they have caught up.
+    /// The feed takes no more changes until its groups have caught up.
     pub(super) waits_for_groups: AtomicBool,
-}
-
-/// Counts a group as busy until it is dropped.
-pub(super) struct BusyGroup<'a>(&'a SharedFeed);
-
-impl Drop for BusyGroup<'_> {
-    fn drop(&mut self) {
-        self.0.busy_groups.fetch_sub(1, Ordering::Relaxed);
-    }
 }
 
 /// What the watches of a feed need of a change.
@@ -86,6 +76,8 @@ struct State {
     subscribers: Slab<Subscriber>,
     /// How many of them have a `transcoding`.
     transcodings: usize,
+    /// The `waiting` revision and the slot of each group that has pending changes.
+    busy_groups: BTreeSet<(i64, usize)>,
     index: Index,
 }
 
@@ -116,6 +108,7 @@ struct Subscriber {
     at: usize,
     /// The first revision that may have unsent changes.
     waiting: Option<i64>,
+    is_group: bool,
     waker: Option<Waker>,
 }
 
@@ -175,7 +168,14 @@ impl Feed {
         let (filter, slot) = (Filter::new(interest, after), state.subscribers.vacant_key());
         let (at, waiting) = (state.index.insert(slot, &filter), state.revision_after(after));
         state.transcodings += usize::from(transcoding.is_some());
-        state.subscribers.insert(Subscriber { filter, transcoding, at, waiting, waker: None });
+        state.subscribers.insert(Subscriber {
+            filter,
+            transcoding,
+            at,
+            waiting,
+            is_group: false,
+            waker: None,
+        });
         let (begun_us, read_us) = (timer::monotonic_us(), 0.into());
         Some(Subscription { feed: self.shared.clone(), slot, begun_us, read_us })
     }
@@ -189,21 +189,15 @@ impl SharedFeed {
             backfill_charge,
             ..State::default()
         });
-        let (busy_groups, waits_for_groups) = Default::default();
-        SharedFeed { state, busy_groups, waits_for_groups }
+        SharedFeed { state, waits_for_groups: false.into() }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn group_is_busy(&self) -> BusyGroup<'_> {
-        self.busy_groups.fetch_add(1, Ordering::Relaxed);
-        BusyGroup(self)
-    }
-
     pub(super) fn has_busy_groups(&self) -> bool {
-        self.busy_groups.load(Ordering::Relaxed) > 0
+        !self.lock().busy_groups.is_empty()
     }
 
     pub(super) fn needs(&self) -> Needs {
@@ -247,8 +241,8 @@ impl SharedFeed {
                     let subscriber = &mut state.subscribers[slot];
                     if subscriber.waiting.is_none() && subscriber.filter.wants(event, entry, reader)
                     {
-                        subscriber.waiting = Some(event.revision);
                         woken.extend(subscriber.waker.take());
+                        state.set_waiting(slot, Some(event.revision));
                     }
                 }
                 state.push(event.clone());
@@ -263,10 +257,11 @@ impl SharedFeed {
         state.revision = state.revision.max(revision);
     }
 
-    /// Frees the changes of an idle feed, unless watches are resuming with them.
+    /// Frees the changes of an idle feed, unless a group or resuming watches need them.
     pub(super) fn clear_recent(&self) {
         let mut state = self.lock();
-        let Some(&(newest, _)) = state.recent.back().filter(|_| !state.is_extended) else { return };
+        let is_needed = state.is_extended || !state.busy_groups.is_empty();
+        let Some(&(newest, _)) = state.recent.back().filter(|_| !is_needed) else { return };
         (state.evicted_revision, state.bytes) = (newest, 0);
         state.charge();
         let recent = std::mem::take(&mut state.recent);
@@ -394,16 +389,35 @@ impl State {
         self.revision = self.revision.max(event.revision);
         self.bytes += event.size();
         self.recent.push_back((event.revision, event));
-        let (changes, bytes) = match self.is_extended {
-            true => (FEED_BACKFILL_CHANGES, FEED_BACKFILL_BYTES),
-            false => (FEED_CHANGES, FEED_BYTES),
-        };
-        while self.recent.len() > changes || self.bytes > bytes || !self.charge() {
+        while self.is_too_large() || !self.charge() {
             self.evict();
             if self.is_extended {
                 self.backfill_floor = i64::MAX;
             }
         }
+    }
+
+    fn is_too_large(&self) -> bool {
+        let oldest = self.recent.front().zip(self.busy_groups.first());
+        let group_needs_oldest = oldest.is_some_and(|((oldest, _), (needed, _))| needed <= oldest);
+        let (changes, bytes) = match self.is_extended || group_needs_oldest {
+            true => (FEED_BACKFILL_CHANGES, FEED_BACKFILL_BYTES),
+            false => (FEED_CHANGES, FEED_BYTES),
+        };
+        self.recent.len() > changes || self.bytes > bytes
+    }
+
+    /// Returns the previous value.
+    fn set_waiting(&mut self, slot: usize, waiting: Option<i64>) -> Option<i64> {
+        let subscriber = &mut self.subscribers[slot];
+        let before = std::mem::replace(&mut subscriber.waiting, waiting);
+        if subscriber.is_group {
+            if let Some(revision) = before {
+                self.busy_groups.remove(&(revision, slot));
+            }
+            self.busy_groups.extend(waiting.map(|revision| (revision, slot)));
+        }
+        before
     }
 
     /// Returns whether the changes fit into the memory for backfills.
@@ -463,6 +477,14 @@ impl Subscription {
         &self.feed
     }
 
+    /// The feed keeps a group's pending changes, so a group must not wait for any client.
+    pub(super) fn set_group(&self, is_group: bool) {
+        let mut state = self.feed.lock();
+        let waiting = state.set_waiting(self.slot, None);
+        state.subscribers[self.slot].is_group = is_group;
+        state.set_waiting(self.slot, waiting);
+    }
+
     /// The feed's revision, if the watch has everything up to it and nothing beyond.
     pub(super) fn caught_up_revision(&self) -> Option<i64> {
         let state = self.feed.lock();
@@ -508,7 +530,7 @@ impl Subscription {
             true => Some(delivered + 1),
             false => state.revision_after(delivered),
         };
-        state.subscribers[self.slot].waiting = waiting;
+        state.set_waiting(self.slot, waiting);
         Ok(Step::Delivered(waiting.map_or(state.revision, |_| delivered)))
     }
 
@@ -549,6 +571,7 @@ impl Subscription {
 impl Drop for Subscription {
     fn drop(&mut self) {
         let state = &mut *self.feed.lock();
+        state.set_waiting(self.slot, None);
         let subscriber = state.subscribers.remove(self.slot);
         state.transcodings -= usize::from(subscriber.transcoding.is_some());
         // The position is stored, because searching would be quadratic when many watches end at

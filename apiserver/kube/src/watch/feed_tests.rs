@@ -488,3 +488,38 @@ fn an_old_feed_is_extended_only_for_many_watches_at_once() {
         assert!(feed.await_backfill(90, later_ms).is_some());
     }
 }
+
+#[test]
+fn a_feed_keeps_what_a_group_needs_within_the_limits_of_a_backfill() {
+    let world = World::new();
+    let feed = Feed::new(world.target("", "pods", "").entry, 0);
+    let subscribe = |after| feed.subscribe(Watch::new(&world, "", "").interest, after, None);
+    let created = change(0, (0, 0, 0, 0), None, Some((0, 0, 0, 0)));
+    let add = |count: usize| {
+        let revisions = (feed.shared.revision() + 1..).take(count);
+        feed.add(revisions.map(|revision| Change { revision, ..created.clone() }), &world.0.reader);
+    };
+    let group = FanOut::new(subscribe(0).unwrap(), 0);
+    let delivered = RefCell::new(Vec::new());
+    let advance = || {
+        done(group.advance(async |event| {
+            delivered.borrow_mut().push(event.revision);
+            Ok(None)
+        }))
+    };
+
+    add(3 * FEED_CHANGES);
+    feed.shared.clear_recent();
+    while feed.shared.has_busy_groups() && !group.has_ended() {
+        advance();
+    }
+    assert!(delivered.take().into_iter().eq(1..=3 * FEED_CHANGES as i64));
+    add(1);
+    assert!(subscribe(2 * FEED_CHANGES as i64).is_none(), "the feed has its ordinary size again");
+
+    add(crate::limits::FEED_BACKFILL_CHANGES);
+    advance();
+    assert!(group.has_ended());
+    drop(group);
+    assert!(!feed.shared.has_busy_groups());
+}

@@ -187,6 +187,8 @@ impl Drop for Running {
     fn drop(&mut self) {
         let fan_out = &self.0;
         fan_out.end.set(fan_out.end.get().or(Some(fan_out.latest.borrow().last + 1)));
+        // A member whose client does not read keeps the subscription.
+        fan_out.subscription.set_group(false);
         fan_out.wake(&mut 0, usize::MAX, false);
     }
 }
@@ -200,7 +202,6 @@ impl Running {
     ) {
         let fan_out = &*self.0;
         while !fan_out.has_ended() && fan_out.has_changes().await {
-            let _busy = fan_out.subscription.feed().group_is_busy();
             loop {
                 let has_news = fan_out.advance(&encode).await;
                 let begun_us = timer::monotonic_us();
@@ -237,6 +238,7 @@ impl FanOut {
     /// `subscription` begins after `after`.
     pub(super) fn new(subscription: Subscription, after: i64) -> Rc<FanOut> {
         let latest = RefCell::new(Batch { first: after, last: after, ..Batch::default() });
+        subscription.set_group(true);
         let (members, end, task, taken) = Default::default();
         Rc::new(FanOut { subscription, members, latest, end, task, taken })
     }

@@ -1,7 +1,7 @@
 //! Watches: a resource's changes as a stream of events. `stream` drives one watch, `events` encodes
 //! its events and `bookmarks` schedules its bookmarks. A `feed` shares each `event` among a
 //! resource's watches on all cores, `feeds` assigns each feed to a core, `filler` fills it there after
-//! `preparation`, and `backfill` extends it into the past. Equal watches of a core form a `group`, and
+//! `preparation`, and `backfill` extends it into the past. Equal watches of a core form a `group`.
 
 mod backfill;
 mod backfill_state;
@@ -19,6 +19,8 @@ mod gzip;
 mod index;
 mod preparation;
 mod stream;
+#[cfg(test)]
+mod stream_tests;
 
 pub use feed::{Feed, Interest};
 pub(crate) use feeds::FeedTable;

@@ -326,15 +326,14 @@ impl Watch {
         }
         let mut out = Vec::new();
         while out.is_empty() {
-            let now_ms = timer::monotonic_ms();
-            if now_ms >= self.deadline_ms {
+            if timer::monotonic_ms() >= self.deadline_ms {
                 return Ok(None);
             }
             if let Some(rest) = self.unwritten.take() {
                 Box::pin(self.write_changes(*rest, &mut out)).await?;
                 continue;
             }
-            let happened = self.wait(now_ms).await;
+            let happened = self.wait().await;
             self.note_sent_by_group();
             if definition::has_changed(&self.reader.catalog, &self.request.target.entry) {
                 return Ok(None);
@@ -375,13 +374,17 @@ impl Watch {
     }
 
     /// Waits for changes, but no longer than until something else is due.
-    async fn wait(&mut self, now_ms: u64) -> WakeReason {
+    async fn wait(&mut self) -> WakeReason {
         self.share();
+        // The fan-out that wakes a watch pays for one delivery, and not for a backlog.
+        if matches!(&self.source, Source::Shared(own) if own.synced_revision().is_none()) {
+            pace().await;
+        }
         self.join_group();
         let until_ms = self.bookmarks.wake_ms(self.deadline_ms);
         // Timers are expensive, so one is kept across changes.
         if self.alarm.as_ref().is_none_or(|(due_ms, _)| *due_ms != until_ms) {
-            let wait = Duration::from_millis(until_ms.saturating_sub(now_ms).max(1));
+            let wait = Duration::from_millis(until_ms.saturating_sub(timer::monotonic_ms()).max(1));
             self.alarm = Some((until_ms, Box::pin(timer::sleep(wait))));
             self.woken = None;
         }
@@ -507,11 +510,8 @@ impl Watch {
         batch: Changes,
         out: &mut Vec<Bytes>,
     ) -> Result<(), ApiError> {
-        let values = batch.changes.iter().flat_map(|one| [&one.value, &one.previous]).flatten();
-        if values.map(Bytes::len).sum::<usize>() >= WATCH_BATCH_BYTES / 2 {
-            // A watch that is far behind, and selects nothing, never waits for its client.
-            pace().await;
-        }
+        // No fan-out pays for a watch that has its own cursor.
+        pace().await;
         let (mut writer, mut changes, mut bytes) = (self.writer(), batch.changes.into_iter(), 0);
         while bytes < 2 * WATCH_BATCH_BYTES
             && let Some(change) = changes.next()
