@@ -22,7 +22,7 @@ static ALLOCATOR: Recycling<Mimalloc> = unsafe { Recycling::new(Mimalloc) };
 #[unsafe(link_section = ".init_array.00100")]
 static BEFORE_THE_ALLOCATOR: extern "C" fn() = {
     extern "C" fn defer_huge_pages() {
-        huge_pages::put_off();
+        huge_pages::disable();
     }
     defer_huge_pages
 };

@@ -17,7 +17,7 @@ use futures_util::future::join_all;
 use mainstay_engine::Store;
 use mainstay_engine::request::{KeyRange, Operation, Put, RangeRequest, Transaction};
 use mainstay_engine::runtime::{Options, Tuning, open, timer};
-use mainstay_engine::snapshot::policy::Pace;
+use mainstay_engine::snapshot::policy::SnapshotPolicy;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -48,9 +48,18 @@ fn fill(directory: &Path, keys: usize, bytes: usize, snapshot: bool) -> Result<(
     let data_dir = directory.to_owned();
     let options = Options { data_dir: data_dir.clone(), cores: 2, ..Options::default() };
     let snapshots = if snapshot {
-        Pace { log_bytes: u64::MAX, quiet_log_bytes: 1, idle_ms: 300, bytes_per_second: 1 << 40 }
+        SnapshotPolicy {
+            log_bytes: u64::MAX,
+            quiet_log_bytes: 1,
+            idle_ms: 300,
+            bytes_per_second: 1 << 40,
+        }
     } else {
-        Pace { log_bytes: u64::MAX, quiet_log_bytes: u64::MAX, ..Pace::default() }
+        SnapshotPolicy {
+            log_bytes: u64::MAX,
+            quiet_log_bytes: u64::MAX,
+            ..SnapshotPolicy::default()
+        }
     };
     let tuning = Tuning { snapshots, ..Tuning::default() };
     open(&options)?.tune(tuning).recover()?.run(move |core| {

@@ -110,6 +110,9 @@ pub(crate) mod snapshot_policy {
     #[doc(hidden)]
     #[deprecated(note = "renamed or moved")]
     pub use crate::snapshot::policy::RetainedSnapshot as Kept;
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::snapshot::policy::SnapshotPolicy as Pace;
 }
 
 impl crate::lease::Attachments {

@@ -27,7 +27,7 @@ use mainstay_engine::request::{DeleteRange, KeyRange, Operation, Put, RangeReque
 use mainstay_engine::runtime::disk::{DataDirectory, Identity, LogOptions, LogWriter};
 use mainstay_engine::runtime::{Options, Tuning, open, timer};
 use mainstay_engine::sequencer::LogEntry;
-use mainstay_engine::snapshot::policy::Pace;
+use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_engine::snapshot::{End, Header, Slice};
 use mainstay_engine::{Record, Store};
 
@@ -45,7 +45,7 @@ where
 {
     let options = Options { data_dir: directory.to_owned(), cores, ..Options::default() };
     let bytes = if snapshots { 1 << 14 } else { u64::MAX };
-    let snapshots = Pace {
+    let snapshots = SnapshotPolicy {
         log_bytes: bytes,
         quiet_log_bytes: bytes,
         idle_ms: u64::MAX,

@@ -13,7 +13,7 @@ use mainstay_engine::request::{
 };
 use mainstay_engine::runtime::disk::LogOptions;
 use mainstay_engine::runtime::{Options, Tuning, open};
-use mainstay_engine::snapshot::policy::Pace;
+use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_engine::{Record, Revision, Store, StoreError};
 
 /// More than what recent batches may take in memory, in few writes.
@@ -197,7 +197,7 @@ fn old_revisions_are_read_from_the_log() {
 #[test]
 fn old_revisions_are_read_from_a_snapshot_and_the_log_behind_it() {
     let directory = scratch("base");
-    let snapshots = Pace {
+    let snapshots = SnapshotPolicy {
         log_bytes: 1 << 20,
         quiet_log_bytes: 1 << 18,
         idle_ms: 200,

@@ -13,7 +13,7 @@ use mainstay_engine::request::{
 };
 use mainstay_engine::runtime::disk::LogOptions;
 use mainstay_engine::runtime::{Options, StartError, Tuning, open, timer};
-use mainstay_engine::snapshot::policy::Pace;
+use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_engine::{Record, Store};
 
 /// Long enough for a busy machine.
@@ -64,11 +64,15 @@ impl Drop for Scratch {
 }
 
 /// Snapshots after every MiB of log.
-const EAGER: Pace =
-    Pace { log_bytes: 1 << 20, quiet_log_bytes: 1 << 18, idle_ms: 500, bytes_per_second: 1 << 30 };
+const EAGER: SnapshotPolicy = SnapshotPolicy {
+    log_bytes: 1 << 20,
+    quiet_log_bytes: 1 << 18,
+    idle_ms: 500,
+    bytes_per_second: 1 << 30,
+};
 
 /// None at all.
-const NEVER: Pace = Pace {
+const NEVER: SnapshotPolicy = SnapshotPolicy {
     log_bytes: u64::MAX,
     quiet_log_bytes: u64::MAX,
     idle_ms: u64::MAX,
@@ -79,7 +83,7 @@ const NEVER: Pace = Pace {
 fn try_on_core_0<D, F>(
     directory: &Scratch,
     cores: usize,
-    pace: Pace,
+    pace: SnapshotPolicy,
     work: D,
 ) -> Result<(), StartError>
 where
@@ -91,7 +95,7 @@ where
     support::on_core_0(open(&options)?.tune(Tuning { log, snapshots: pace }).recover()?, work)
 }
 
-fn on_core_0<D, F>(directory: &Scratch, cores: usize, pace: Pace, work: D)
+fn on_core_0<D, F>(directory: &Scratch, cores: usize, pace: SnapshotPolicy, work: D)
 where
     D: Fn(Store) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
@@ -391,7 +395,7 @@ fn a_store_that_lost_its_log_is_not_a_new_one() {
 fn a_store_stops_in_the_middle_of_a_snapshot_on_two_cores() {
     let directory = Scratch::new("stop");
     // A snapshot is under way nearly all the time, and for long.
-    let slow = Pace { log_bytes: 1 << 16, bytes_per_second: 4 << 20, ..EAGER };
+    let slow = SnapshotPolicy { log_bytes: 1 << 16, bytes_per_second: 4 << 20, ..EAGER };
     for round in 0..6 {
         let started = Instant::now();
         on_core_0(&directory, 2, slow, move |store| async move {

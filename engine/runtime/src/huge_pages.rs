@@ -3,6 +3,9 @@
 
 use rustix::thread::disable_transparent_huge_pages;
 
+#[doc(hidden)]
+pub use crate::compat::huge_pages::*;
+
 /// Resident size at which huge pages are enabled: a third above an idle server. With 128 MiB,
 /// updates and lists used a fifth more CPU until it was reached.
 const THRESHOLD_BYTES: u64 = 48 << 20;
@@ -17,7 +20,8 @@ const THRESHOLD_BYTES_PER_EXECUTOR: u64 = 32 << 20;
 const BUDGET_BYTES_MIN: u64 = 1 << 30;
 
 /// Disables huge pages. Call it before the first allocations.
-pub fn put_off() {
+#[doc(hidden)]
+pub fn disable() {
     // Best effort: the kernel or a sandbox may refuse.
     let _refused = disable_transparent_huge_pages(true);
 }
@@ -65,7 +69,7 @@ mod tests {
     #[test]
     fn huge_pages_are_enabled_at_the_threshold() {
         assert!(resident_bytes() > 1 << 20);
-        put_off();
+        disable();
         assert_eq!(transparent_huge_pages_are_disabled(), Ok(true));
         assert!(!allow_for(THRESHOLD_BYTES - 1, 1));
         assert!(!allow_for(1 << 30, 64));

@@ -20,7 +20,7 @@ use super::{affinity, recycling, scheduler};
 pub use crate::compat::runtime_executor::*;
 use crate::durability::Classes;
 use crate::placement::Placement;
-use crate::snapshot::policy::Pace;
+use crate::snapshot::policy::SnapshotPolicy;
 
 /// Options for starting a store.
 #[derive(Debug, Clone, Default)]
@@ -56,7 +56,7 @@ impl Default for Settings {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Tuning {
     pub log: LogOptions,
-    pub snapshots: Pace,
+    pub snapshots: SnapshotPolicy,
 }
 
 /// The context that the server receives on each core.

@@ -33,7 +33,7 @@ use crate::message::{Request, Response};
 use crate::record::Revision;
 use crate::replica::Installed;
 use crate::restored::State;
-use crate::snapshot::policy::{Pace, RetainedSnapshot, Retention, Situation};
+use crate::snapshot::policy::{RetainedSnapshot, Retention, Situation, SnapshotPolicy};
 use crate::snapshot::{Header, Part, Slice, Step, Taking};
 use crate::space::NextSnapshot;
 
@@ -51,7 +51,7 @@ pub(super) struct SnapshotManager {
     folder: SnapshotFolder,
     format: DirectoryFormat,
     thread: SnapshotThread<Work>,
-    pace: Pace,
+    policy: SnapshotPolicy,
     /// Shared with the snapshot senders.
     snapshots: Rc<SnapshotSet>,
     /// Damaged snapshots, kept for inspection until a new one completes.
@@ -94,7 +94,7 @@ impl SnapshotManager {
             folder: setup.folder,
             format: setup.format,
             thread: SnapshotThread::new(None),
-            pace: setup.pace,
+            policy: setup.snapshot_policy,
             snapshots: Rc::new(SnapshotSet::of(setup.retained)),
             damaged: setup.damaged,
             obsolete: Vec::new(),
@@ -184,8 +184,8 @@ impl SnapshotManager {
         // A simulation often disregards the payload, so that its short histories have many snapshots.
         let payload_bytes = if simulated::at_most(2) == 2 { payload_bytes } else { u64::MAX };
         let due = is_needed
-            || self.pace.is_due_after(&situation, payload_bytes)
-            || (shared.disk_is_full() && self.pace.is_due_when_full(&situation, space.reserve));
+            || self.policy.is_due_after(&situation, payload_bytes)
+            || (shared.disk_is_full() && self.policy.is_due_when_full(&situation, space.reserve));
         let is_awaited = situation.newest_end.unwrap_or(0) < compacted;
         let fits = space.fits_snapshot(
             if is_awaited { live_bytes } else { self.estimated_bytes() },
@@ -244,7 +244,7 @@ impl SnapshotManager {
         };
         let bytes_before = (self.wal().bytes(), self.wal().payload_bytes());
         let mut job =
-            self.core.history.scheduler.job(Kind::Snapshot).at_most(self.pace.bytes_per_second);
+            self.core.history.scheduler.job(Kind::Snapshot).at_most(self.policy.bytes_per_second);
         let written = self.write(header, membership, &mut job).await;
         if written.is_err() {
             let scheduler = self.core.history.scheduler.clone();
@@ -505,7 +505,7 @@ impl SnapshotManager {
         let other = other * (simulated::at_most(2) as u64 - 1);
         if self.format.is_dense()
             && index >= self.history_only_up_to
-            && (self.pace.keeps_only_history(revisionless, other)
+            && (self.policy.keeps_only_history(revisionless, other)
                 || (self.core.shared().disk_is_full() && revisionless > other))
             && self.give_up_entries(index).await
         {

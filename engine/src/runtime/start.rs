@@ -39,7 +39,7 @@ use crate::replica::{Replica, StoreController};
 use crate::restored::{Rest, State};
 use crate::shard::Shard;
 use crate::shared::Shared;
-use crate::snapshot::policy::Pace;
+use crate::snapshot::policy::SnapshotPolicy;
 use crate::watch::WatchHub;
 
 /// Everything that one core needs to start.
@@ -102,7 +102,7 @@ impl Upkeep {
 pub(super) struct SnapshotSetup {
     pub(super) folder: SnapshotFolder,
     pub(super) format: DirectoryFormat,
-    pub(super) pace: Pace,
+    pub(super) snapshot_policy: SnapshotPolicy,
     /// Usable snapshots, by index.
     pub(super) retained: Vec<Arc<SnapshotFile>>,
     /// The indexes of unusable snapshots.
@@ -217,7 +217,7 @@ pub(super) fn replay(
     let snapshots = SnapshotSetup {
         folder,
         format: upkeep.format.clone(),
-        pace: tuning.snapshots,
+        snapshot_policy: tuning.snapshots,
         retained,
         damaged,
         log_bytes,

@@ -9,7 +9,7 @@ use crate::record::Revision;
 
 /// Snapshot thresholds and write rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Pace {
+pub struct SnapshotPolicy {
     /// Minimum WAL bytes since the last snapshot that make one due.
     pub log_bytes: u64,
     /// The lower threshold that applies after a compaction or while idle.
@@ -20,9 +20,9 @@ pub struct Pace {
     pub bytes_per_second: u64,
 }
 
-impl Default for Pace {
-    fn default() -> Pace {
-        Pace {
+impl Default for SnapshotPolicy {
+    fn default() -> SnapshotPolicy {
+        SnapshotPolicy {
             log_bytes: limits::SNAPSHOT_LOG_BYTES,
             quiet_log_bytes: limits::SNAPSHOT_QUIET_LOG_BYTES,
             idle_ms: limits::SNAPSHOT_IDLE_MS,
@@ -45,7 +45,7 @@ pub struct Situation {
     pub newest_end: Option<Revision>,
 }
 
-impl Pace {
+impl SnapshotPolicy {
     /// Whether a snapshot is due, if the WAL has no padding.
     pub fn is_due(&self, situation: &Situation) -> bool {
         self.is_due_after(situation, situation.log_bytes)
@@ -157,7 +157,7 @@ mod tests {
 
     #[test]
     fn a_snapshot_is_due_when_it_is_worth_it() {
-        let pace = Pace::default();
+        let policy = SnapshotPolicy::default();
         let idle = limits::SNAPSHOT_IDLE_MS;
         for (log, live, idle_ms, compacted, newest_end, expected) in [
             (0, 0, idle, 0, None, false),
@@ -186,7 +186,7 @@ mod tests {
                 compacted,
                 newest_end,
             };
-            assert_eq!(pace.is_due(&situation), expected, "{situation:?}");
+            assert_eq!(policy.is_due(&situation), expected, "{situation:?}");
         }
     }
 
@@ -195,19 +195,19 @@ mod tests {
         let busy =
             Situation { log_bytes: 1000 * MIB, live_bytes: 100 * MIB, ..Situation::default() };
         for (situation, payload) in [(busy, 400), (Situation { compacted: 9, ..busy }, 13)] {
-            assert!(!Pace::default().is_due_after(&situation, (payload - 1) * MIB));
-            assert!(Pace::default().is_due_after(&situation, payload * MIB));
+            assert!(!SnapshotPolicy::default().is_due_after(&situation, (payload - 1) * MIB));
+            assert!(SnapshotPolicy::default().is_due_after(&situation, payload * MIB));
         }
     }
 
     #[test]
     fn pauses_keep_the_rate() {
-        let pace = Pace { bytes_per_second: 1000, ..Pace::default() };
+        let policy = SnapshotPolicy { bytes_per_second: 1000, ..SnapshotPolicy::default() };
         let ms = Duration::from_millis;
         for (bytes, elapsed, expected) in
             [(0, ms(0), ms(0)), (100, ms(30), ms(70)), (100, ms(100), ms(0)), (100, ms(900), ms(0))]
         {
-            assert_eq!(pace.pause(bytes, elapsed), expected, "{bytes} bytes in {elapsed:?}");
+            assert_eq!(policy.pause(bytes, elapsed), expected, "{bytes} bytes in {elapsed:?}");
         }
     }
 
@@ -256,11 +256,11 @@ mod tests {
 
     #[test]
     fn lease_traffic_is_released_once_it_dominates() {
-        let pace = Pace::default();
+        let policy = SnapshotPolicy::default();
         for (revisionless, other, expected) in
             [(1, 0, false), (2, 0, true), (99, 100, false), (100, 100, true)]
         {
-            assert_eq!(pace.keeps_only_history(revisionless * MIB, other * MIB), expected);
+            assert_eq!(policy.keeps_only_history(revisionless * MIB, other * MIB), expected);
         }
     }
 

@@ -12,7 +12,7 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::simulated::{self, Core, CoreStart, Host};
 use mainstay_engine::runtime::timer::sleep;
 use mainstay_engine::runtime::{Settings, StartError, Tuning};
-use mainstay_engine::snapshot::policy::Pace;
+use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_raft::{Node, PeerState};
 
 use super::member::Machine;
@@ -51,7 +51,7 @@ impl World {
             ..Settings::default()
         };
         let (log_bytes, quiet_log_bytes) = (self.swarm.snapshot_bytes, self.swarm.snapshot_bytes);
-        let snapshots = Pace { log_bytes, quiet_log_bytes, ..Pace::default() };
+        let snapshots = SnapshotPolicy { log_bytes, quiet_log_bytes, ..SnapshotPolicy::default() };
         let (tuning, config) = (Tuning { log: self.swarm.log, snapshots }, self.cluster_config(id));
         let path = Path::new(DATA_DIRECTORY);
         let cores =
