@@ -182,6 +182,11 @@ mod clusters {
     }
 
     #[test]
+    fn a_returning_leader_compares_current_keys() {
+        scripted(3, &[Drill::CompareAcrossLeaders]);
+    }
+
+    #[test]
     fn requests_do_not_wait_for_a_replaced_leader() {
         scripted(3, &[Drill::SilenceLeader]);
     }

@@ -77,6 +77,7 @@ pub fn overlap(one: &[u8], other: &[u8]) -> bool {
 #[non_exhaustive]
 pub struct Expiry {
     pub subject: String,
+    #[doc(hidden)]
     pub not_before: OffsetDateTime,
     pub not_after: OffsetDateTime,
     /// From when on the operator should act.

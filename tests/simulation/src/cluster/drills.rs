@@ -77,17 +77,26 @@ pub enum Drill {
     /// A new leader needs its own disk, which has stalled, for its first commit.
     StallElectedLeader,
     /// Changes users and roles again and again under dense traffic.
+    #[doc(hidden)]
     ChangeAuth,
     /// Moves the leadership again and again under dense traffic, which must fail no request.
+    #[doc(hidden)]
     MoveLeaderUnderLoad,
     /// Puts one older copy of a disk back twice, the second time on the leader.
+    #[doc(hidden)]
     RevertLeader,
     /// A member loses its disk twice, the second time with a write that only the absent leader has too.
+    #[doc(hidden)]
     LoseDiskTwice,
     /// The leader falls silent while a follower's requests are on their way to it.
+    #[doc(hidden)]
     SilenceLeader,
     /// An election needs the vote of a member that has no room for a snapshot.
+    #[doc(hidden)]
     VoteWithoutRoom,
+    /// A key that writes compare changes under another leader, and then the first one leads again.
+    #[doc(hidden)]
+    CompareAcrossLeaders,
 }
 
 /// A planted bug that only a drill can show.
@@ -123,12 +132,16 @@ pub enum DrillBug {
     /// A follower passes on an early response when a later leader commits its revision.
     EarlyResponseOfAnyTerm,
     /// A follower's requests do not carry the version of the users and roles.
+    #[doc(hidden)]
     AuthVersionNotForwarded,
     /// Every empty disk takes the same incarnation.
+    #[doc(hidden)]
     IncarnationRepeated,
     /// A member does not learn that the leader lists a later incarnation.
+    #[doc(hidden)]
     ListedIncarnationUntold,
     /// The leadership moves while requests are in progress.
+    #[doc(hidden)]
     TransferWithoutDrain,
 }
 

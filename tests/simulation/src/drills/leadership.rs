@@ -3,8 +3,10 @@
 use mainstay_engine::StoreError;
 use mainstay_engine::message::{Request, Response};
 use mainstay_engine::peer::PeerMessage;
+use mainstay_engine::request::{Compare, CompareTarget, Comparison, KeyRange, Transaction};
 use mainstay_raft::{Body, Message, Node};
 
+use super::liveness::put_of;
 use super::operator::{ELECTION_US, STEP_US};
 use crate::planted::Plant;
 use crate::world::{Requester, World};
@@ -43,9 +45,40 @@ impl World {
                 world.run_for(3 * ELECTION_US);
                 return;
             }
-            let moved = world.request(from, Request::MoveLeader { to });
-            assert!(matches!(moved, Some(Ok(Response::Done))), "the transfer gives {moved:?}");
+            world.move_leader(from, to);
         });
+    }
+
+    /// A leader that returns has no copy of a compared key from its earlier term.
+    pub(super) fn compare_across_leaders(&mut self, leader: u64, follower: u64) {
+        // Several keys, so that some are on another core than the key that is written.
+        for round in 0..ROUNDS {
+            let key = format!("compared-{}-{round}", self.now_us());
+            assert!(self.put_if_absent(leader, &key));
+            self.move_leader(leader, follower);
+            self.put(follower, key.clone(), 1).expect("it responds").expect("it leads");
+            self.move_leader(follower, leader);
+            assert!(!self.put_if_absent(leader, &key), "an outdated copy has confirmed a compare");
+        }
+    }
+
+    fn move_leader(&mut self, from: u64, to: u64) {
+        let moved = self.request(from, Request::MoveLeader { to });
+        assert!(matches!(moved, Some(Ok(Response::Done))), "the transfer gives {moved:?}");
+    }
+
+    /// Writes another key if `key` does not exist, and returns whether it did.
+    fn put_if_absent(&mut self, member: u64, key: &str) -> bool {
+        let range = KeyRange::Single(key.to_owned().into());
+        let (comparison, target) = (Comparison::Equal, CompareTarget::Version(0));
+        let compares = vec![Compare { range, comparison, target }];
+        let put = Transaction::of(put_of(format!("guarded-{}", self.now_us()), 1));
+        let request = Request::Transact(Transaction { compares, ..put });
+        self.ledger.note_unknown(&request);
+        match self.request(member, request) {
+            Some(Ok(Response::Transact(response))) => response.succeeded,
+            other => panic!("a transaction gives {other:?}"),
+        }
     }
 
     /// A renewal follows the next leader, and a write ends as soon as there is one.

@@ -60,6 +60,7 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::OlderCopy
         | Drill::HandOver
         | Drill::MoveLeaderUnderLoad
+        | Drill::CompareAcrossLeaders
         | Drill::StopLastMember => voters >= 2,
         Drill::Replace
         | Drill::StallLeaderDisk
@@ -114,6 +115,7 @@ impl World {
             Drill::LoseDiskTwice => self.lose_disk_twice(leader, &followers),
             Drill::ChangeAuth => self.change_auth_under_load(),
             Drill::MoveLeaderUnderLoad => self.move_leader_under_load(&voters),
+            Drill::CompareAcrossLeaders => self.compare_across_leaders(leader, followers[0]),
             Drill::SilenceLeader => self.silence_leader(leader),
             Drill::StallLeaderDisk => self.stall_leader_disk(leader),
             Drill::DamageEntries => self.damage_entries(),
