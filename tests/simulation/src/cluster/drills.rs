@@ -220,6 +220,7 @@ pub fn run_drills(
                     | Drill::SilenceLeader
                     | Drill::OvertakeLeader
                     | Drill::LoseRespondedEntry
+                    | Drill::CompareAcrossLeaders
             )
         }) {
             // These write keys themselves, and no client's compaction is to help them.
