@@ -50,7 +50,15 @@ impl World {
     }
 
     /// A leader that returns has no copy of a compared key from its earlier term.
-    pub(super) fn compare_across_leaders(&mut self, leader: u64, follower: u64) {
+    pub(super) fn compare_across_leaders(&mut self) {
+        // One core needs no copies, and each start draws the number anew.
+        self.swarm.cores_max = self.swarm.cores_max.max(4);
+        let (mut leader, voters) = self.settle();
+        while self.cores(leader) == Some(1) {
+            self.crash(leader);
+            leader = self.settle().0;
+        }
+        let follower = voters.into_iter().find(|id| *id != leader).expect("there are several");
         // Several keys, so that some are on another core than the key that is written.
         for round in 0..ROUNDS {
             let key = format!("compared-{}-{round}", self.now_us());

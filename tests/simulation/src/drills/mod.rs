@@ -115,7 +115,7 @@ impl World {
             Drill::LoseDiskTwice => self.lose_disk_twice(leader, &followers),
             Drill::ChangeAuth => self.change_auth_under_load(),
             Drill::MoveLeaderUnderLoad => self.move_leader_under_load(&voters),
-            Drill::CompareAcrossLeaders => self.compare_across_leaders(leader, followers[0]),
+            Drill::CompareAcrossLeaders => self.compare_across_leaders(),
             Drill::SilenceLeader => self.silence_leader(leader),
             Drill::StallLeaderDisk => self.stall_leader_disk(leader),
             Drill::DamageEntries => self.damage_entries(),
