@@ -1,18 +1,23 @@
 #!/usr/bin/env python3
-"""Joins latency histograms of the pages in docs/reports into the README's image."""
+"""Makes the README's image and table of latencies from the pages in docs/reports."""
 
 import re
 from pathlib import Path
 
-REPORTS = Path(__file__).resolve().parent.parent / "docs" / "reports"
-# The rows of the image. Each chart has a title, a page, and a load on that page.
-ROWS = [
+ROOT = Path(__file__).resolve().parent.parent
+REPORTS = ROOT / "docs" / "reports"
+# A row for each profile. Each cell has a title, a page, and the one load on that page.
+PROFILES = [
     [
-        (f"Pod creation, {place}", f"{profile}-kube", "kube-pod-create"),
-        (f"etcd put, {place}", f"{profile}-etcd", "put"),
+        (f"Pod creation, {profile.replace('-', ' ')}", f"{profile}-kube", "kube-pod-create"),
+        (f"etcd put, {profile.replace('-', ' ')}", f"{profile}-etcd", "put"),
     ]
-    for profile, place in [("one-machine", "one machine"), ("three-zones", "three zones")]
+    for profile in ["one-machine", "three-zones", "three-regions"]
 ]
+# The rows of the image.
+ROWS = PROFILES[:2]
+TABLE_HEAD = "| milliseconds | median, peers | median, Mainstay | p99.9, peers | p99.9, Mainstay |\n"
+MILLISECONDS = {"µs": 0.001, "ms": 1, "s": 1000}
 # The colours are the pages'. The peer is the first server of each.
 LEGEND = [("c0", "kube-apiserver or etcd"), ("c1", "Mainstay")]
 STYLE = """
@@ -23,7 +28,7 @@ text { font: 12px system-ui, sans-serif; fill: #66707a }
 .area { stroke-width: 1.5; fill-opacity: .3 }
 .c0 { fill: #7c8796; stroke: #7c8796 } .c1 { fill: #0b7a75; stroke: #0b7a75 }
 """
-CHART_WIDTH, CHART_HEIGHT, TITLE_HEIGHT, LEGEND_HEIGHT = 450, 290, 30, 36
+CHART_WIDTH, CHART_HEIGHT, TITLE_HEIGHT, LEGEND_HEIGHT = 450, 290, 64, 36
 
 
 def histogram(page: str, load: str) -> tuple[str, str]:
@@ -35,6 +40,31 @@ def histogram(page: str, load: str) -> tuple[str, str]:
         raise SystemExit(f"docs/reports/{page}.html has no histogram of '{load}'")
     rate = re.search(r"([\d,]+) requests a second offered", found[1])
     return f"{rate[1]} a second" if rate else found[2], found[3]
+
+
+def with_range(cell: str) -> str:
+    """A page's median of the rounds, with the smallest and the largest, in milliseconds."""
+    times = [float(number) * MILLISECONDS[unit] for number, unit in re.findall(r"([\d.]+) (µs|ms|s)", cell)]
+    if len(times) != 3:
+        raise SystemExit(f"'{cell}' is not a time with a range: measure several rounds")
+    return "{} ({} to {})".format(*(f"{time:,.0f}" if time >= 9.95 else f"{time:#.2g}" for time in times))
+
+
+def latencies(page: str) -> list[tuple[str, str]]:
+    """The median and the p99.9 of each server."""
+    text = (REPORTS / f"{page}.html").read_text(encoding="utf-8")
+    head, *rows = text.split("<h2>All numbers</h2>")[1].split("</table>")[0].split("<tr")[1:]
+    columns = re.findall(r"<th>(.*?)</th>", head)[1:]
+    servers = [dict(zip(columns, re.findall(r"<td[^>]*>(.*?)</td>", row))) for row in rows]
+    return [(with_range(cells["Latency p50"]), with_range(cells["Latency p99.9"])) for cells in servers]
+
+
+def table() -> str:
+    lines = [TABLE_HEAD, "|---|---|---|---|---|\n"]
+    for title, page, _ in (cell for row in PROFILES for cell in row):
+        medians, tails = zip(*latencies(page))
+        lines.append(f"| {' | '.join([title, *medians, *tails])} |\n")
+    return "".join(lines)
 
 
 def image() -> str:
@@ -53,10 +83,21 @@ def image() -> str:
             pace, elements = histogram(page, load)
             left, top = CHART_WIDTH * column, LEGEND_HEIGHT + row_height * row + TITLE_HEIGHT
             parts.append(f'<g transform="translate({left} {top})">')
-            parts.append(f'<text class="title" x="58" y="-2">{title}, {pace}</text>')
+            parts.append(f'<text class="title" x="58" y="-36">{title}, {pace}</text>')
+            for number, (median, tail) in enumerate(latencies(page)):
+                base = 16 * number - 18
+                parts.append(f'<rect class="area c{number}" x="58" y="{base - 9}" width="9" height="9"/>')
+                parts.append(f'<text x="74" y="{base}">median {median} ms, p99.9 {tail} ms</text>')
             parts.append(f"{elements}</g>")
     return "\n".join([*parts, "</svg>\n"])
 
 
-if __name__ == "__main__":
+def main() -> None:
+    readme = ROOT / "README.md"
+    before, rest = readme.read_text(encoding="utf-8").split(TABLE_HEAD)
+    readme.write_text(before + table() + rest[rest.index("\n\n") + 1 :], encoding="utf-8")
     (REPORTS / "headline.svg").write_text(image(), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main()
