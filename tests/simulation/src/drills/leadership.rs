@@ -51,7 +51,7 @@ impl World {
 
     /// A leader that returns has no copy of a compared key from its earlier term.
     pub(super) fn compare_across_leaders(&mut self) {
-        // One core needs no copies, and each start draws the number anew.
+        // One core needs no copies, and each start has a random number of cores.
         self.swarm.cores_max = self.swarm.cores_max.max(4);
         let (mut leader, voters) = self.settle();
         while self.cores(leader) == Some(1) {
