@@ -12,7 +12,7 @@ use mainstay_engine::runtime::classes::{Class, Group};
 use mainstay_engine::runtime::thread::offload;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::request::latency::{self, Api};
-use mainstay_net::request::wait_to_begin;
+use mainstay_net::request::{Held, wait_to_begin};
 use mainstay_net::usage::key_prefix;
 use mainstay_net::{BoxedBody, RequestBody, grpc, in_a_box};
 use prost::encoding::{DecodeContext, WireType, skip_field};
@@ -124,8 +124,14 @@ impl Unary {
         if !Q::WAITS {
             latency::begin(Api::Etcd, None, call.begun_us);
         }
-        let Some(waited_us) =
-            wait_to_begin(Class::Ordinary, Group::ETCD_CALLS, call.begun_us, || 0).await
+        let Some(waited_us) = wait_to_begin(
+            Class::Ordinary,
+            Group::ETCD_CALLS,
+            call.begun_us,
+            Held::HeadAndHandler,
+            || 0,
+        )
+        .await
         else {
             let status = grpc::too_busy();
             call.end(status.code);

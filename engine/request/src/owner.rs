@@ -25,6 +25,11 @@ pub trait Owner: Any + Send + Sync {
         0
     }
 
+    /// The runtime's number for the request's priority level, or 0 if it has none.
+    fn group_id(&self) -> usize {
+        0
+    }
+
     /// The runtime's record of the request's stages, if it is timed.
     fn timings(&self) -> Option<&dyn Any> {
         None

@@ -3,6 +3,7 @@
 //! The panic guard in `net::http` wraps the chain: a request that panics gets a 500 and affects no
 //! other.
 
+use std::cell::Cell;
 use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
@@ -21,13 +22,13 @@ use mainstay_machinery::request::path::{RequestInfo, has_valid_escapes};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::request::latency::{self, Api};
-use mainstay_net::request::{self, RequestState};
+use mainstay_net::request::{self, Held, RequestState};
 use mainstay_net::usage::{self, Cost, UNAUTHENTICATED};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 use mainstay_request::allocation::measure;
 
 use super::usage::charge;
-use super::{deadline, shutdown, trace};
+use super::{deadline, memory, shutdown, trace};
 use crate::limits::{BODY_BYTES, DRAINED_BYTES, UNRESERVED_HEAD_BYTES, WRITES_IN_FLIGHT};
 use crate::metrics::{Labels, Running};
 use crate::options::cors::CorsRequest;
@@ -43,6 +44,20 @@ enum Reply {
     /// A pending write. Many wait for the disk at once, so the large future that prepared it is
     /// dropped first.
     Later(LocalBoxFuture<'static, Result<HttpResponse, ApiError>>),
+}
+
+/// The priority level of a connection's latest watch, which nearly always is that of its next one.
+#[derive(Default)]
+struct WatchLevel(Cell<Option<Group>>);
+
+/// Whether a request has waited for its scheduling class before its authentication.
+#[derive(Clone, Copy)]
+enum Start {
+    Begun,
+    /// `parsed_bytes` is what its parsed path and query take.
+    Pending {
+        parsed_bytes: usize,
+    },
 }
 
 impl Kube {
@@ -71,10 +86,16 @@ where
     B::Error: Into<BoxError>,
 {
     let (mut head, body) = request.into_parts();
-    if super::memory::url_bytes(&head) > UNRESERVED_HEAD_BYTES
-        && Box::pin(super::memory::wait_to_begin(Class::Ordinary, Group::LONG_URLS, &head, 0))
-            .await
-            .is_err()
+    if memory::url_bytes(&head) > UNRESERVED_HEAD_BYTES
+        && Box::pin(memory::wait_to_begin(
+            Class::Ordinary,
+            Group::LONG_URLS,
+            Held::HeadAndHandler,
+            &head,
+            0,
+        ))
+        .await
+        .is_err()
     {
         return crate::fairness::rejection(1);
     }
@@ -158,14 +179,17 @@ where
 {
     let longest = kube.options.serving().longest_request;
     let limit = deadline::of(call, longest)?;
+    let mut start = Start::Pending { parsed_bytes };
     // Before the large future below is allocated, because very many watches may wait.
-    if call.info.verb == "watch" {
-        super::memory::wait_to_begin(Class::Bulk, Group::WATCH_STARTS, &call.head, parsed_bytes)
-            .await?;
+    if call.info.verb == "watch"
+        && let Some(group) = connection.remembered(WatchLevel::default).0.get()
+    {
+        memory::wait_to_begin(Class::Bulk, group, Held::Head, &call.head, parsed_bytes).await?;
+        start = Start::Begun;
     }
     // Boxed, so that the next request can reuse the memory while this one waits.
     let replying = in_a_box(|| {
-        reply_to(kube, call, parsed_bytes, audit_id, connection, body, limit.unwrap_or(longest))
+        reply_to(kube, call, start, audit_id, connection, body, limit.unwrap_or(longest))
     });
     let responding = pin!(async {
         let written = match replying.await? {
@@ -193,7 +217,7 @@ where
 async fn reply_to<B>(
     kube: &Rc<Kube>,
     call: &Rc<RequestContext>,
-    parsed_bytes: usize,
+    start: Start,
     audit_id: &HeaderValue,
     connection: &ConnectionInfo,
     body: B,
@@ -248,11 +272,18 @@ where
     }
     charge(call, &user.name);
     caught_up?;
-    super::memory::admit(&call.info, &user)?;
+    memory::admit(&call.info, &user)?;
     let (schema, class) = kube.fairness.classify(&call.info, &user);
     let group = Group::of_level(&*schema.level);
-    if call.info.verb != "watch" {
-        super::memory::wait_to_begin(class, group, &call.head, parsed_bytes).await?;
+    if call.info.verb == "watch" {
+        connection.remembered(WatchLevel::default).0.set(Some(group));
+    }
+    match start {
+        Start::Begun => request::set_class(class, group),
+        Start::Pending { parsed_bytes } => {
+            memory::wait_to_begin(class, group, Held::HeadAndHandler, &call.head, parsed_bytes)
+                .await?;
+        }
     }
     let admitted = {
         let admitting = pin!(kube.fairness.admit_by(schema, &kube.reader, call, &user, limit));
@@ -284,7 +315,7 @@ where
         return Ok(Reply::Now(Box::pin(proxying).await));
     }
     if !is_write(&call.info) {
-        let reservation = super::memory::reserve(call).await?;
+        let reservation = memory::reserve(call).await?;
         let mut response = handlers::dispatch(kube, call, user, Bytes::new()).await?;
         if reservation.is_some() {
             response = response.map(|body| body.with_guard(reservation));
@@ -302,7 +333,7 @@ where
     let body = timing::waiting(Stage::Receive, pin!(read_body(body))).await?;
     let body = mainstay_net::client_memory::charged(body);
     usage::add(Cost::ReceivedBytes, body.len());
-    let write = (super::memory::reserve(call).await?, WriteInFlight::begin(kube.clone())?);
+    let write = (memory::reserve(call).await?, WriteInFlight::begin(kube.clone())?);
     handlers::begin_write(kube, call, user, body, write).await.map(Reply::Later)
 }
 

@@ -10,7 +10,7 @@ use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::client_memory::{self, Pressure, Reservation};
-use mainstay_net::request;
+use mainstay_net::request::{self, Held};
 use mainstay_request::allocation::measure;
 
 use crate::interruption::fail;
@@ -37,12 +37,13 @@ pub(super) fn admit(info: &RequestInfo, user: &User) -> Result<(), ApiError> {
 pub(super) async fn wait_to_begin(
     class: Class,
     group: Group,
+    held: Held,
     head: &Parts,
     parsed_bytes: usize,
 ) -> Result<(), ApiError> {
     let bytes = || (head_bytes(head) + parsed_bytes).saturating_sub(UNRESERVED_HEAD_BYTES);
     let text = "this user's waiting requests have used up its memory (--max-held-bytes), please try again later";
-    let waited = request::wait_to_begin(class, group, monotonic_us(), bytes).await;
+    let waited = request::wait_to_begin(class, group, monotonic_us(), held, bytes).await;
     waited.map(drop).ok_or_else(|| ApiError::too_many_requests(text, 1))
 }
 

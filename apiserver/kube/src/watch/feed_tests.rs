@@ -15,7 +15,7 @@ use proptest::prelude::*;
 
 use super::event::Event;
 use super::feed::{Feed, Filter, Interest, Step, Subscription};
-use super::group::{Delivery, FanOut, Membership};
+use super::group::{Delivery, FanOut, Membership, Running};
 use super::index::Index;
 use super::preparation::Preparation;
 use crate::limits::{FEED_CHANGES, LIST_CHUNK_BYTES};
@@ -517,9 +517,10 @@ fn a_feed_keeps_what_a_group_needs_within_the_limits_of_a_backfill() {
     add(1);
     assert!(subscribe(2 * FEED_CHANGES as i64).is_none(), "the feed has its ordinary size again");
 
+    let _stalled_member = group.admit(0).unwrap();
     add(crate::limits::FEED_BACKFILL_CHANGES);
     advance();
-    assert!(group.has_ended());
-    drop(group);
+    assert!(group.has_ended() && feed.shared.has_busy_groups());
+    drop(Running(group));
     assert!(!feed.shared.has_busy_groups());
 }

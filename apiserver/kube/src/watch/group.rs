@@ -181,7 +181,7 @@ impl Member {
 }
 
 /// Ends a fan-out when its task ends, also by a panic.
-struct Running(Rc<FanOut>);
+pub(super) struct Running(pub(super) Rc<FanOut>);
 
 impl Drop for Running {
     fn drop(&mut self) {

@@ -365,19 +365,23 @@ impl Watch {
                 WakeReason::Stopping => return Ok(None),
             }
             self.write_bookmark_if_due(&mut out);
-            if out.is_empty() {
-                // Yield, since a long run of changes may all be filtered out.
+            // A long run of changes may all be filtered out. A backlog yields when its slice ends.
+            if out.is_empty() && !self.is_behind_feed() {
                 yield_now().await;
             }
         }
         self.to_part(out).await
     }
 
+    fn is_behind_feed(&self) -> bool {
+        matches!(&self.source, Source::Shared(own) if own.synced_revision().is_none())
+    }
+
     /// Waits for changes, but no longer than until something else is due.
     async fn wait(&mut self) -> WakeReason {
         self.share();
         // The fan-out that wakes a watch pays for one delivery, and not for a backlog.
-        if matches!(&self.source, Source::Shared(own) if own.synced_revision().is_none()) {
+        if self.is_behind_feed() {
             pace().await;
         }
         self.join_group();

@@ -32,7 +32,9 @@ pub use self::memory::Purpose;
 pub(crate) use self::metrics::encode_metrics;
 pub use self::metrics::report;
 pub(crate) use self::scheduling::Resumption;
-pub use self::scheduling::{Exemption, call_timeout, wait_to_begin, wait_to_resume};
+pub use self::scheduling::{
+    Exemption, Held, call_timeout, set_class, wait_to_begin, wait_to_resume,
+};
 use crate::client_memory::{Account, Requester};
 use crate::trace::Span;
 use crate::{limits, usage};
@@ -266,6 +268,10 @@ impl Owner for RequestState {
 
     fn user_id(&self) -> usize {
         self.requester().user_id()
+    }
+
+    fn group_id(&self) -> usize {
+        self.whole().priority.group_id()
     }
 
     fn timings(&self) -> Option<&dyn Any> {

@@ -15,6 +15,13 @@ use super::{RequestScope, RequestState, with_current};
 use crate::client_memory::{self, Pressure, ReservedBytes};
 use crate::limits::{WAITING_REQUEST_BYTES, WAITING_REQUESTS_ALWAYS};
 
+/// What a request holds while it waits to begin.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Held {
+    Head,
+    HeadAndHandler,
+}
+
 /// Waits until the current request, which has arrived at `now_us`, may begin, and returns the microseconds
 /// that this took. All its further work has the same class. `head_bytes` is what it holds beyond the usual.
 ///
@@ -24,6 +31,7 @@ pub async fn wait_to_begin(
     class: Class,
     group: Group,
     now_us: u64,
+    held: Held,
     head_bytes: impl FnOnce() -> usize,
 ) -> Option<u64> {
     let wait = class.begin(group, now_us);
@@ -37,16 +45,20 @@ pub async fn wait_to_begin(
             (class == Class::Urgent || is_unknown).then_some(0)?
         }
         Some(_) => {
-            // A watch waits before its handler is allocated.
-            let handler_bytes =
-                if group == Group::WATCH_STARTS { 0 } else { WAITING_REQUEST_BYTES };
+            let handler_bytes = if held == Held::Head { 0 } else { WAITING_REQUEST_BYTES };
             let _reserved = reserve(handler_bytes + head_bytes());
             wait.await;
             monotonic_us().saturating_sub(now_us)
         }
     };
-    with_current(|request| request.whole().priority.set(class, group));
+    set_class(class, group);
     Some(waited_us)
+}
+
+/// Sets where the further work of the current request waits.
+#[inline]
+pub fn set_class(class: Class, group: Group) {
+    with_current(|request| request.whole().priority.set(class, group));
 }
 
 fn reserve(bytes: usize) -> ReservedBytes {

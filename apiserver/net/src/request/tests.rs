@@ -8,6 +8,7 @@ use mainstay_request::allocation::{charge, credit};
 use mainstay_request::{Section, steps};
 use mainstay_runtime::classes::{Class, Group};
 use mainstay_runtime::context::Context;
+use mainstay_runtime::pacer::pace;
 use mainstay_runtime::thread::offload;
 use mainstay_runtime::{blocking, run_standalone, yield_now};
 
@@ -116,4 +117,32 @@ fn a_call_to_another_server_does_not_wait_behind_its_users_requests() {
         [true, false].map(|is_call| passed_by(is_call).unwrap() < BACKLOG / 2),
         [true, false]
     );
+}
+
+#[test]
+fn a_long_loop_has_the_share_of_its_priority_level() {
+    const NODES: usize = 100;
+    const STEPS: usize = 10;
+    let passed_by = run_standalone(|| async {
+        let (levels, steps) = ([0_u8; 2], Rc::new(Cell::new(0)));
+        let start_loop = |level: usize| {
+            let (request, steps) = (RequestScope::begin(), steps.clone());
+            request.priority.set(Class::Bulk, Group::of_level(&levels[level]));
+            async move {
+                let work = async {
+                    for _ in 0..STEPS {
+                        pace().await;
+                        std::thread::sleep(Duration::from_millis(2));
+                        steps.update(|count| count + 1);
+                    }
+                };
+                request.run(pin!(work)).await;
+            }
+        };
+        (0..NODES).for_each(|_| spawn_local(start_loop(0)));
+        start_loop(1).await;
+        steps.get()
+    });
+    let passed_by = passed_by.unwrap();
+    assert!(passed_by < NODES * STEPS / 4, "{passed_by} steps");
 }

@@ -13,15 +13,23 @@ use crate::limits::{CLASS_DEBT_US, QUEUED_SLICE_US};
 pub struct Group(pub(super) usize);
 
 impl Group {
-    pub const WATCH_STARTS: Group = Group(1);
-    pub const ETCD_CALLS: Group = Group(2);
+    pub const ETCD_CALLS: Group = Group(1);
     /// The parsing of long URLs, which precedes authentication.
-    pub const LONG_URLS: Group = Group(3);
-    pub(crate) const FAN_OUTS: Group = Group(4);
-    /// The long loops of requests, such as lists.
-    pub(crate) const LOOPS: Group = Group(5);
+    pub const LONG_URLS: Group = Group(2);
+    pub(crate) const FAN_OUTS: Group = Group(3);
+    /// The long loops of requests that have no group, such as etcd's watches.
+    const STREAMS: Group = Group(4);
     /// The long loops of indexes, controllers and compaction.
-    pub(crate) const SERVER_LOOPS: Group = Group(6);
+    const SERVER_LOOPS: Group = Group(5);
+
+    /// The group in which the running code's long loops wait.
+    pub(crate) fn current() -> Group {
+        mainstay_request::with_owner(|owner| match owner {
+            Some(owner) if owner.group_id() != 0 => Group(owner.group_id()),
+            Some(owner) if owner.user_id() != 0 => Group::STREAMS,
+            _ => Group::SERVER_LOOPS,
+        })
+    }
 
     /// The requests of a priority level, which its address identifies.
     pub fn of_level<T>(level: &T) -> Group {

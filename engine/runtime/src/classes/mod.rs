@@ -93,6 +93,12 @@ impl Priority {
         self.class.store(class as u8 + 1, Relaxed);
     }
 
+    /// The number of the group, or 0 before the request has begun.
+    #[inline]
+    pub fn group_id(&self) -> usize {
+        self.group.load(Relaxed)
+    }
+
     /// Waits until the request may go on. Work that `is_new` to this executor follows that which has begun.
     #[inline]
     pub fn resume(&self, is_new: bool) -> Wait {
@@ -102,7 +108,7 @@ impl Priority {
             2 => Class::Ordinary,
             _ => Class::Bulk,
         };
-        class.wait(Group(self.group.load(Relaxed)), is_new, monotonic_us())
+        class.wait(Group(self.group_id()), is_new, monotonic_us())
     }
 }
 
@@ -135,7 +141,6 @@ impl Queued {
     #[cold]
     fn new(class: Class, group: Group, is_new: bool) -> Box<Queued> {
         let user = mainstay_request::with_owner(|owner| owner.map_or(0, |owner| owner.user_id()));
-        let group = if group == Group::LOOPS && user == 0 { Group::SERVER_LOOPS } else { group };
         let position = with_classes(|queues| queues.enqueue(class, group, user, is_new));
         let position = position.expect("only an executor refuses a slice");
         Box::new(Queued { class, position, _stage: timing::enter(Stage::Queue) })

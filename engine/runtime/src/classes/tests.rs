@@ -79,7 +79,7 @@ fn nobody_gains_from_more_requests_longer_ones_or_more_users() {
         load(LEVEL, 1..2, 1000, 2000),
         load(LEVEL, 2..3, 8, 100),
         load(Group::ETCD_CALLS, 3..100, 100, 100),
-        load(Group::LOOPS, 1..2, 1, 3000),
+        load(Group::LONG_URLS, 1..2, 1, 3000),
     ];
     let found = percents(loads, 0);
     assert!(

@@ -17,6 +17,7 @@ mod policies;
 mod slow_clients;
 mod stalls;
 mod trees;
+mod watch_starts;
 
 use mainstay_tests::api::Connection;
 use mainstay_tests::http;

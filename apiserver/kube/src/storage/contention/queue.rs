@@ -202,7 +202,7 @@ impl Drop for QueueEntry {
 mod tests {
     use futures_util::FutureExt as _;
     use mainstay_engine::runtime::{classes, run_standalone, timer};
-    use mainstay_net::request::{RequestScope, wait_to_begin, wait_to_resume};
+    use mainstay_net::request::{Held, RequestScope, wait_to_begin, wait_to_resume};
 
     use super::*;
 
@@ -218,7 +218,7 @@ mod tests {
     fn a_writer_in_a_queue_does_not_wait_for_its_class() {
         let goes_on = || async {
             let (class, group) = (classes::Class::Ordinary, classes::Group::ETCD_CALLS);
-            wait_to_begin(class, group, timer::monotonic_us(), || 0).await;
+            wait_to_begin(class, group, timer::monotonic_us(), Held::Head, || 0).await;
             std::thread::sleep(std::time::Duration::from_millis(50));
             let entries = join::<1>(&WriteQueues::default());
             let in_queue = wait_to_resume().now_or_never();
