@@ -5,7 +5,7 @@ mod support;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use mainstay_engine::placement::{hash, shard_of};
@@ -14,6 +14,7 @@ use mainstay_engine::request::{
 };
 use mainstay_engine::runtime::{Options, Recovered, memory, open, timer};
 use mainstay_engine::{Revision, Store, StoreError, Watcher};
+use mainstay_test_support::wait::Wait;
 
 const MIB: usize = 1 << 20;
 
@@ -63,11 +64,7 @@ fn set_room(bytes: usize) {
 }
 
 async fn wait_until(condition: impl AsyncFn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(120);
-    while !condition().await {
-        assert!(Instant::now() < deadline, "it does not happen");
-        timer::sleep(Duration::from_millis(5)).await;
-    }
+    Wait::SLOW.eagerly().until_with(timer::sleep, "the condition", condition).await;
 }
 
 fn key(number: usize) -> Bytes {

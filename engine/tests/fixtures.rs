@@ -30,6 +30,7 @@ use mainstay_engine::sequencer::LogEntry;
 use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_engine::snapshot::{End, Header, Slice};
 use mainstay_engine::{Record, Store};
+use mainstay_test_support::wait::Wait;
 
 /// The lease of some keys.
 const LEASE: i64 = 77;
@@ -211,11 +212,8 @@ async fn fill(store: &Store, data: &Path) {
             revision = done.revision;
         }
         if round == 1 || round == 2 {
-            let started = Instant::now();
-            while !names("snap").iter().any(|name| name.ends_with(".snap")) {
-                assert!(started.elapsed() < Duration::from_secs(20), "no snapshot");
-                timer::sleep(Duration::from_millis(10)).await;
-            }
+            let exists = async || names("snap").iter().any(|name| name.ends_with(".snap"));
+            Wait::EAGER.until_with(timer::sleep, "a snapshot", exists).await;
             // Wait for a running snapshot to finish.
             timer::sleep(Duration::from_secs(1)).await;
             store.compact(revision - 2, true).await.expect("a compaction");

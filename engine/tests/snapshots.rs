@@ -15,6 +15,7 @@ use mainstay_engine::runtime::disk::LogOptions;
 use mainstay_engine::runtime::{Options, StartError, Tuning, open, timer};
 use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_engine::{Record, Store};
+use mainstay_test_support::wait::Wait;
 
 /// Long enough for a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -134,11 +135,7 @@ fn value(number: usize) -> Vec<u8> {
 }
 
 async fn until(what: &str, condition: impl Fn() -> bool) {
-    let started = Instant::now();
-    while !condition() {
-        assert!(started.elapsed() < TIMEOUT, "{what}");
-        timer::sleep(Duration::from_millis(5)).await;
-    }
+    Wait::SLOW.eagerly().until_with(timer::sleep, what, async || condition()).await;
 }
 
 #[test]
@@ -156,7 +153,7 @@ fn a_store_comes_back_from_its_snapshot_on_any_number_of_cores() {
                     delete(&store, &format!("/keys/{:04}", number % 170)).await;
                 }
             }
-            until("no snapshot is taken", || !directory.snapshots().is_empty()).await;
+            until("a snapshot", || !directory.snapshots().is_empty()).await;
             store.put_document(b"doc", Bytes::from_static(b"content")).await.expect("a document");
             for number in 300..320 {
                 put(&store, &format!("/later/{number}"), value(number), 0).await;
@@ -189,7 +186,7 @@ fn a_store_comes_back_from_its_snapshot_on_any_number_of_cores() {
                     put(&store, "/other", value(number), 0).await;
                 }
                 delete(&store, "/other").await;
-                until("no other snapshot", || snapshots.snapshots().pop() != newest).await;
+                until("another snapshot", || snapshots.snapshots().pop() != newest).await;
                 std::mem::forget(snapshots);
             }
         });
@@ -215,16 +212,16 @@ fn compactions_free_the_log_and_keep_what_can_be_read() {
                 }
                 // A compaction releases the log only up to a snapshot, and the writer can get any
                 // number of rounds ahead of the snapshots unless it waits.
-                until("no snapshot starts in the round", || directory.has_snapshot_after(start))
+                until("a snapshot starts in the round", || directory.has_snapshot_after(start))
                     .await;
                 if round > 0 {
                     store.compact(revision - 50, true).await.expect("a compaction");
                 }
                 // The base is at most three rounds of 2 MB old. Its segment and a preallocated one
                 // come on top.
-                until("the log is not released", || directory.log_bytes() <= 9 << 20).await;
+                until("the log is released", || directory.log_bytes() <= 9 << 20).await;
             }
-            until("old snapshots are not deleted", || directory.snapshots().len() <= 3).await;
+            until("old snapshots are deleted", || directory.snapshots().len() <= 3).await;
             let compacted = store.status().compacted_revision;
             let mut old = String::new();
             for revision in [compacted, compacted + 1, compacted + 25, compacted + 49] {
@@ -267,7 +264,7 @@ fn a_damaged_snapshot_is_replaced_by_the_one_before_or_by_the_log() {
                 put(&store, &format!("/keys/{:03}", number % 20), value(number), 0).await;
             }
             // Behind the first segment, which has room for fifty.
-            until("no later snapshot is taken", || directory.has_snapshot_after(60)).await;
+            until("a later snapshot", || directory.has_snapshot_after(60)).await;
             std::mem::forget(directory);
         }
     });

@@ -28,8 +28,6 @@ pub mod tls;
 pub mod transcript;
 pub mod tunnel;
 pub mod users;
-#[doc(hidden)]
-pub mod wait;
 pub mod webhook;
 
 #[doc(hidden)]
@@ -38,3 +36,5 @@ pub use compat::kubernetes;
 pub use mainstay_simulation as simulation;
 pub use mainstay_simulation::{linearizability, watch_history};
 pub use mainstay_test_support::skip;
+#[doc(hidden)]
+pub use mainstay_test_support::wait;

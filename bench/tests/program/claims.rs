@@ -2,9 +2,9 @@
 
 use crate::{command, has, kubernetes, scratch};
 use mainstay_bench::compare::server::ScratchDirectory;
+use mainstay_test_support::wait::Wait;
 use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
 const KUBE: &str = "kube --clients 1 --objects 2 --rate 20 --warmup 0s";
 const CLUSTER: &str = "cluster --shape light --nodes 2 --pods-per-node 1";
@@ -22,11 +22,11 @@ impl Running {
     /// Waits for a condition, which must hold before the process ends.
     #[track_caller]
     fn until(&mut self, condition: impl Fn() -> bool) {
-        let deadline = Instant::now() + Duration::from_secs(120);
-        while !condition() {
-            assert!(Instant::now() < deadline && self.0.try_wait().unwrap().is_none());
-            std::thread::sleep(Duration::from_millis(100));
-        }
+        Wait::SLOW.until("the condition", || {
+            let holds = condition();
+            assert!(holds || self.0.try_wait().unwrap().is_none(), "the process has ended");
+            holds
+        });
     }
 
     fn stop(mut self) {

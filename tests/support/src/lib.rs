@@ -1,6 +1,8 @@
-//! Support for the tests of every crate: reporting a skipped test, and locating recorded data.
+//! Support for the tests of every crate: waiting, reporting a skipped test, and locating recorded data.
 
 pub mod recordings;
+#[doc(hidden)]
+pub mod wait;
 
 use std::fmt::Display;
 use std::fs::OpenOptions;

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use mainstay_raft::{Body, Entry, EntryKind, Membership, Message, Snapshot, SnapshotPart};
+use mainstay_test_support::wait::Wait;
 
 use super::*;
 use crate::cluster::MemberInfo;
@@ -117,13 +118,7 @@ fn stop(members: &[Member]) {
 }
 
 async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    for _ in 0..1000 {
-        if is_so() {
-            return;
-        }
-        sleep(Duration::from_millis(10)).await;
-    }
-    panic!("ten seconds without {what}");
+    Wait::EAGER.until_with(sleep, what, async || is_so()).await;
 }
 
 fn run<F: Future<Output = ()> + 'static>(test: impl FnOnce() -> F + Send + 'static) {

@@ -3,9 +3,9 @@
 use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use mainstay_raft::EntriesWanted;
+use mainstay_test_support::wait::Wait;
 
 use super::entries::EntriesRead;
 use super::{HistoryError, HistoryReader};
@@ -50,16 +50,9 @@ fn open(directory: &TestDirectory) -> (Log, Vec<Batch>) {
     try_open(directory, true, LogPosition::default()).unwrap()
 }
 
-fn until(what: &str, is_done: impl Fn() -> bool) {
-    let started = Instant::now();
-    while !is_done() {
-        assert!(started.elapsed() < Duration::from_secs(60), "{what}");
-        std::thread::sleep(Duration::from_millis(2));
-    }
-}
-
 fn await_packing(log: &Log) {
-    until("segments stay unpacked", || log.history.lock_index().sealed_unpacked().is_empty());
+    Wait::EAGER
+        .until("all segments are packed", || log.history.lock_index().sealed_unpacked().is_empty());
 }
 
 /// A WAL of 100 small entries, whose six sealed segments are packed.
@@ -145,7 +138,7 @@ fn segment_of_large_frames_is_left_alone() {
     let (mut log, _) = open(&directory);
     append_all(&mut log, 1..=3, 20_000);
     append_all(&mut log, 4..=30, 10);
-    until("the second segment stays unpacked", || is_packed(&directory, 2));
+    Wait::EAGER.until("the second segment is packed", || is_packed(&directory, 2));
     assert!(!is_packed(&directory, 1));
 }
 
@@ -231,7 +224,7 @@ fn mostly_leases() -> (TestDirectory, Log) {
     }
     log.writer.wait_blocking(number).unwrap();
     log.writer.keep_only_history_before(80);
-    until("the WAL is not released", || directory.segments()[0] == 6);
+    Wait::EAGER.until("the WAL is released", || directory.segments()[0] == 6);
     (directory, log)
 }
 
@@ -260,7 +253,7 @@ fn history_files_keep_the_revisions_and_nothing_else() {
         assert_eq!(log.warnings.iter().find(|warning| warning.contains("history")), None);
     }
     log.writer.release_before(60);
-    until("the history file stays", || history_files(&directory) == [4]);
+    Wait::EAGER.until("the history file is deleted", || history_files(&directory) == [4]);
     assert!(!directory.segment(1).with_extension("keys").exists());
     assert_eq!(log.history.begins_after(), 3);
 }

@@ -17,7 +17,7 @@ pub fn wait_for<O: Outcome>(what: &str, poll: impl FnMut() -> O) -> O::Value {
     Wait::USUAL.until(what, poll)
 }
 
-/// [`wait_for`] in a task.
+/// [`wait_for`] in a Tokio task.
 pub async fn wait_for_async<O: Outcome>(what: &str, poll: impl AsyncFnMut() -> O) -> O::Value {
     Wait::USUAL.until_async(what, poll).await
 }
@@ -73,10 +73,10 @@ impl Wait {
 
     /// For a server's exit. It ends before the timeouts of requests and idle connections, so that a
     /// server which waits for those fails the test.
-    pub(crate) const STOP: Wait =
+    pub const STOP: Wait =
         Wait { timeout: Duration::from_secs(20), pause_max: Duration::from_millis(10) };
 
-    pub(crate) const fn eagerly(self) -> Wait {
+    pub const fn eagerly(self) -> Wait {
         Wait { pause_max: FIRST_PAUSE, ..self }
     }
 
@@ -96,13 +96,23 @@ impl Wait {
     pub async fn until_async<O: Outcome>(
         self,
         what: &str,
+        poll: impl AsyncFnMut() -> O,
+    ) -> O::Value {
+        self.until_with(tokio::time::sleep, what, poll).await
+    }
+
+    /// [`until_async`](Self::until_async) on another runtime, with its `sleep`.
+    pub async fn until_with<O: Outcome, S: Future<Output = ()>>(
+        self,
+        sleep: impl Fn(Duration) -> S,
+        what: &str,
         mut poll: impl AsyncFnMut() -> O,
     ) -> O::Value {
         let begun = Instant::now();
         loop {
             match poll().await.into_result() {
                 Ok(value) => return value,
-                Err(found) => tokio::time::sleep(self.pause(begun.elapsed(), what, &found)).await,
+                Err(found) => sleep(self.pause(begun.elapsed(), what, &found)).await,
             }
         }
     }
