@@ -136,9 +136,12 @@ pub(crate) const PERIOD_SCALE_MAX: u64 = 10;
 /// The most that a class owes for slices that ran over. A longer one has probably waited for a CPU.
 pub(crate) const CLASS_DEBT_US: u64 = 10_000;
 
-/// Fan-outs get this many times the time of a level. They serve many clients, and are late after seconds, where a
+/// Fan-outs get this many times the time of lists. They serve many clients, and are late after seconds, where a
 /// list has half a minute.
-pub(crate) const FAN_OUT_WEIGHT: u64 = 2;
+pub(crate) const FAN_OUT_WEIGHT: i64 = 2;
+
+/// The starts of watches get this many times the time of lists. After an outage, all nodes wait for theirs.
+pub(crate) const WATCH_START_WEIGHT: i64 = 4;
 
 /// The debt up to which requests go on at once after a wait: about the responses of a large commit.
 pub(crate) const RESUME_DEBT_US: u64 = 2000;

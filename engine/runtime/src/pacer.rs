@@ -20,7 +20,7 @@ pub async fn pace() {
     let now_us = monotonic_us();
     let end_us = with_classes(|queues| queues.slice_end_us()).flatten();
     if end_us.is_none_or(|end_us| now_us >= end_us) {
-        Class::Bulk.begin(Group::current(), now_us).await;
+        Class::Bulk.begin(Group::current_loops(), now_us).await;
     }
 }
 

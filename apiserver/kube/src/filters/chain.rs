@@ -274,8 +274,9 @@ where
     caught_up?;
     memory::admit(&call.info, &user)?;
     let (schema, class) = kube.fairness.classify(&call.info, &user);
-    let group = Group::of_level(&*schema.level);
+    let mut group = Group::of_level(&*schema.level);
     if call.info.verb == "watch" {
+        group = group.watch_starts();
         connection.remembered(WatchLevel::default).0.set(Some(group));
     }
     match start {

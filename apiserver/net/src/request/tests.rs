@@ -119,30 +119,50 @@ fn a_call_to_another_server_does_not_wait_behind_its_users_requests() {
     );
 }
 
-#[test]
-fn a_long_loop_has_the_share_of_its_priority_level() {
-    const NODES: usize = 100;
-    const STEPS: usize = 10;
-    let passed_by = run_standalone(|| async {
-        let (levels, steps) = ([0_u8; 2], Rc::new(Cell::new(0)));
-        let start_loop = |level: usize| {
-            let (request, steps) = (RequestScope::begin(), steps.clone());
-            request.priority.set(Class::Bulk, Group::of_level(&levels[level]));
-            async move {
-                let work = async {
-                    for _ in 0..STEPS {
-                        pace().await;
-                        std::thread::sleep(Duration::from_millis(2));
-                        steps.update(|count| count + 1);
-                    }
-                };
-                request.run(pin!(work)).await;
-            }
-        };
-        (0..NODES).for_each(|_| spawn_local(start_loop(0)));
-        start_loop(1).await;
-        steps.get()
+/// The percent of a flood's slices that run during a short loop at the priority level `LEVELS[0]`.
+fn percent_before_a_loop(
+    flood_level: usize,
+    wait: impl AsyncFn(Group) + Copy + Send + 'static,
+) -> usize {
+    static LEVELS: [u8; 2] = [0; 2];
+    const FLOOD: usize = 200;
+    let begun = |level: usize| {
+        let (request, group) =
+            (RequestScope::begin(), Group::of_level(&LEVELS[level]).watch_starts());
+        request.priority.set(Class::Bulk, group);
+        (request, group)
+    };
+    let work = || std::thread::sleep(Duration::from_millis(2));
+    let done = run_standalone(move || async move {
+        let done = Rc::new(Cell::new(0));
+        for done in std::iter::repeat_n(done.clone(), FLOOD) {
+            let (request, group) = begun(flood_level);
+            spawn_local(async move {
+                request.run(pin!(wait(group))).await;
+                work();
+                done.update(|count| count + 1);
+            });
+        }
+        let (request, _) = begun(0);
+        for _ in 0..3 {
+            request.clone().run(pin!(pace())).await;
+            work();
+        }
+        done.get()
     });
-    let passed_by = passed_by.unwrap();
-    assert!(passed_by < NODES * STEPS / 4, "{passed_by} steps");
+    100 * done.unwrap() / FLOOD
+}
+
+#[test]
+fn a_loop_does_not_wait_behind_the_loops_of_another_level() {
+    let percent = percent_before_a_loop(1, async |_| pace().await);
+    assert!(percent < 50, "{percent}%");
+}
+
+#[test]
+fn a_loop_does_not_wait_behind_its_users_new_watches() {
+    let now_us = mainstay_runtime::timer::monotonic_us;
+    let percent =
+        percent_before_a_loop(0, async move |group| Class::Bulk.begin(group, now_us()).await);
+    assert!(percent < 50, "{percent}%");
 }

@@ -1,39 +1,71 @@
 //! The waiting slices of one class.
 //!
-//! Groups get equal time, and so do the users within a group. So neither one user's many requests nor the
-//! many users of one priority level delay anybody else for long.
+//! Groups get time by their weight, and the users within a group get equal time. So neither one user's many
+//! requests nor the many users of one priority level delay anybody else for long.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::task::Waker;
 
-use crate::limits::{CLASS_DEBT_US, QUEUED_SLICE_US};
+use crate::limits::{CLASS_DEBT_US, FAN_OUT_WEIGHT, QUEUED_SLICE_US, WATCH_START_WEIGHT};
 
-/// Slices that have one share of their class.
+/// Slices that have one share of their class: one kind of work from one source, such as a priority level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Group(pub(super) usize);
 
-impl Group {
-    pub const ETCD_CALLS: Group = Group(1);
-    /// The parsing of long URLs, which precedes authentication.
-    pub const LONG_URLS: Group = Group(2);
-    pub(crate) const FAN_OUTS: Group = Group(3);
-    /// The long loops of requests that have no group, such as etcd's watches.
-    const STREAMS: Group = Group(4);
-    /// The long loops of indexes, controllers and compaction.
-    const SERVER_LOOPS: Group = Group(5);
+/// The low bits of a [`Group`].
+#[derive(Clone, Copy)]
+enum Kind {
+    Requests,
+    WatchStarts,
+    /// Lists and the backlogs of watches, which must not wait behind their user's new requests.
+    Loops,
+    FanOuts,
+}
 
-    /// The group in which the running code's long loops wait.
-    pub(crate) fn current() -> Group {
-        mainstay_request::with_owner(|owner| match owner {
-            Some(owner) if owner.group_id() != 0 => Group(owner.group_id()),
-            Some(owner) if owner.user_id() != 0 => Group::STREAMS,
-            _ => Group::SERVER_LOOPS,
-        })
+const KIND_BITS: u32 = 2;
+
+impl Group {
+    pub const ETCD_CALLS: Group = Group::new(1, Kind::Requests);
+    /// The parsing of long URLs, which precedes authentication.
+    pub const LONG_URLS: Group = Group::new(2, Kind::Requests);
+    /// The long loops of indexes, controllers and compaction.
+    const SERVER_LOOPS: Group = Group::new(3, Kind::Loops);
+    pub(crate) const FAN_OUTS: Group = Group::SERVER_LOOPS.with(Kind::FanOuts);
+
+    const fn new(source: usize, kind: Kind) -> Group {
+        Group(source << KIND_BITS | kind as usize)
+    }
+
+    const fn with(self, kind: Kind) -> Group {
+        Group::new(self.0 >> KIND_BITS, kind)
     }
 
     /// The requests of a priority level, which its address identifies.
     pub fn of_level<T>(level: &T) -> Group {
-        Group(std::ptr::from_ref(level).addr())
+        Group::new(std::ptr::from_ref(level).addr(), Kind::Requests)
+    }
+
+    /// The starts of watches at the same priority level.
+    pub fn watch_starts(self) -> Group {
+        self.with(Kind::WatchStarts)
+    }
+
+    /// The long loops of the running code. Requests without a group, such as etcd's watches, are one source.
+    pub(crate) fn current_loops() -> Group {
+        mainstay_request::with_owner(|owner| match owner {
+            Some(owner) if owner.group_id() != 0 || owner.user_id() != 0 => {
+                Group(owner.group_id()).with(Kind::Loops)
+            }
+            _ => Group::SERVER_LOOPS,
+        })
+    }
+
+    fn weight(self) -> i64 {
+        match self {
+            Group::FAN_OUTS => FAN_OUT_WEIGHT,
+            _ if self == self.watch_starts() => WATCH_START_WEIGHT,
+            _ => 1,
+        }
     }
 }
 
@@ -110,7 +142,7 @@ impl FairQueue {
     }
 
     fn add(&mut self, group: Group, user: usize, waiting: isize, used_us: i64) {
-        self.groups.add(group, waiting, used_us);
+        self.groups.add(group, waiting, used_us / group.weight());
         self.users.entry(group).or_default().add(user, waiting, used_us);
     }
 

@@ -9,8 +9,8 @@ use std::task::Waker;
 use super::Class;
 use super::fair_queue::{FairQueue, Group, Position};
 use crate::limits::{
-    CLASS_DEBT_US, CLASS_SHARES_US, FAN_OUT_WEIGHT, LONE_BULK_US, PERIOD_SCALE_MAX,
-    QUEUED_SLICE_US, RESUME_DEBT_US, SHORT_PERIODS, SLICE_US, UNCLASSIFIED_SHARE_US,
+    CLASS_DEBT_US, CLASS_SHARES_US, LONE_BULK_US, PERIOD_SCALE_MAX, QUEUED_SLICE_US,
+    RESUME_DEBT_US, SHORT_PERIODS, SLICE_US, UNCLASSIFIED_SHARE_US,
 };
 
 /// One class.
@@ -90,7 +90,7 @@ impl Queues {
         self.charge(Class::Bulk, took_us);
         let queue = &mut self.queues[Class::Bulk as usize];
         if queue.is_contended {
-            queue.waiting.charge(Group::FAN_OUTS, 0, took_us.min(CLASS_DEBT_US) / FAN_OUT_WEIGHT);
+            queue.waiting.charge(Group::FAN_OUTS, 0, took_us.min(CLASS_DEBT_US));
         }
     }
 

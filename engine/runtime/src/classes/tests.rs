@@ -89,6 +89,16 @@ fn nobody_gains_from_more_requests_longer_ones_or_more_users() {
 }
 
 #[test]
+fn watch_starts_and_fan_outs_get_more_time_than_lists() {
+    let load = |group| Load { class: Class::Bulk, group, users: 1..2, clients: 100, slice_us: 100 };
+    let found = percents([LEVEL, Group::FAN_OUTS, LEVEL.watch_starts()].map(load), 0);
+    assert!(
+        found.iter().zip([14, 28, 57]).all(|(found, fair)| found.abs_diff(fair) <= 3),
+        "{found:?}"
+    );
+}
+
+#[test]
 fn no_other_user_waits_behind_a_backlog() {
     let mut queue = fair_queue::FairQueue::default();
     for user in 2..1000 {
