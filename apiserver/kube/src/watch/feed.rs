@@ -398,8 +398,12 @@ impl State {
     }
 
     fn is_too_large(&self) -> bool {
-        let oldest = self.recent.front().zip(self.busy_groups.first());
-        let group_needs_oldest = oldest.is_some_and(|((oldest, _), (needed, _))| needed <= oldest);
+        // The watches of a group that is behind expire and resume from shortly before its position.
+        let group_needs_oldest = self.busy_groups.first().is_some_and(|(waiting, _)| {
+            let sent = self.position_after(waiting - 1);
+            let unsent = self.recent.len() - sent;
+            sent < unsent.min(FEED_CHANGES)
+        });
         let (changes, bytes) = match self.is_extended || group_needs_oldest {
             true => (FEED_BACKFILL_CHANGES, FEED_BACKFILL_BYTES),
             false => (FEED_CHANGES, FEED_BYTES),
@@ -485,11 +489,12 @@ impl Subscription {
         state.set_waiting(self.slot, waiting);
     }
 
-    /// The feed's revision, if the watch has everything up to it and nothing beyond.
-    pub(super) fn caught_up_revision(&self) -> Option<i64> {
+    /// The revision up to which the watch has everything, unless it is ahead of the feed.
+    pub(super) fn position(&self) -> Option<i64> {
         let state = self.feed.lock();
         let Subscriber { filter, waiting, .. } = &state.subscribers[self.slot];
-        (waiting.is_none() && filter.after <= state.revision).then_some(state.revision)
+        let position = waiting.map_or(state.revision, |waiting| waiting - 1);
+        (filter.after <= position).then_some(position)
     }
 
     /// Ready when changes are pending or the feed has ended.

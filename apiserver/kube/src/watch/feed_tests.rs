@@ -266,8 +266,7 @@ impl Joiner {
         match &self.membership {
             None => {
                 self.watch.go_on(world, feed, history, 2);
-                let after =
-                    self.watch.subscription.as_ref().and_then(Subscription::caught_up_revision);
+                let after = self.watch.subscription.as_ref().and_then(Subscription::position);
                 self.membership = after.and_then(|after| group.fan_out.admit(after));
             }
             Some(membership) => {
@@ -508,7 +507,11 @@ fn a_feed_keeps_what_a_group_needs_within_the_limits_of_a_backfill() {
         }))
     };
 
-    add(3 * FEED_CHANGES);
+    add(3 * FEED_CHANGES - 1);
+    advance();
+    add(1);
+    let resumed = subscribe(1).expect("a watch can resume from shortly before its group");
+    assert_eq!(resumed.position(), Some(1));
     feed.shared.clear_recent();
     while feed.shared.has_busy_groups() && !group.has_ended() {
         advance();

@@ -3,7 +3,7 @@
 //! A group has one subscription to the feed and one task, which selects and joins each batch of events
 //! once, and in one loop hands the bytes to the members' connections. A member whose outlet is closed
 //! is woken, and takes them itself. The group holds only its latest batch, so a member that has missed
-//! one leaves, and rejoins once it has caught up.
+//! one leaves, and rejoins once it has caught up with the group, which may itself be behind the feed.
 //!
 //! A large group that is busy gathers changes between its passes, so that they share their sends.
 
@@ -77,7 +77,16 @@ impl Group {
         Some(group)
     }
 
-    /// Makes a watch a member, if its own subscription has nothing pending and the group is large enough.
+    fn running(&self) -> Option<Rc<FanOut>> {
+        self.fan_out.borrow().upgrade().filter(|one| !one.has_ended())
+    }
+
+    /// The last revision that the group has sent. A watch that has passed it would not fit the next batch.
+    pub(super) fn position(&self) -> Option<i64> {
+        self.running().map(|fan_out| fan_out.latest.borrow().last)
+    }
+
+    /// Makes a watch a member, if it has all that the group has sent and the group is large enough.
     pub(super) fn join(
         self: &Rc<Self>,
         own: &Subscription,
@@ -86,11 +95,12 @@ impl Group {
         if Rc::strong_count(self) < GROUP_WATCHES_MIN {
             return None;
         }
-        let after = own.caught_up_revision()?;
-        let running = self.fan_out.borrow().upgrade().filter(|one| !one.has_ended());
-        if let Some(fan_out) = running {
+        let after = own.position()?;
+        if let Some(fan_out) = self.running() {
             return fan_out.admit(after);
         }
+        // A group that began behind the feed would delay all its later members.
+        own.synced_revision()?;
         let feed = Feed { entry: self.entry.clone(), shared: own.feed().clone() };
         let subscription = feed.subscribe(self.interest.clone(), after, Some(self.format))?;
         let fan_out = FanOut::new(subscription, after);

@@ -380,11 +380,11 @@ impl Watch {
     /// Waits for changes, but no longer than until something else is due.
     async fn wait(&mut self) -> WakeReason {
         self.share();
+        self.join_group();
         // The fan-out that wakes a watch pays for one delivery, and not for a backlog.
         if self.is_behind_feed() {
             pace().await;
         }
-        self.join_group();
         let until_ms = self.bookmarks.wake_ms(self.deadline_ms);
         // Timers are expensive, so one is kept across changes.
         if self.alarm.as_ref().is_none_or(|(due_ms, _)| *due_ms != until_ms) {
@@ -438,9 +438,8 @@ impl Watch {
 
     /// Resumes from the resource's feed if that has all later changes, which the store may have compacted.
     fn join_running_feed(&mut self) -> bool {
-        let feed = self.feeds.running(&self.request.target.entry);
-        if let Some(feed) = feed.filter(|_| self.initial.is_none()) {
-            self.join(&feed, self.start_revision - 1);
+        if self.initial.is_none() {
+            self.join_if_running(self.start_revision - 1);
         }
         self.is_new = !matches!(self.source, Source::Shared(_));
         !self.is_new
@@ -471,13 +470,19 @@ impl Watch {
         self.join(&feed, revision.max(self.start_revision - 1));
     }
 
+    fn join_if_running(&mut self, after: i64) {
+        if let Some(feed) = self.feeds.running(&self.request.target.entry) {
+            self.join(&feed, after);
+        }
+    }
+
     fn join(&mut self, feed: &Feed, after: i64) {
         if let Some(subscription) = feed.subscribe(self.interest(), after, self.format()) {
             self.source = Source::Shared(subscription);
         }
     }
 
-    /// Switches to the group once this watch has caught up with the feed.
+    /// Switches to the group once this watch has caught up with it.
     fn join_group(&mut self) {
         if let (Source::Shared(own), Some((group, outlet))) = (&self.source, &self.group)
             && let Some(membership) = group.join(own, &self.reader)
@@ -500,9 +505,7 @@ impl Watch {
     /// Continues from a revision with the feed, or else with a cursor.
     async fn leave_group(&mut self, from_revision: i64) -> Result<(), ApiError> {
         self.start_revision = from_revision;
-        if let Some(feed) = self.feeds.running(&self.request.target.entry) {
-            self.join(&feed, from_revision - 1);
-        }
+        self.join_if_running(from_revision - 1);
         match self.source {
             Source::Group(_) => self.connect().await.map_or(Ok(()), Err),
             _ => Ok(()),
@@ -530,7 +533,10 @@ impl Watch {
         watch_cache::count(&EVENTS, &self.request.target.entry, out.len());
         self.columns_sent = writer.columns_sent;
         match changes.len() {
-            0 => self.bookmarks.delivered(batch.revision),
+            0 => {
+                self.bookmarks.delivered(batch.revision);
+                self.join_if_running(batch.revision.max(self.start_revision - 1));
+            }
             _ => {
                 self.unwritten =
                     Some(Box::new(Changes { revision: batch.revision, changes: changes.collect() }))
@@ -542,10 +548,11 @@ impl Watch {
     async fn write_shared(&mut self, out: &mut Vec<Bytes>) -> Result<(), ApiError> {
         let Source::Shared(subscription) = &self.source else { return Ok(()) };
         let (mut writer, mut bytes) = (self.writer(), 0);
+        let of_group = self.group.as_ref().and_then(|(group, _)| group.position());
         let delivering = subscription.deliver(async |event| {
             event.read_field_of(writer.selector, writer.entry, writer.reader);
             out.extend(writer.event(event).await?.inspect(|event| bytes += event.len()));
-            Ok(bytes >= LIST_CHUNK_BYTES)
+            Ok(bytes >= LIST_CHUNK_BYTES || Some(event.revision) == of_group)
         });
         let step = delivering.await?;
         if !out.is_empty() {
