@@ -1,33 +1,44 @@
-//! Which deliveries of a watch wait for the bulk class.
+//! How a watch gets its backlog.
 
 use std::rc::Rc;
 use std::time::Duration;
 
+use bytes::Bytes;
+use futures_util::stream::LocalBoxStream;
 use futures_util::{FutureExt as _, StreamExt as _};
 use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::run_standalone;
+use mainstay_json::json;
 use mainstay_machinery::request::options::ListOptions;
+use mainstay_net::BoxError;
 
 use super::{Feeds, WatchRequest, start};
+use crate::limits::{GROUP_BATCH_BYTES, GROUP_WATCHES_MIN};
 use crate::registry::tests::World;
+
+async fn watch_after(
+    world: &World,
+    feeds: &Rc<Feeds>,
+    revision: i64,
+) -> LocalBoxStream<'static, Result<Bytes, BoxError>> {
+    let request = WatchRequest {
+        target: world.target("", "configmaps", ""),
+        options: ListOptions { resource_version: Some(revision), ..ListOptions::default() },
+        representation: Default::default(),
+        include: Default::default(),
+        seconds: 60,
+        phase: 0,
+        held: None,
+    };
+    let starting = start(world.0.reader.clone(), feeds.clone(), request, false, <_>::default());
+    starting.await.unwrap().0.boxed_local()
+}
 
 /// Resumes a watch with a backlog while the bulk class is in debt.
 async fn check_backlog(has_feed: bool) {
     let (world, feeds) = (World::new(), Rc::<Feeds>::default());
-    let resource_version = Some(world.stored_map("first").1.revision);
-    let watch = async || {
-        let request = WatchRequest {
-            target: world.target("", "configmaps", ""),
-            options: ListOptions { resource_version, ..ListOptions::default() },
-            representation: Default::default(),
-            include: Default::default(),
-            seconds: 60,
-            phase: 0,
-            held: None,
-        };
-        let starting = start(world.0.reader.clone(), feeds.clone(), request, false, <_>::default());
-        starting.await.unwrap().0.boxed_local()
-    };
+    let revision = world.stored_map("first").1.revision;
+    let watch = || watch_after(&world, &feeds, revision);
     let mut current = watch().await;
     // Its first poll starts the feed.
     assert!(!has_feed || current.next().now_or_never().is_none());
@@ -50,4 +61,32 @@ fn a_backlog_in_the_feed_is_bulk_work() {
 #[test]
 fn a_backlog_in_the_store_is_bulk_work() {
     run_standalone(|| check_backlog(false)).unwrap();
+}
+
+#[test]
+fn a_watch_that_resumes_joins_its_group_while_that_is_behind() {
+    let check = || async {
+        let (world, feeds) = (World::new(), Rc::<Feeds>::default());
+        let (revision, mut watches) = (world.stored_map("first").1.revision, Vec::new());
+        for _ in 0..GROUP_WATCHES_MIN {
+            watches.push(watch_after(&world, &feeds, revision).await);
+        }
+        assert!(watches.iter_mut().all(|watch| watch.next().now_or_never().is_none()));
+        // Two changes fill a batch.
+        for number in 0..8 {
+            let map = json!({
+                "kind": "ConfigMap", "apiVersion": "v1",
+                "metadata": {"name": format!("m{number}")}, "data": {"k": "v".repeat(GROUP_BATCH_BYTES / 2)},
+            });
+            world.create("", "configmaps", map).unwrap();
+        }
+        watches[0].next().await.unwrap().unwrap();
+
+        let mut resumed = watch_after(&world, &feeds, revision + 2).await;
+        let own = resumed.next().await.unwrap().unwrap();
+        let of_member = watches[0].next().await.unwrap().unwrap();
+        assert!(str::from_utf8(&own).unwrap().contains(r#""m2""#));
+        assert_eq!(own.as_ptr(), of_member.as_ptr(), "it has encoded a batch of its own");
+    };
+    run_standalone(check).unwrap();
 }
