@@ -6,6 +6,7 @@ use std::task::{Context, Poll};
 use futures_util::future::{FutureExt, LocalBoxFuture};
 use mainstay_engine::auth_version::AuthVersion;
 use mainstay_net::grpc::{Code, Status};
+use mainstay_net::usage::{Payer, key_prefix};
 use mainstay_proto::watch::WatchCreateRequest;
 
 use crate::auth::{Auth, Guarded, Permit};
@@ -26,6 +27,12 @@ impl Rights {
         Rights { auth, caller, version, changed }
     }
 
+    /// Counts the creation of a watcher, and returns who pays for it.
+    pub(super) fn charge(&self, create: &WatchCreateRequest) -> Payer {
+        self.auth.charge(&self.caller, key_prefix(&create.key));
+        Payer::current()
+    }
+
     /// A permit for the watcher, or etcd's cancel reason. A refusal is checked again after a read index if
     /// `needs_read_index` says so.
     pub(super) async fn permit(
@@ -33,7 +40,6 @@ impl Rights {
         create: &WatchCreateRequest,
         needs_read_index: impl FnOnce() -> bool,
     ) -> Result<Result<Permit, String>, Status> {
-        self.auth.charge(&self.caller, mainstay_net::usage::key_prefix(&create.key));
         let mut permit = self.auth.permit_locally(&self.caller, create.required()?).await;
         if permit.is_err() && needs_read_index() {
             // Without a quorum the refusal stands, because an error would end the other watchers too.

@@ -287,6 +287,7 @@ impl Session {
             range_end: Bytes::copy_from_slice(&create.range_end),
             ..create
         };
+        let payer = self.rights.charge(&create);
         let needs_read_index =
             || self.rare.requests.as_mut().is_none_or(Requests::needs_read_index);
         let permit = match self.rights.permit(&create, needs_read_index).await? {
@@ -309,6 +310,8 @@ impl Session {
         let (start_revision, cost) = (create.start_revision, capacity::cost(&create));
         match self.server.store.watch(watch_request(create)).await {
             Ok(watcher) => {
+                // Until the stream's first response, a wait restores the payer of the call.
+                payer.resume();
                 let header = self.server.header(watcher.created_revision());
                 self.outgoing.push_back(message::created(header, watch_id));
                 let cursor = Cursor {
