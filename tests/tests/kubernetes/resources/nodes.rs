@@ -10,6 +10,7 @@ use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::kubelet::Kubelet;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Authority, Identity};
+use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
 struct World {
@@ -66,6 +67,18 @@ fn start(what: &str) -> Option<World> {
     Some(World { kubectl, kubelet, server, directory })
 }
 
+/// The output of an exec or attach. Over WebSocket, older versions of kubectl discard the output that
+/// arrives before they have set up their streams (kubernetes/kubernetes#131189). They report that, and
+/// only such a run is repeated.
+fn remote_output(kubectl: &Kubectl, arguments: &[&str], input: &str) -> String {
+    let result = wait_for("a run in which kubectl discards no message", || {
+        let result = kubectl.run_with(arguments, input);
+        if result.stderr.contains("Unknown stream id") { Err(result.stderr) } else { Ok(result) }
+    });
+    assert!(result.success, "kubectl {arguments:?}: {result:?}");
+    result.stdout
+}
+
 #[test]
 fn logs_come_from_the_kubelet() {
     let Some(world) = start("kubectl logs") else { return };
@@ -94,14 +107,15 @@ fn commands_run_by_either_protocol() {
     let Some(world) = start("kubectl exec, attach") else { return };
     for (protocol, expected) in [("true", "websocket"), ("false", "SPDY/3.1")] {
         let kubectl = world.kubectl.clone().with("KUBECTL_REMOTE_COMMAND_WEBSOCKETS", protocol);
-        let output = kubectl.ok(&["exec", "web", "-c", "server", "--", "sh", "-c", "a b"]);
+        let output =
+            remote_output(&kubectl, &["exec", "web", "-c", "server", "--", "sh", "-c", "a b"], "");
         let ran = "ran /exec/default/web/server?command=sh&command=-c&command=a+b";
         assert_eq!(output, format!("{ran}&error=1&output=1\n"), "{protocol}");
         let output =
-            kubectl.ok_with(&["exec", "-i", "web", "-c", "server", "--", "cat"], "hello\n");
+            remote_output(&kubectl, &["exec", "-i", "web", "-c", "server", "--", "cat"], "hello\n");
         let ran = "ran /exec/default/web/server?command=cat&error=1&input=1&output=1";
         assert_eq!(output, format!("{ran}\nHELLO\n"), "{protocol}");
-        let output = kubectl.ok_with(&["attach", "-i", "web", "-c", "server"], "hello\n");
+        let output = remote_output(&kubectl, &["attach", "-i", "web", "-c", "server"], "hello\n");
         let ran = "ran /attach/default/web/server?error=1&input=1&output=1";
         assert!(output.contains(&format!("{ran}\nHELLO\n")), "{protocol}: {output}");
         let requested = world.kubelet.asked();
@@ -110,7 +124,7 @@ fn commands_run_by_either_protocol() {
         assert!(last.contains(&header) && !last.contains("authorization"), "{last}");
     }
     // A kubelet that refuses the WebSocket is asked again with SPDY.
-    let output = world.kubectl.ok(&["exec", "web", "-c", "waiting", "--", "a"]);
+    let output = remote_output(&world.kubectl, &["exec", "web", "-c", "waiting", "--", "a"], "");
     assert!(output.starts_with("ran /exec/default/web/waiting?command=a"), "{output}");
     let path = "/api/v1/namespaces/default/pods/web/exec?container=server&command=a";
     let refused = world.kubectl.fails(&["get", "--raw", path], "");
@@ -124,16 +138,20 @@ fn websocket_clients_reach_a_kubelet_that_speaks_only_spdy() {
     world.kubectl.ok(&["patch", "node", "one", "--subresource=status", "--patch", &version]);
     let kubectl = world.kubectl.clone().with("KUBECTL_REMOTE_COMMAND_WEBSOCKETS", "true");
     let kubectl = kubectl.with("KUBECTL_PORT_FORWARD_WEBSOCKETS", "true");
-    let output = kubectl.ok_with(&["exec", "-i", "web", "-c", "server", "--", "cat"], "hello\n");
+    let output =
+        remote_output(&kubectl, &["exec", "-i", "web", "-c", "server", "--", "cat"], "hello\n");
     assert!(output.ends_with("input=1&output=1\nHELLO\n"), "{output}");
     let forwarding = kubectl.start(&["port-forward", "pod/web", ":8080"]);
     let mut stream = TcpStream::connect(forwarding.line().split(' ').nth(2).unwrap()).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
     stream.write_all(b"hello").unwrap();
     assert_ne!(stream.read(&mut [0; 100]).unwrap(), 0);
-    let requests = world.kubelet.asked();
+    let mut requests = world.kubelet.asked();
     let is_translated = |head: &String| head.contains("SPDY/3.1") && !head.contains("kubectl");
-    assert!(requests.len() == 2 && requests.iter().all(is_translated), "{requests:?}");
+    assert!(requests.iter().all(is_translated), "{requests:?}");
+    // The exec may have been repeated.
+    requests.dedup_by(|next, one| next.lines().next() == one.lines().next());
+    assert_eq!(requests.len(), 2, "{requests:?}");
 }
 
 #[test]
