@@ -30,6 +30,9 @@ pub const RECONNECT_PAUSE: Duration = Duration::from_millis(100);
 /// Ready sockets that an event loop takes at once. tokio runs 61 tasks before it takes more, and a socket
 /// wakes two or three. With more, a fan-out to thousands of connections would queue in front of every timer.
 pub(crate) const SOCKETS_PER_TICK: usize = 16;
+/// Connections of kube-proxy that are polled in that time. They are fewer, so that the others wait in their
+/// own queue, and not among the ready sockets in front of a kubelet's.
+pub(crate) const QUEUED_POLLS_PER_TICK: usize = 4;
 /// Time to open one connection. The handshakes of HTTP/2 get as much again.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time for all connections and prepared keys of a run.

@@ -19,6 +19,7 @@ use crate::kube::protobuf;
 use crate::kube::session::Session;
 use crate::limits;
 use crate::load::grpc::{CallError, Endpoint};
+use crate::load::poll_queue::PollQueue;
 use crate::load::runtime::within;
 use bytes::Bytes;
 use http::Method;
@@ -82,6 +83,8 @@ pub(super) struct KubeBackend {
     components: RefCell<BTreeMap<&'static str, Rc<Client>>>,
     /// The nodes that have their own connections.
     connected_nodes: Cell<u64>,
+    /// For their kube-proxies, whose EndpointSlice events would not delay a real kubelet either.
+    proxies: PollQueue,
     /// kube-proxy may watch ServiceCIDRs, as from Kubernetes 1.33.
     has_service_cidrs: Cell<bool>,
 }
@@ -118,6 +121,7 @@ impl KubeBackend {
             shared: RefCell::default(),
             components: RefCell::default(),
             connected_nodes: Cell::new(0),
+            proxies: PollQueue::new(),
             has_service_cidrs: Cell::new(true),
             settings,
             objects,
@@ -489,6 +493,9 @@ impl Backend for KubeBackend {
         let user = format!("system:node:{}", node_name(node));
         let kubelet = program("kubelet/mainstay-bench", &user, Some("system:nodes"))?;
         let proxy = program("kube-proxy/mainstay-bench", KUBE_PROXY, None)?;
+        if has_own_connections {
+            proxy.link().poll_in(&self.proxies);
+        }
         Ok(KubeSession { node, kubelet, proxy, has_own_connections, lease: RefCell::default() })
     }
 

@@ -5,6 +5,7 @@
 //! connection, and opens another one when the server's stream limit is reached.
 
 use super::grpc::{CallError, Endpoint};
+use super::poll_queue::PollQueue;
 use super::tls_stream::TlsStream;
 use crate::limits;
 use bytes::Bytes;
@@ -13,7 +14,7 @@ use futures_rustls::rustls::pki_types::ServerName;
 use h2::client::{ResponseFuture, SendRequest};
 use http::Request;
 use http::uri::Authority;
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Instant;
@@ -37,6 +38,7 @@ pub struct Link {
     generation: Cell<u64>,
     /// Locked for writing while dialing. Has the last failure, which those who waited share.
     dialing: tokio::sync::RwLock<Option<(Instant, CallError)>>,
+    queue: OnceCell<PollQueue>,
 }
 
 struct Connection {
@@ -63,7 +65,7 @@ impl Link {
     /// [`CallError::Connect`] with the system's reason, or a timeout.
     pub async fn open(endpoint: &Endpoint, tls: Option<&Tls>) -> Result<Self, CallError> {
         let endpoint = tls.map_or_else(|| endpoint.clone(), |tls| endpoint.with_tls(tls.clone()));
-        let connection = connect(&endpoint, false).await?;
+        let connection = connect(&endpoint, false, None).await?;
         let link = Self::lazy(vec![endpoint]);
         link.connections.borrow_mut().push(connection);
         Ok(link)
@@ -77,7 +79,13 @@ impl Link {
             connections: RefCell::default(),
             generation: Cell::new(0),
             dialing: tokio::sync::RwLock::new(None),
+            queue: OnceCell::new(),
         }
+    }
+
+    /// Makes the connections that it opens from now on wait in this queue.
+    pub(crate) fn poll_in(&self, queue: &PollQueue) {
+        self.queue.get_or_init(|| queue.clone());
     }
 
     /// The preferred endpoint.
@@ -110,7 +118,7 @@ impl Link {
         if self.generation.get() != failed_generation {
             return;
         }
-        if let Ok(connection) = connect(self.endpoint(), false).await {
+        if let Ok(connection) = connect(self.endpoint(), false, self.queue.get()).await {
             self.connections.replace(vec![connection]);
             self.generation.set(failed_generation + 1);
         }
@@ -120,7 +128,7 @@ impl Link {
     /// Returns at once if another task is trying that.
     pub(crate) async fn reopen(&self) {
         let Ok(_one_at_a_time) = self.dialing.try_write() else { return };
-        match connect(self.endpoint(), true).await {
+        match connect(self.endpoint(), true, self.queue.get()).await {
             Ok(connection) => {
                 self.connections.replace(vec![connection]);
                 self.generation.set(self.generation.get() + 1);
@@ -195,10 +203,10 @@ impl Link {
         if let Some(result) = shared_result(&last_failure) {
             return result;
         }
-        let mut result = connect(self.endpoint(), true).await;
+        let mut result = connect(self.endpoint(), true, self.queue.get()).await;
         for endpoint in &self.endpoints[1..] {
             if result.is_err() {
-                result = connect(endpoint, true).await;
+                result = connect(endpoint, true, self.queue.get()).await;
             }
         }
         let connection =
@@ -212,7 +220,11 @@ impl Link {
 }
 
 /// With `await_settings`, the server's stream limit is known when this returns.
-async fn connect(endpoint: &Endpoint, await_settings: bool) -> Result<Rc<Connection>, CallError> {
+async fn connect(
+    endpoint: &Endpoint,
+    await_settings: bool,
+    queue: Option<&PollQueue>,
+) -> Result<Rc<Connection>, CallError> {
     let dialing = async { Ok(TcpStream::connect(endpoint.authority()).await?) };
     let stream = connection_step(endpoint, Box::pin(dialing)).await?;
     let opening = async {
@@ -220,13 +232,13 @@ async fn connect(endpoint: &Endpoint, await_settings: bool) -> Result<Rc<Connect
         stream.set_nodelay(true)?;
         let closed = Rc::new(Cell::new(false));
         let sender = match endpoint.tls() {
-            None => handshake(stream, closed.clone(), await_settings).await?,
+            None => handshake(stream, closed.clone(), await_settings, queue.cloned()).await?,
             Some(tls) => {
                 let stream = TlsStream::connect(stream, tls.clone()).await?;
                 if stream.alpn_protocol().is_some_and(|protocol| protocol != b"h2") {
                     return Err("the server does not speak HTTP/2".into());
                 }
-                handshake(stream, closed.clone(), await_settings).await?
+                handshake(stream, closed.clone(), await_settings, queue.cloned()).await?
             }
         };
         Ok(Rc::new(Connection { sender, authority, streams: Cell::new(0), closed }))
@@ -250,6 +262,7 @@ async fn handshake<S>(
     stream: S,
     closed: Rc<Cell<bool>>,
     await_settings: bool,
+    queue: Option<PollQueue>,
 ) -> Result<SendRequest<Bytes>, h2::Error>
 where
     S: AsyncRead + AsyncWrite + Unpin + 'static,
@@ -266,7 +279,10 @@ where
     let pings = await_settings.then(|| connection.ping_pong()).flatten();
     // The driver ends with the connection; callers see its error on their own streams.
     tokio::task::spawn_local(async move {
-        drop((&mut connection).await);
+        match queue {
+            Some(queue) => drop(queue.run(&mut connection).await),
+            None => drop((&mut connection).await),
+        }
         closed.set(true);
     });
     if let Some(mut pings) = pings {

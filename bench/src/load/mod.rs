@@ -11,6 +11,7 @@ pub mod lease_object;
 pub mod link;
 pub(crate) mod mixed;
 pub mod pacer;
+pub(crate) mod poll_queue;
 pub mod random;
 pub mod recorder;
 pub mod run;

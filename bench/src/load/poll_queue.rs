@@ -1,0 +1,76 @@
+//! Keeps connections that receive much from delaying the rest of their event loop.
+//!
+//! Without it, a server that sends faster than the generator reads would put thousands of full sockets in
+//! front of each timer and response.
+
+use crate::limits;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::rc::Rc;
+use std::task::Poll;
+use tokio::sync::Semaphore;
+
+/// Futures of which only a few are polled in each tick of the event loop, in the order of their wake-ups.
+#[derive(Clone)]
+pub(crate) struct PollQueue(Rc<Semaphore>);
+
+impl PollQueue {
+    pub(crate) fn new() -> Self {
+        Self(Rc::new(Semaphore::new(limits::QUEUED_POLLS_PER_TICK)))
+    }
+
+    pub(crate) async fn run<F: Future + Unpin>(&self, mut future: F) -> F::Output {
+        loop {
+            let mut permit = Some(self.0.acquire().await);
+            // Returns in the next tick, after the timers and the sockets have been checked.
+            tokio::task::yield_now().await;
+            let until_woken = poll_fn(|context| match permit.take() {
+                Some(_permit) => Pin::new(&mut future).poll(context).map(Some),
+                None => Poll::Ready(None),
+            });
+            if let Some(output) = until_woken.await {
+                return output;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::load::runtime::block_on;
+    use std::cell::Cell;
+    use tokio::task::{JoinSet, yield_now};
+
+    #[test]
+    fn another_task_passes_the_queued_futures_and_all_of_them_end() {
+        const FUTURES: usize = 1000;
+        const POLLS: usize = 3;
+        let (queue, polls) = (PollQueue::new(), Rc::new(Cell::new(0)));
+        let test = async {
+            let mut tasks = JoinSet::new();
+            for _ in 0..FUTURES {
+                let (queue, polls) = (queue.clone(), polls.clone());
+                let busy = Box::pin(async move {
+                    for _ in 0..POLLS {
+                        polls.update(|polls| polls + 1);
+                        yield_now().await;
+                    }
+                });
+                tasks.spawn_local(async move { queue.run(busy).await });
+            }
+            let polls = polls.clone();
+            tasks.spawn_local(async move {
+                while polls.get() < FUTURES * POLLS {
+                    let before = polls.get();
+                    yield_now().await;
+                    let passed = polls.get() - before;
+                    assert!(passed <= 2 * limits::QUEUED_POLLS_PER_TICK, "{passed}");
+                }
+            });
+            tasks.join_all().await;
+            Ok(())
+        };
+        block_on(test).unwrap();
+    }
+}
