@@ -71,12 +71,18 @@ fn start(what: &str) -> Option<World> {
 /// arrives before they have set up their streams (kubernetes/kubernetes#131189). They report that, and
 /// only such a run is repeated.
 fn remote_output(kubectl: &Kubectl, arguments: &[&str], input: &str) -> String {
+    remote_output_and_runs(kubectl, arguments, input).0
+}
+
+fn remote_output_and_runs(kubectl: &Kubectl, arguments: &[&str], input: &str) -> (String, usize) {
+    let mut runs = 0;
     let result = wait_for("a run in which kubectl discards no message", || {
+        runs += 1;
         let result = kubectl.run_with(arguments, input);
         if result.stderr.contains("Unknown stream id") { Err(result.stderr) } else { Ok(result) }
     });
     assert!(result.success, "kubectl {arguments:?}: {result:?}");
-    result.stdout
+    (result.stdout, runs)
 }
 
 #[test]
@@ -138,20 +144,18 @@ fn websocket_clients_reach_a_kubelet_that_speaks_only_spdy() {
     world.kubectl.ok(&["patch", "node", "one", "--subresource=status", "--patch", &version]);
     let kubectl = world.kubectl.clone().with("KUBECTL_REMOTE_COMMAND_WEBSOCKETS", "true");
     let kubectl = kubectl.with("KUBECTL_PORT_FORWARD_WEBSOCKETS", "true");
-    let output =
-        remote_output(&kubectl, &["exec", "-i", "web", "-c", "server", "--", "cat"], "hello\n");
+    let exec = ["exec", "-i", "web", "-c", "server", "--", "cat"];
+    let (output, execs) = remote_output_and_runs(&kubectl, &exec, "hello\n");
     assert!(output.ends_with("input=1&output=1\nHELLO\n"), "{output}");
     let forwarding = kubectl.start(&["port-forward", "pod/web", ":8080"]);
     let mut stream = TcpStream::connect(forwarding.line().split(' ').nth(2).unwrap()).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
     stream.write_all(b"hello").unwrap();
     assert_ne!(stream.read(&mut [0; 100]).unwrap(), 0);
-    let mut requests = world.kubelet.asked();
+    let requests = world.kubelet.asked();
     let is_translated = |head: &String| head.contains("SPDY/3.1") && !head.contains("kubectl");
     assert!(requests.iter().all(is_translated), "{requests:?}");
-    // The exec may have been repeated.
-    requests.dedup_by(|next, one| next.lines().next() == one.lines().next());
-    assert_eq!(requests.len(), 2, "{requests:?}");
+    assert_eq!(requests.len(), execs + 1, "{requests:?}");
 }
 
 #[test]
