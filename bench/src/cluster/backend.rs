@@ -4,6 +4,7 @@ use super::layout::{Object, Pod};
 use super::request::{Request, Watched};
 use crate::claim::{Area, Scope};
 use crate::load::grpc::CallError;
+use crate::load::recorder::Metrics;
 use std::collections::BTreeSet;
 
 /// A control plane as the simulated cluster uses it.
@@ -75,6 +76,11 @@ pub(super) trait Backend: 'static {
 
     /// The cluster-wide watches.
     fn controller_watches(&self) -> Vec<(Self::Source, Option<Watched>)>;
+
+    /// How long connections have waited for the load generator to read their events, since the last call.
+    fn take_read_waits(&self) -> Metrics {
+        Metrics::default()
+    }
 
     /// Removes what the backend has made outside its scope.
     async fn clean_up(&self) -> Result<(), CallError>;

@@ -20,6 +20,7 @@ use crate::kube::session::Session;
 use crate::limits;
 use crate::load::grpc::{CallError, Endpoint};
 use crate::load::poll_queue::PollQueue;
+use crate::load::recorder::Metrics;
 use crate::load::runtime::within;
 use bytes::Bytes;
 use http::Method;
@@ -613,6 +614,10 @@ impl Backend for KubeBackend {
         let source = |user, path| self.source(&self.component(user), Scope::All(path));
         let watches = watches.into_iter().chain(of_workloads);
         watches.map(|(user, path, watched)| (source(user, path), watched)).collect()
+    }
+
+    fn take_read_waits(&self) -> Metrics {
+        self.proxies.take_waits()
     }
 
     async fn clean_up(&self) -> Result<(), CallError> {

@@ -172,6 +172,9 @@ pub(crate) struct Measurement {
     pub(crate) costs: Costs,
     /// How late the load generator started its operations.
     pub(crate) loader_lag_p99_us: f64,
+    /// How late it read kube-proxy's connections; 0 if there were none.
+    #[serde(default)]
+    pub(crate) loader_read_lag_p99_us: f64,
     pub(crate) verdict: Verdict,
     /// Present in the result of one shard.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -300,6 +303,7 @@ impl Measurement {
         let gaps = [self.longest_lease_gap_seconds, other.longest_lease_gap_seconds];
         self.longest_lease_gap_seconds = gaps.into_iter().flatten().reduce(f64::max);
         self.loader_lag_p99_us = self.loader_lag_p99_us.max(other.loader_lag_p99_us);
+        self.loader_read_lag_p99_us = self.loader_read_lag_p99_us.max(other.loader_read_lag_p99_us);
         let requests = self.requests();
         self.costs.merge(&other.costs, requests as f64 / self.window_seconds);
     }

@@ -2,7 +2,7 @@
 
 use super::result::{Class, ClusterReport, Fault, Measurement, Outcome, RowResult, ServerResult};
 use super::shape::{Shape, ShapeName};
-use super::verdict::{Objectives, p99_us};
+use super::verdict::{Objectives, loader_lag, p99_us};
 use crate::cli::simulation::{Api, Scenario};
 use crate::compare::comparison::Unit;
 use crate::result::summary::{grouped, microseconds, printable};
@@ -260,9 +260,9 @@ pub(super) fn details(
     if let Some(bytes) = costs.written_bytes_per_operation {
         details.push(("disk", format!("{} written per request", Unit::Bytes.format(bytes))));
     }
-    let lag = microseconds(measurement.loader_lag_p99_us);
+    let lag = loader_lag(measurement);
     let own = spent(costs.loader_cores, costs.loader_resident_peak_bytes);
-    details.push(("loader", format!("{own} at its peak; started requests {lag} late (p99)")));
+    details.push(("loader", format!("{own} at its peak; {lag}")));
     for row in &measurement.rows {
         let errors = row.errors.iter();
         details.extend(

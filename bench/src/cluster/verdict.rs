@@ -62,16 +62,17 @@ impl Objectives {
         if violations.is_empty() && measurement.requests() == 0 {
             violations.push("no request was due in the window; lengthen --duration".to_owned());
         }
-        let (costs, lag_us) = (&measurement.costs, measurement.loader_lag_p99_us);
-        let loader_was_the_limit =
-            costs.loader_cores > limits::SATURATED || lag_us > self.limit_us(Class::Write) / 4.0;
+        let costs = &measurement.costs;
+        let loader_was_the_limit = costs.loader_cores > limits::SATURATED
+            || measurement.loader_lag_p99_us > self.limit_us(Class::Write) / 4.0
+            || measurement.loader_read_lag_p99_us > self.limit_us(Class::Watch) / 4.0;
         let mut warnings = costs.warnings();
         if loader_was_the_limit {
             warnings.push(format!(
-                "the load generator was the limit: it used {:.2} of its one core and started \
-                 requests {} late (p99), which the latencies include; split it with --shard",
+                "the load generator was the limit: it used {:.2} of its one core and {}, \
+                 which the latencies include; split it with --shard",
                 costs.loader_cores,
-                microseconds(lag_us)
+                loader_lag(measurement)
             ));
         }
         warnings.extend(measurement.by_endpoint.warnings());
@@ -96,6 +97,16 @@ impl Objectives {
             grouped(row.failed as f64 + row.completed as f64, 0),
             commonest.map_or("", |(kind, _)| kind)
         )
+    }
+}
+
+/// How far the load generator was behind, as part of a sentence about it.
+pub(super) fn loader_lag(measurement: &Measurement) -> String {
+    let requests =
+        format!("started requests {} late (p99)", microseconds(measurement.loader_lag_p99_us));
+    match measurement.loader_read_lag_p99_us {
+        0.0 => requests,
+        lag_us => format!("{requests} and read kube-proxy's events {} late", microseconds(lag_us)),
     }
 }
 
@@ -172,6 +183,16 @@ mod tests {
         let refused =
             Measurement { last_watch_error: Some("HTTP 429".into()), ..Measurement::default() };
         assert!(OBJECTIVES.judge(&refused).warnings.iter().any(|text| text.ends_with("HTTP 429")));
+    }
+
+    #[test]
+    fn a_loader_that_reads_events_late_is_the_limit() {
+        let judge = |loader_read_lag_p99_us| {
+            OBJECTIVES.judge(&Measurement { loader_read_lag_p99_us, ..Measurement::default() })
+        };
+        assert!(!judge(1e6).loader_was_the_limit);
+        let verdict = judge(2e6);
+        assert!(verdict.loader_was_the_limit && verdict.warnings[0].contains("events 2.00 s late"));
     }
 
     #[test]

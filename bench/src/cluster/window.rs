@@ -93,6 +93,7 @@ impl<B: Backend> Simulation<B> {
             activities.spawn_local(self.clone().perform(activity, pacer, end));
         }
         sleep_until(begin).await;
+        let _before_the_window = self.backend.take_read_waits();
         measurement.began_unix_seconds = clock.unix_us(begin) as f64 / 1e6;
         let mut oldest = JoinSet::new();
         if self.layout().shape.is_load_test() && self.layout().shard.is_first() {
@@ -154,6 +155,8 @@ impl<B: Backend> Simulation<B> {
         }
         [measurement.write_timeline, measurement.watch_timeline] = window.timelines();
         measurement.loader_lag_p99_us = Latencies::of(&window.lag.latencies).p99_us;
+        measurement.loader_read_lag_p99_us =
+            Latencies::of(&self.backend.take_read_waits().latencies).p99_us;
         measurement.costs = ended.costs(measurement.requests());
         measurement.fault = fault_at.map(|at| {
             let seconds = |pending: &Pending| Some((pending.all_done(at)? - begin).as_secs_f64());

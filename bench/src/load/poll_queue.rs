@@ -3,27 +3,41 @@
 //! Without it, a server that sends faster than the generator reads would put thousands of full sockets in
 //! front of each timer and response.
 
+use super::recorder::Metrics;
 use crate::limits;
+use std::cell::RefCell;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::task::Poll;
+use std::time::Instant;
 use tokio::sync::Semaphore;
 
 /// Futures of which only a few are polled in each tick of the event loop, in the order of their wake-ups.
 #[derive(Clone)]
-pub(crate) struct PollQueue(Rc<Semaphore>);
+pub(crate) struct PollQueue {
+    permits: Rc<Semaphore>,
+    waits: Rc<RefCell<Metrics>>,
+}
 
 impl PollQueue {
     pub(crate) fn new() -> Self {
-        Self(Rc::new(Semaphore::new(limits::QUEUED_POLLS_PER_TICK)))
+        let permits = Rc::new(Semaphore::new(limits::QUEUED_POLLS_PER_TICK));
+        Self { permits, waits: Rc::default() }
+    }
+
+    /// How long each poll has waited, since the last call.
+    pub(crate) fn take_waits(&self) -> Metrics {
+        self.waits.take()
     }
 
     pub(crate) async fn run<F: Future + Unpin>(&self, mut future: F) -> F::Output {
         loop {
-            let mut permit = Some(self.0.acquire().await);
+            let woken = Instant::now();
+            let mut permit = Some(self.permits.acquire().await);
             // Returns in the next tick, after the timers and the sockets have been checked.
             tokio::task::yield_now().await;
+            self.waits.borrow_mut().success(woken.elapsed());
             let until_woken = poll_fn(|context| match permit.take() {
                 Some(_permit) => Pin::new(&mut future).poll(context).map(Some),
                 None => Poll::Ready(None),
@@ -72,5 +86,7 @@ mod tests {
             Ok(())
         };
         block_on(test).unwrap();
+        assert_eq!(queue.take_waits().latencies.len() as usize, FUTURES * (POLLS + 1));
+        assert!(queue.take_waits().latencies.is_empty());
     }
 }

@@ -77,6 +77,7 @@ fn simulated_nodes_send_what_a_real_node_sends() {
     assert!(different.is_empty(), "{different:#?}");
     let run = &result["servers"][0]["measurements"][0];
     assert_eq!(run["identities"]["own certificate and connection"], 3, "{run}");
+    assert!(run["loader_read_lag_p99_us"].as_f64() > Some(0.0), "{run}");
     assert!(
         run["fault"]["in_sync_seconds"].as_f64() > run["fault"]["at_seconds"].as_f64(),
         "{run}"
