@@ -123,16 +123,9 @@ pub(crate) const CLASS_SHARES_US: [u64; 3] = [2000, 1500, 1500];
 /// The periods that are half as long after an urgent request has begun, unless it goes on sooner.
 pub(crate) const SHORT_PERIODS: u8 = 6;
 
-/// What the bulk class gets while no other class waits, and the ordinary class at least. It then has all
-/// periods, and short ones delay a request less.
-pub(crate) const LONE_SHARE_US: u64 = 500;
-
-/// The ordinary slices of such a period while urgent requests are expected. This shortens only the periods
-/// of cheap requests, enough of which still share a flush and a send.
-pub(crate) const LONE_ORDINARY_SLICES: u64 = 32;
-
-/// How long after an urgent request a core expects another: the interval of leader election's renewals.
-pub(crate) const URGENT_EXPECTED_US: u64 = 2_000_000;
+/// What the bulk class gets while no other class waits. It then has all periods, and short ones delay a
+/// request less.
+pub(crate) const LONE_BULK_US: u64 = 500;
 
 /// What the work outside slices gets: enough to pass a write from its socket to the log.
 pub(crate) const UNCLASSIFIED_SHARE_US: u64 = 1000;

@@ -9,9 +9,8 @@ use std::task::Waker;
 use super::Class;
 use super::fair_queue::{FairQueue, Group, Position};
 use crate::limits::{
-    CLASS_DEBT_US, CLASS_SHARES_US, LONE_ORDINARY_SLICES, LONE_SHARE_US, PERIOD_SCALE_MAX,
-    QUEUED_SLICE_US, RESUME_DEBT_US, SHORT_PERIODS, SLICE_US, UNCLASSIFIED_SHARE_US,
-    URGENT_EXPECTED_US,
+    CLASS_DEBT_US, CLASS_SHARES_US, LONE_BULK_US, PERIOD_SCALE_MAX, QUEUED_SLICE_US,
+    RESUME_DEBT_US, SHORT_PERIODS, SLICE_US, UNCLASSIFIED_SHARE_US,
 };
 
 /// One class.
@@ -41,8 +40,6 @@ pub(crate) struct Queues {
     classified_until_us: u64,
     /// How many of the next periods are half as long.
     short_periods: u8,
-    /// Until when another urgent request is likely.
-    expects_urgent_until_us: u64,
     slowdown: u64,
 }
 
@@ -56,14 +53,7 @@ impl Queues {
             slice_ns: 1000 * QUEUED_SLICE_US,
             first_woken: None,
         });
-        Queues {
-            queues,
-            running: None,
-            classified_until_us: now_us,
-            short_periods: 0,
-            expects_urgent_until_us: 0,
-            slowdown,
-        }
+        Queues { queues, running: None, classified_until_us: now_us, short_periods: 0, slowdown }
     }
 
     /// Ends the running slice, and begins a new one unless that has to wait. Work that is not new may pass
@@ -78,7 +68,6 @@ impl Queues {
         };
         if class == Class::Urgent {
             self.short_periods = if is_new && may_begin { SHORT_PERIODS } else { 0 };
-            self.expects_urgent_until_us = now_us + URGENT_EXPECTED_US;
         }
         self.running = may_begin.then_some(Slice { class, position: None, begun_us: now_us });
         may_begin
@@ -183,29 +172,17 @@ impl Queues {
         let scale =
             (unclassified_us / UNCLASSIFIED_SHARE_US).min(PERIOD_SCALE_MAX).max(self.slowdown);
         self.classified_until_us = now_us;
-        let shares_us = self.shares_us(now_us);
+        let mut shares_us = CLASS_SHARES_US;
+        if self.waiting(Class::Urgent) + self.waiting(Class::Ordinary) == 0 {
+            shares_us[Class::Bulk as usize] = LONE_BULK_US;
+        } else if self.short_periods > 0 {
+            shares_us = shares_us.map(|share_us| share_us / 2);
+        }
         self.short_periods = self.short_periods.saturating_sub(1);
         for (queue, share_us) in self.queues.iter_mut().zip(shares_us) {
             let debt_max_us = if queue.waiting.len() == 0 { 0 } else { CLASS_DEBT_US as i64 };
             queue.credit_us = queue.credit_us.clamp(-debt_max_us, 0) + (share_us * scale) as i64;
         }
-    }
-
-    /// The shares of the next period. A class that waits alone has all periods, so they can be shorter.
-    fn shares_us(&self, now_us: u64) -> [u64; CLASS_SHARES_US.len()] {
-        let [urgent_us, mut ordinary_us, bulk_us] = CLASS_SHARES_US;
-        if self.waiting(Class::Urgent) + self.waiting(Class::Ordinary) == 0 {
-            return [urgent_us, ordinary_us, LONE_SHARE_US];
-        }
-        if self.waiting(Class::Urgent) + self.waiting(Class::Bulk) == 0
-            && now_us < self.expects_urgent_until_us
-        {
-            let slice_ns = self.queues[Class::Ordinary as usize].slice_ns;
-            ordinary_us =
-                (LONE_ORDINARY_SLICES * slice_ns / 1000).clamp(LONE_SHARE_US, ordinary_us);
-        }
-        let divisor = if self.short_periods > 0 { 2 } else { 1 };
-        [urgent_us, ordinary_us, bulk_us].map(|share_us| share_us / divisor)
     }
 
     /// Ends a round of the scheduler, and returns the slices to wake for the next one.

@@ -5,10 +5,7 @@ use std::task::Waker;
 use futures_util::FutureExt as _;
 
 use super::*;
-use crate::limits::{
-    CLASS_SHARES_US, LONE_SHARE_US, RESUME_DEBT_US, SHORT_PERIODS, UNCLASSIFIED_SHARE_US,
-    URGENT_EXPECTED_US,
-};
+use crate::limits::{CLASS_SHARES_US, RESUME_DEBT_US, SHORT_PERIODS, UNCLASSIFIED_SHARE_US};
 use crate::scheduler::on_each_backend;
 use crate::{spawn_local, yield_now};
 
@@ -134,32 +131,6 @@ fn periods_are_short_while_an_urgent_request_waits_for_its_commit() {
         queues.begin_period(0);
         let parts = CLASS_SHARES_US[Class::Ordinary as usize] / queues.credit_us(Class::Ordinary);
         assert_eq!(parts, if period < SHORT_PERIODS { 2 } else { 1 });
-    }
-}
-
-#[test]
-fn only_cheap_requests_that_wait_alone_get_short_periods_between_heartbeats() {
-    let (class, whole_us) = (Class::Ordinary, CLASS_SHARES_US[Class::Ordinary as usize]);
-    for (slice_us, also_waiting, now_us, expected_us) in [
-        (10, class, 0, LONE_SHARE_US),
-        (300, class, 0, whole_us),
-        (10, Class::Bulk, 0, whole_us),
-        (10, Class::Urgent, 0, whole_us),
-        (10, class, URGENT_EXPECTED_US, whole_us),
-    ] {
-        let mut queues = Queues::new(1, 0);
-        for _ in 0..100 {
-            let position = queues.enqueue(class, LEVEL, 1, true);
-            queues.end_round(0);
-            assert!(queues.poll(class, position, Waker::noop(), 0));
-            queues.end_slice(slice_us);
-            queues.restart(0);
-        }
-        assert!(queues.try_begin(Class::Urgent, false, 0));
-        queues.enqueue(class, LEVEL, 1, true);
-        queues.enqueue(also_waiting, LEVEL, 1, true);
-        queues.restart(now_us);
-        assert_eq!(queues.credit_us(class), expected_us, "{slice_us}, {also_waiting:?}, {now_us}");
     }
 }
 
