@@ -320,7 +320,8 @@ impl EtcdServer {
                 .saturating_add(timeout.as_millis() as u64);
             mainstay_net::request::with_current(|request| request.set_deadline_ms(deadline_ms));
         }
-        if method.kind() != Kind::Unary {
+        // A call with a single key is charged once that is decoded.
+        if method.kind() != Kind::Unary && method != Method::RangeStream {
             self.auth.charge(&caller, method.service().as_bytes());
         }
         if method.kind() != Kind::Unary

@@ -2,8 +2,10 @@
 
 use std::process::Command;
 
+use mainstay_proto::kv::{RangeRequest, RangeStreamResponse};
 use mainstay_tests::api::Connection;
 use mainstay_tests::etcdctl::{self, Etcdctl};
+use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
 use mainstay_tests::wait::wait_for;
@@ -196,4 +198,22 @@ fn etcd_clients_are_shown_to_root() {
 
     assert!(top(&format!("{flags} --user=bob:bp")).unwrap_err().contains("needs etcd's root user"));
     assert_eq!(http::get(&server.etcd, "/debug/top").status, 403);
+}
+
+#[test]
+fn a_streamed_range_is_one_request_of_its_prefix() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &[]);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        let request = RangeRequest { key: "/streamed/a".into(), ..RangeRequest::default() };
+        let mut stream: Stream<RangeRequest, RangeStreamResponse> =
+            client.open("/etcdserverpb.KV/RangeStream", &request).await;
+        assert!(stream.next().await.is_some());
+        assert_eq!(stream.end().await, None);
+    });
+    let flags = format!("--endpoints=http://{} --total -o json -n 1000 --by=resource", server.etcd);
+    let all: Value = serde_json::from_str(&top(&flags).unwrap()).unwrap();
+    assert!(figure(row(&all, json!({"resource": "/streamed/", "requests": 1})), "sentBytes") > 0.0);
+    assert!(rows(&all).iter().all(|row| row["resource"] != "etcdserverpb.KV"), "{all}");
 }
