@@ -259,9 +259,9 @@ pub(crate) const COPIED_ON_CORE_BYTES_MAX: usize = 4 << 20;
 /// lookups come in bursts. In between, the index would cost memory per pod and work per change.
 pub(crate) const BY_NODE_IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// How long a starting server leaves connections waiting while it builds the index by node: half of
-/// client-go's timeout for a TLS handshake.
-pub(crate) const BY_NODE_STARTUP_WAIT: Duration = Duration::from_secs(5);
+/// How long a starting server leaves connections waiting while it reads the roles and builds the index by
+/// node: half of client-go's timeout for a TLS handshake.
+pub(crate) const ACCEPT_WAIT: Duration = Duration::from_secs(5);
 
 /// A list of up to this many objects scans them instead of building an index.
 pub(crate) const SCAN_OBJECTS_MAX: usize = 100;

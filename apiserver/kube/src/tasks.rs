@@ -9,7 +9,7 @@ use mainstay_engine::runtime::{spawn_local, timer};
 
 use crate::admission::extension::programs;
 use crate::audit::OwnRequests;
-use crate::limits::{AUDIT_FLUSH_TIMEOUT, BY_NODE_STARTUP_WAIT, STARTUP_POLL, STARTUP_WAIT};
+use crate::limits::{ACCEPT_WAIT, AUDIT_FLUSH_TIMEOUT, STARTUP_POLL, STARTUP_WAIT};
 use crate::server::{Kube, startup};
 use crate::storage::contention::claims;
 use crate::storage::encryption;
@@ -72,10 +72,17 @@ impl Kube {
     /// whose requests would leave it little time.
     #[doc(hidden)]
     pub async fn prepare_for_nodes(&self) {
-        let building =
-            timer::timeout(BY_NODE_STARTUP_WAIT, authz::node::build_index(self.reader.lister()));
         // After a failure, the first request builds the index or reports the error.
-        select(pin!(building), pin!(self.shutdown.requested())).await;
+        let building = timer::timeout(ACCEPT_WAIT, authz::node::build_index(self.reader.lister()));
+        let preparing = join(self.wait_for_permissions(), building);
+        select(pin!(preparing), pin!(self.shutdown.requested())).await;
+    }
+
+    /// Waits until the authorizers know what they may allow. Await it before accepting connections: a
+    /// client whose watch gets 403 lists again.
+    #[doc(hidden)]
+    pub async fn wait_for_permissions(&self) {
+        startup::wait(self, ACCEPT_WAIT, startup::knows_permissions).await;
     }
 
     /// Starts the informers whose results all cores read. A write of their objects waits for them.

@@ -262,6 +262,10 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
         Some(config.port.tls),
         kubernetes_handler(kube.clone()),
     );
+    let serving = async {
+        kube.wait_for_permissions().await;
+        serving.await;
+    };
     let ready = async {
         if post.number == 0 {
             wait_for_bootstrap(&kube).await;

@@ -11,7 +11,7 @@ use crate::storage::informers::Informers;
 pub use crate::compat::access::sync_policy as run;
 
 pub const GROUP: &str = "rbac.authorization.k8s.io";
-pub(super) const PLURALS: [&str; 4] =
+pub(crate) const PLURALS: [&str; 4] =
     ["clusterroles", "clusterrolebindings", "roles", "rolebindings"];
 
 impl Authorization {

@@ -10,6 +10,8 @@ use mainstay_engine::runtime::timer;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
 
+use crate::authz::node::volumes;
+use crate::authz::sync;
 use crate::limits::{STARTUP_POLL, STARTUP_WAIT};
 use crate::server::Kube;
 
@@ -23,6 +25,14 @@ pub(crate) fn is_synced(kube: &Kube) -> bool {
     knows_all_resources(kube)
         && kube.authorization.policy.is_synced()
         && kube.admission.extensions.is_synced()
+}
+
+/// Whether the informers of the authorizers have listed all resources that are served.
+pub(crate) fn knows_permissions(kube: &Kube) -> bool {
+    let roles = sync::PLURALS.map(|plural| (sync::GROUP, plural));
+    (roles.into_iter().chain([("", volumes::PLURAL)]))
+        .filter_map(|(group, plural)| kube.reader.catalog.preferred(group, plural))
+        .all(|entry| kube.shared.informers.have_listed(&entry.directory("")))
 }
 
 /// Waits for a condition or for shutdown. Returns whether the condition holds.

@@ -62,6 +62,13 @@ impl Informers {
         known.filter(|(_, progress)| !progress.lock().has_reached(revision, now_ms)).count() == 0
     }
 
+    /// Whether a directory has informers, and all of them are watching.
+    pub(crate) fn have_listed(&self, directory: &str) -> bool {
+        self.of(directory.as_bytes()).is_some_and(|progress| {
+            progress.lock().applied.iter().map(|(_, own)| *own).min().flatten().is_some()
+        })
+    }
+
     /// The followed directory that holds a key.
     pub(crate) fn of(&self, key: &[u8]) -> Option<&Progress> {
         let mut known = self.0.iter().map_while(OnceLock::get);

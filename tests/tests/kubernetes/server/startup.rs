@@ -4,6 +4,7 @@ use std::net::TcpStream;
 use std::thread;
 
 use mainstay_tests::api::ApiServer;
+use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::Wait;
 use serde_json::{Value, json};
 
@@ -45,6 +46,44 @@ fn custom_resources_are_never_missing_after_a_restart() {
         let _server = Server::start_in(directory, &flags);
         assert_ne!(first.join().unwrap(), 404);
     });
+}
+
+#[test]
+fn no_user_is_refused_while_the_roles_are_read() {
+    const BINDINGS: &str = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings";
+    let (store_directory, directory) = (Directory::new(), Directory::new());
+    let store = Mainstay::store(store_directory.path(), &[]);
+    let port = format!("--secure-port={}", mainstay_tests::cluster::free_port());
+    let (flags, etcd) = (["--cores=2", &port], format!("http://{}", store.etcd));
+    let embedded = || Mainstay::serve(directory.path(), &flags);
+    let external = || Mainstay::apiserver(directory.path(), &etcd, &flags);
+    for start in [&embedded as &dyn Fn() -> Mainstay, &external] {
+        let process = start();
+        let api = ApiServer::of(&process, directory.path());
+        let mut client = api.connect();
+        // They take long to read, and the last one has the user.
+        for number in 0..100 {
+            let subjects: Vec<Value> = (0..500)
+                .map(|user| json!({"kind": "User", "name": format!("{number}-{user}")}))
+                .collect();
+            let binding = json!({
+                "metadata": {"name": format!("z{number:03}")}, "subjects": subjects,
+                "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
+            });
+            client.create(BINDINGS, &binding);
+        }
+        let listening = client.peer_address();
+        drop(client);
+        process.stop();
+        thread::scope(|scope| {
+            let first = scope.spawn(|| {
+                Wait::EAGER.until("the server listens", || TcpStream::connect(listening).is_ok());
+                api.connect_as("99-0", &[]).get("/api/v1/nodes").status
+            });
+            let _process = start();
+            assert_eq!(first.join().unwrap(), 200);
+        });
+    }
 }
 
 #[test]

@@ -12,6 +12,8 @@ use crate::informer::Event;
 use crate::pod_references::{NamespacedName, claim_of_volume, node_secrets_of_volume};
 use crate::storage::informers::Informers;
 
+pub(crate) const PLURAL: &str = "persistentvolumes";
+
 /// Claim names by namespace, each with the number of volumes that are bound to it.
 type Claims = HashMap<String, HashMap<String, usize>>;
 
@@ -89,7 +91,7 @@ impl Index {
 pub(crate) async fn run(authorization: &Authorization, informers: &Informers, shutdown: &Shutdown) {
     authorization
         .lister
-        .inform(informers, shutdown, "", &["persistentvolumes"], |_, event| {
+        .inform(informers, shutdown, "", &[PLURAL], |_, event| {
             let mut index = authorization.authorizers.volume_secrets.write();
             match event {
                 Event::Found(volume) | Event::Set(volume) => index.put(volume),
