@@ -9,6 +9,7 @@ use std::sync::mpsc::Sender;
 
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::log;
+use mainstay_net::pki::Pki;
 
 use super::ports::KubePort;
 use super::{Started, notify};
@@ -55,6 +56,7 @@ pub(super) fn banner(
     flags: &StoreConfig,
     kubernetes: Option<&KubePort>,
     kubeconfig: Option<&Path>,
+    certificate_flags: &str,
 ) -> String {
     let version = mainstay_version::VERSION;
     let listed = |urls: &[ListenUrl]| -> String {
@@ -80,18 +82,35 @@ pub(super) fn banner(
     if kubeconfig.is_none() {
         text += "Try:\n";
     }
-    let certificates = super::closed_listener::in_use(flags).map(|directory| {
-        let directory = absolute(&directory);
-        format!(
-            " --cacert={0}/ca.crt --cert={0}/client.crt --key={0}/client.key",
-            directory.display()
-        )
-    });
     text += &format!(
-        "  etcdctl --endpoints={}{} get --prefix /registry/ --keys-only\n",
+        "  etcdctl --endpoints={}{certificate_flags} get --prefix /registry/ --keys-only\n",
         endpoints.join(","),
-        certificates.unwrap_or_default(),
     );
+    text
+}
+
+/// The flags that etcdctl needs for TLS. `FILE` stands for what only the operator has.
+pub(super) fn certificate_flags(flags: &StoreConfig, pki: Option<&Pki>) -> String {
+    let file = |directory: Option<&Path>, name: &str| {
+        directory.map_or("FILE".to_owned(), |one| absolute(&one.join(name)).display().to_string())
+    };
+    let authority = |directory: Option<&Path>| format!(" --cacert={}", file(directory, "ca.crt"));
+    let client = |directory: Option<&Path>, name: &str| {
+        let [certificate, key] =
+            ["crt", "key"].map(|end| file(directory, &format!("{name}.{end}")));
+        format!(" --cert={certificate} --key={key}")
+    };
+    if let Some(directory) = super::closed_listener::in_use(flags) {
+        return authority(Some(&directory)) + &client(Some(&directory), "client");
+    }
+    let (tls, generated) = (&flags.tls, pki.and_then(|pki| pki.files.authority.parent()));
+    let mut text = String::new();
+    if flags.etcd.listen_client_urls.iter().any(|url| url.tls) {
+        text += &authority(generated.filter(|_| tls.cert_file.is_none()));
+        if tls.asks_for_certificates() {
+            text += &client(generated.filter(|_| tls.trusted_ca_file.is_none()), "admin");
+        }
+    }
     text
 }
 

@@ -14,7 +14,7 @@ use time::OffsetDateTime;
 
 use super::authority::sync::{self, KeySync};
 use super::authority::{self, startup};
-use super::banner::{Banner, banner, reachable};
+use super::banner::{Banner, banner, certificate_flags, reachable};
 use super::kubernetes::kube_port;
 use super::ports::{self, EtcdPort, KubePort};
 use super::{ServeError, Started};
@@ -80,11 +80,16 @@ impl Plan {
             None => None,
         };
         let etcd = ports::etcd(&self.flags, pki.as_ref())?;
+        let certificate_flags = certificate_flags(&self.flags, pki.as_ref());
         let generates =
             self.kubernetes.as_ref().is_some_and(|flags| flags.certificates.generate_ca);
         let pki = pki.as_ref().filter(|_| generates);
         let kubernetes = self.kubernetes.as_ref().map(|flags| kube_port(flags, pki)).transpose()?;
-        let banner = banner(&self.flags, kubernetes.as_ref(), pki.map(|pki| &*pki.kubeconfig));
+        if let Some(flags) = &self.kubernetes {
+            ports::warn_about_trusted_users(flags, pki);
+        }
+        let kubeconfig = pki.map(|pki| &*pki.kubeconfig);
+        let banner = banner(&self.flags, kubernetes.as_ref(), kubeconfig, &certificate_flags);
         let _first = self.prepared.set(Prepared { etcd, kubernetes, banner });
         Ok(())
     }

@@ -14,6 +14,7 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::{ConnectionLimiter, PortError};
 use mainstay_net::pki::Pki;
+use mainstay_net::pki::fingerprints::{of_certificates, overlap};
 use mainstay_net::tls::{Acceptor, Files, NamedFiles, Reloading, Rules};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 
@@ -247,6 +248,22 @@ pub(super) fn kubernetes_files(
 pub(super) fn client_authorities(flags: &ServeConfig, pki: Option<&Pki>) -> Vec<PathBuf> {
     let generated = pki.map(|pki| pki.files.authority.clone());
     generated.into_iter().chain(flags.serving.client_ca_file.clone()).collect()
+}
+
+/// Warns if the etcd API gives full access to the certificates of Kubernetes' users.
+pub(super) fn warn_about_trusted_users(flags: &ServeConfig, pki: Option<&Pki>) {
+    let Some(trusted) = &flags.store.tls.trusted_ca_file else { return };
+    // The listeners report a file that they cannot read.
+    let read = |path: &PathBuf| of_certificates(&std::fs::read(path).unwrap_or_default());
+    let of_users: Vec<_> = client_authorities(flags, pki).iter().flat_map(read).collect();
+    if super::clients(&flags.store).any(|url| url.tls) && overlap(&read(trusted), &of_users) {
+        tracing::warn!(
+            file = %trusted.display(),
+            "--trusted-ca-file has a CA of Kubernetes' users: unless etcd authentication is enabled, \
+             every user and kubelet with its certificate can read and write all Kubernetes objects \
+             through the etcd API; give etcd a CA of its own"
+        );
+    }
 }
 
 /// `credentials` ensures that one of the two is present.

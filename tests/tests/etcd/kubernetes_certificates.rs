@@ -1,9 +1,11 @@
 //! What a certificate of the Kubernetes CA may do on an etcd listener.
 
+use std::io::{BufRead as _, BufReader};
 use std::path::Path;
+use std::process::{Command, Stdio};
 
 use mainstay_tests::etcdctl::{self, Etcdctl};
-use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::process::{Directory, Mainstay, binary};
 use mainstay_tests::users::{FLAGS, set_up};
 use rcgen::{CertificateParams, DnType, Issuer, KeyPair};
 
@@ -67,4 +69,39 @@ fn only_masters_reach_kubernetes_data_unless_the_ca_is_named() {
 
     let server = start(&format!("--trusted-ca-file={}/pki/ca.crt", data.display()));
     assert!(client(&server, "developers").ok(&["get", SECRET]).contains("value"));
+}
+
+#[test]
+fn trusting_the_ca_of_kubernetes_users_causes_a_warning() {
+    let (directory, other) = (Directory::new(), Directory::new());
+    let warns = |data: &Path, flag: &str| {
+        let server = Mainstay::serve(data, &["--listen-client-urls=https://127.0.0.1:0", flag]);
+        server.stderr().contains("give etcd a CA of its own")
+    };
+    assert!(!warns(directory.path(), "--client-cert-auth"));
+    let trusted = format!("--trusted-ca-file={}/pki/ca.crt", directory.path().display());
+    assert!(warns(directory.path(), &trusted));
+    assert!(!warns(other.path(), &trusted));
+}
+
+#[test]
+fn the_banner_has_the_certificates_that_etcdctl_needs() {
+    if !etcdctl::is_present() {
+        return etcdctl::skipped("the banner's command");
+    }
+    let directory = Directory::new();
+    for flags in [&[][..], &["--client-cert-auth"]] {
+        let mut server = Command::new(binary());
+        server.args(["store", "--listen-client-urls=https://127.0.0.1:0", "--data-dir"]);
+        let mut server =
+            server.arg(directory.path()).args(flags).stdout(Stdio::piped()).spawn().unwrap();
+        let mut lines = BufReader::new(server.stdout.take().unwrap()).lines().map_while(Result::ok);
+        let output = lines
+            .find(|line| line.contains("etcdctl"))
+            .map(|line| Command::new("sh").args(["-c", &line]).env("ETCDCTL_API", "3").output());
+        server.kill().unwrap();
+        server.wait().unwrap();
+        let output = output.expect("the banner has a command").unwrap();
+        assert!(output.status.success(), "{flags:?}: {output:?}");
+    }
 }

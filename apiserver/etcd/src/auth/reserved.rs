@@ -45,8 +45,8 @@ fn denied(restriction: Restriction) -> Status {
         }
         Restriction::KubernetesUser => {
             "permission denied: a certificate of the Kubernetes CA needs the group system:masters for \
-             /registry/, compact_rev_key and administration; set --trusted-ca-file to trust all \
-             certificates of a CA"
+             /registry/, compact_rev_key and administration; use one with that group, such as \
+             pki/admin.crt"
         }
     };
     Status::new(Code::PermissionDenied, message)
