@@ -48,6 +48,7 @@ impl Requester {
     }
 
     /// A number that the requests of one user share. The server's own have 0.
+    #[doc(hidden)]
     pub fn user_id(&self) -> usize {
         self.user.as_ref().map_or(0, |user| Arc::as_ptr(user).addr())
     }
