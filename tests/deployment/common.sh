@@ -40,6 +40,14 @@ new_bed() { beds+=("$1"); bed "$1" up; }
 # on NAME COMMAND...
 on() { bed "$1" run "${@:2}"; }
 
+# restart_controllers BED: they exit when they cannot renew their leases for ten seconds, as on a busy machine.
+restart_controllers() {
+    local part
+    for part in manager scheduler; do
+        on "$1" test -e "/proc/$(cat "$1/$part.pid")" || bed "$1" start $part
+    done
+}
+
 # connect FIRST OTHER HOST_NAME ADDRESS: puts another bed on the network of the first.
 connect() {
     ip link add "to-$2" netns "$(cat "$work/$1/first.pid")" type veth \

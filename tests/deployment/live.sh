@@ -32,11 +32,7 @@ works() {
 }
 
 is_available() {
-    local part
-    # They exit when they cannot renew their leases for ten seconds, as on a busy machine.
-    for part in manager scheduler; do
-        on one test -e "/proc/$(cat one/$part.pid)" || bed one start $part
-    done
+    restart_controllers one
     [ "$(on one kubectl get deployment "$1" -o 'jsonpath={.status.availableReplicas}')" = 1 ]
 }
 

@@ -10,7 +10,12 @@ section="Moving an existing cluster in and out"
 run_pod() {
     retry 120 on one kubectl get --raw /readyz
     show on one kubectl run "$1" --image="$bed_image"
-    show on one kubectl wait --for=condition=Ready --timeout=240s "pod/$1"
+    retry 240 is_ready "$1"
+}
+
+is_ready() {
+    restart_controllers one
+    on one kubectl wait --for=condition=Ready --timeout=1s "pod/$1"
 }
 
 BED_SERVER=upstream new_bed one

@@ -50,7 +50,7 @@ retry() {
 # The first process of the bed, if that number still belongs to it.
 first_process() {
     local pid; pid=$(cat "$BED/first.pid" 2>/dev/null) || return 1
-    tr '\0' '\n' 2>/dev/null <"/proc/$pid/environ" | grep -qxF "BED_FIRST=$BED" && echo "$pid"
+    grep -qszxF "BED_FIRST=$BED" "/proc/$pid/environ" && echo "$pid"
 }
 
 join_cgroups() { local dir; while read -r dir; do echo $$ >"$dir/$1/cgroup.procs"; done <"$BED/cgroups"; }
