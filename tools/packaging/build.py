@@ -65,11 +65,16 @@ def tar_of(root: Path) -> bytes:
     return content.getvalue()
 
 
+def manual() -> list[Path]:
+    """The pages, with their pictures and reports."""
+    return [path for path in (PROJECT / "docs").rglob("*") if path.suffix in {".md", ".html", ".png", ".svg"}]
+
+
 def build_archive(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
     name = f"mainstay_{version}_{architecture}"
     install_programs(programs, root / name, PROGRAMS)
     documents = [PROJECT / file for file in ["CHANGELOG.md", "LICENSE", "NOTICE", "README.md", "SECURITY.md"]]
-    for document in [*documents, *(PROJECT / "docs").rglob("*.md")]:
+    for document in [*documents, *manual()]:
         put(root / name / document.relative_to(PROJECT), document.read_bytes())
     for file in [*UNITS, "mainstay.yaml"]:
         put(root / name / file, (HERE / file).read_bytes())
@@ -118,7 +123,8 @@ def build_deb(programs: Path, version: str, architecture: str, root: Path, outpu
     put(root / "etc/mainstay/mainstay.yaml", (HERE / "mainstay.yaml").read_bytes())
     notices = b"\n".join((PROJECT / name).read_bytes() for name in ["NOTICE", "LICENSE"])
     put(root / "usr/share/doc/mainstay/copyright", notices)
-    for document in (PROJECT / "docs").rglob("*.md"):
+    put(root / "usr/share/doc/mainstay/CHANGELOG.md", (PROJECT / "CHANGELOG.md").read_bytes())
+    for document in manual():
         put(root / "usr/share/doc/mainstay" / document.relative_to(PROJECT / "docs"), document.read_bytes())
 
     for name in ["alerts.yaml", "dashboard.json"]:
