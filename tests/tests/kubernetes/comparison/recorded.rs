@@ -155,10 +155,17 @@ fn replay_on_a_new_server(recordings: &Path) -> BTreeMap<String, Outcome> {
     outcomes
 }
 
-/// Creation times have one-second resolution, so a table may show a new object as one second old.
-fn crossed_a_second_boundary(outcome: &Outcome) -> bool {
+/// Whether a correct server can differ like this by chance.
+fn may_be_chance(id: &str, outcome: &Outcome) -> bool {
     let words: Vec<&str> = outcome.difference.split_whitespace().collect();
-    words.ends_with(&["expected:", "0s", "got:", "1s"])
+    match words[..] {
+        // Creation times have one-second resolution, so a table may show a new object as one
+        // second old.
+        [.., "expected:", "0s", "got:", "1s"] => true,
+        // This Service releases its cluster IP and gets a random one, which may be the same.
+        [.., "expected:", "${ip:2}", "got:", _] => id == "services/type-changes",
+        _ => false,
+    }
 }
 
 #[test]
@@ -169,10 +176,10 @@ fn kubernetes_scenarios() {
     }
     let mut outcomes = replay_on_a_new_server(&recordings);
     for _ in 0..2 {
-        if outcomes.values().any(crossed_a_second_boundary) {
+        if outcomes.iter().any(|(id, outcome)| may_be_chance(id, outcome)) {
             let mut again = replay_on_a_new_server(&recordings);
-            again.retain(|id, _| crossed_a_second_boundary(&outcomes[id]));
-            println!("replayed for the sake of an age: {:?}", again.keys());
+            again.retain(|id, _| may_be_chance(id, &outcomes[id]));
+            println!("replayed, because they may have differed by chance: {:?}", again.keys());
             outcomes.extend(again);
         }
     }
