@@ -257,6 +257,8 @@ pub(crate) const BACKOFF_FIRST: Duration = Duration::from_millis(800);
 pub(crate) const BACKOFF_MAX: Duration = Duration::from_secs(30);
 /// See [`BACKOFF_FIRST`].
 pub(crate) const BACKOFF_RESET: Duration = Duration::from_secs(120);
+/// The first backoff of a kubelet that cannot renew its Lease. It doubles with each failure.
+pub(crate) const LEASE_BACKOFF_FIRST: Duration = Duration::from_millis(200);
 /// Points of a simulation's timeline: about one per pixel.
 pub(crate) const TIMELINE_POINTS_MAX: u32 = 300;
 /// The shortest period of a periodic activity.

@@ -7,6 +7,7 @@ use super::objects::Objects;
 use super::recorder::Recorder;
 use super::request::{Change, POD_STARTUP, Phase, Request, Watched};
 use super::result::Class;
+use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::runtime::within;
 use std::cell::{Cell, RefCell};
@@ -171,6 +172,21 @@ impl<B: Backend> Simulation<B> {
     pub(super) fn node_status(node: &Node<B>) -> Request {
         node.heartbeat.set((node.heartbeat.get() + 1).max(unix_seconds() as i64));
         Request::NodeStatus(node.heartbeat.get())
+    }
+
+    /// Renews the node's Lease. Like a kubelet, the node retries after a failure, here until its
+    /// next renewal is due or the window ends. Each attempt is measured as a request.
+    pub(super) async fn renew_lease(&self, node: &Node<B>, mut due: Instant, end: Instant) {
+        let deadline = end.min(due + self.layout().shape.lease_interval);
+        let mut backoff = limits::LEASE_BACKOFF_FIRST;
+        while self.send(node, Request::RenewLease, due).await.is_err() {
+            due = Instant::now() + backoff;
+            if due >= deadline {
+                return;
+            }
+            tokio::time::sleep_until(due.into()).await;
+            backoff *= 2;
+        }
     }
 
     /// Renews the token of one of the node's pods.

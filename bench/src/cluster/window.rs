@@ -53,6 +53,7 @@ enum Activity {
 #[derive(Clone, Copy)]
 enum Operation {
     Send(Request),
+    RenewLease,
     ReplacePod,
     RenewToken,
 }
@@ -61,6 +62,7 @@ impl Operation {
     fn row(self) -> Row {
         match self {
             Self::Send(request) => request.row(),
+            Self::RenewLease => Request::RenewLease.row(),
             Self::ReplacePod => POD_STARTUP,
             Self::RenewToken => TOKEN,
         }
@@ -210,7 +212,7 @@ impl<B: Backend> Simulation<B> {
         Operation::Send(match activity {
             Activity::PodReplacements => return Operation::ReplacePod,
             Activity::TokenRenewals => return Operation::RenewToken,
-            Activity::Leases => Request::RenewLease,
+            Activity::Leases => return Operation::RenewLease,
             Activity::NodeStatuses => Self::node_status(node),
             Activity::Lists(list) => Request::List(list),
             Activity::Compactions => Request::Compact,
@@ -249,6 +251,7 @@ impl<B: Backend> Simulation<B> {
                         Operation::Send(request) => {
                             drop(simulation.send(&node, request, due).await)
                         }
+                        Operation::RenewLease => simulation.renew_lease(&node, due, end).await,
                         Operation::ReplacePod => Box::pin(simulation.replace_pod(&node, due)).await,
                         Operation::RenewToken => Box::pin(simulation.renew_token(&node, due)).await,
                     }

@@ -136,7 +136,7 @@ impl Client {
         accept: HeaderValue,
     ) -> Self {
         let mut endpoints: Vec<_> = members.iter().map(|member| target.at(member)).collect();
-        endpoints.rotate_left(number % members.len());
+        order_for_client(&mut endpoints, number);
         Self {
             link: Rc::new(Link::lazy(endpoints)),
             http1: None,
@@ -422,3 +422,33 @@ pub(crate) fn tolerate<T>(
 
 #[doc(hidden)]
 pub use crate::compat::kube_client::*;
+
+/// Orders members as client `number` tries them. Like a load balancer, this spreads the clients
+/// over all members, and those of a failed member over all the others.
+fn order_for_client<T>(members: &mut [T], number: usize) {
+    let count = members.len();
+    members.rotate_left(number % count);
+    if count > 1 {
+        members[1..].rotate_left(number / count % (count - 1));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::order_for_client;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn the_clients_of_a_failed_member_move_to_all_others() {
+        for count in 1..=5 {
+            let clients = (count * (count - 1)).max(1);
+            let choices = (0..clients).map(|number| {
+                let mut members: Vec<usize> = (0..count).collect();
+                order_for_client(&mut members, number);
+                assert_eq!(members[0], number % count);
+                (members[0], members.get(1).copied())
+            });
+            assert_eq!(choices.collect::<BTreeSet<_>>().len(), clients, "{count} members");
+        }
+    }
+}

@@ -96,6 +96,20 @@ fn a_restart_is_timed_until_all_are_in_sync() {
 }
 
 #[test]
+fn a_node_retries_a_failed_renewal() {
+    let files = scratch("test-renewal");
+    // A renewal is due every 10 ms, so some meet the restart.
+    let arguments = "cluster --nodes 100 --pods-per-node 0 --lease-interval 1s --warmup 1s \
+        --duration 4s --scenario restart";
+    let Some(result) = run(&files, arguments, "") else { return };
+    let rows = result["servers"][0]["measurements"][0]["rows"].as_array().unwrap();
+    let row = rows.iter().find(|row| row["name"] == "update leases").unwrap();
+    let [completed, failed] = ["completed", "failed"].map(|key| row[key].as_u64().unwrap());
+    // 400 are scheduled, or one more at the edge of the window.
+    assert!(failed > 0 && completed + failed > 401, "{completed} completed, {failed} failed");
+}
+
+#[test]
 fn writes_beside_watchers_are_reported_by_endpoint() {
     let load = "compare --kube watch --members 3 --clients 3 --rounds 1 --duration 300ms \
         --warmup 0s --idle 0s --json result.json";
