@@ -8,6 +8,7 @@ mod cluster;
 mod cluster_state;
 mod corruption;
 mod credentials;
+mod exposure;
 mod hold;
 mod join;
 mod kubernetes;
@@ -175,10 +176,7 @@ fn run(
     for (name, reason) in flags.ignored.reasons() {
         tracing::warn!("--{name} has no effect: {reason}");
     }
-    warn_about_plaintext_listeners(flags);
-    if kubernetes.is_some() && flags.etcd.access.given.listen_client_urls {
-        warn_about_exposed_objects(flags);
-    }
+    exposure::warn_about_open_urls(flags, kubernetes.is_some());
     let options = Options {
         data_dir: flags.data_dir.clone(),
         cores: flags.cores,
@@ -306,30 +304,6 @@ fn all_urls(flags: &StoreConfig) -> impl Iterator<Item = &ListenUrl> {
 /// The URLs that serve reads and writes.
 fn clients(flags: &StoreConfig) -> impl Iterator<Item = &ListenUrl> {
     flags.etcd.listen_client_urls.iter().chain(&flags.etcd.listen_client_http_urls)
-}
-
-/// Warns when client certificates are required but some client URLs have no TLS.
-fn warn_about_plaintext_listeners(flags: &StoreConfig) {
-    let open: Vec<String> =
-        clients(flags).filter(|url| !url.tls).map(ListenUrl::to_string).collect();
-    if flags.tls.asks_for_certificates() && !open.is_empty() {
-        tracing::warn!(
-            "--client-cert-auth, --trusted-ca-file and their like have no effect on {}: anyone \
-                 who reaches it may read and write everything; use https:// or unixs:// URLs",
-            open.join(", ")
-        );
-    }
-}
-
-/// The etcd API bypasses the Kubernetes API's authentication and authorization.
-fn warn_about_exposed_objects(flags: &StoreConfig) {
-    for url in clients(flags).filter(|url| !url.tls && url.tcp().is_some()) {
-        tracing::warn!(
-            %url,
-            "unless etcd authentication is enabled, anyone who reaches this URL can read and write \
-             all Kubernetes objects; use https:// with --client-cert-auth, or unix://"
-        );
-    }
 }
 
 fn log_notices(flags: &StoreConfig) {

@@ -18,8 +18,8 @@ pub struct TlsFlags {
     #[arg(long, conflicts_with = "cert_file", num_args = 0..=1, require_equals = true,
           default_missing_value = "true", action = clap::ArgAction::Set, value_name = "BOOL")]
     pub auto_tls: Option<bool>,
-    /// PEM CA bundle for verifying etcd clients. Implies --client-cert-auth [default: the generated
-    /// CA]
+    /// PEM CA bundle for verifying etcd clients. Implies --client-cert-auth. Its certificates have
+    /// full access, so do not name Kubernetes' CA
     #[arg(long, value_name = "FILE")]
     pub trusted_ca_file: Option<PathBuf>,
     /// Require a certificate from etcd clients (https and unixs client URLs only)

@@ -9,7 +9,7 @@ use std::sync::mpsc::Sender;
 
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::log;
-use mainstay_net::pki::Pki;
+use mainstay_net::pki::{Pki, members};
 
 use super::ports::KubePort;
 use super::{Started, notify};
@@ -94,21 +94,21 @@ pub(super) fn certificate_flags(flags: &StoreConfig, pki: Option<&Pki>) -> Strin
     let file = |directory: Option<&Path>, name: &str| {
         directory.map_or("FILE".to_owned(), |one| absolute(&one.join(name)).display().to_string())
     };
-    let authority = |directory: Option<&Path>| format!(" --cacert={}", file(directory, "ca.crt"));
-    let client = |directory: Option<&Path>, name: &str| {
-        let [certificate, key] =
-            ["crt", "key"].map(|end| file(directory, &format!("{name}.{end}")));
-        format!(" --cert={certificate} --key={key}")
+    let own = members::directory(&flags.data_dir);
+    let generated = pki.and_then(|pki| pki.files.authority.parent());
+    // The directory of the CA that belongs to a flag's file, and the client certificate in it.
+    let source = |given: &Option<PathBuf>| match given {
+        None => (generated, "admin"),
+        Some(given) => (given.parent().filter(|parent| *parent == own).map(|_| &*own), "client"),
     };
-    if let Some(directory) = super::closed_listener::in_use(flags) {
-        return authority(Some(&directory)) + &client(Some(&directory), "client");
-    }
-    let (tls, generated) = (&flags.tls, pki.and_then(|pki| pki.files.authority.parent()));
     let mut text = String::new();
     if flags.etcd.listen_client_urls.iter().any(|url| url.tls) {
-        text += &authority(generated.filter(|_| tls.cert_file.is_none()));
-        if tls.asks_for_certificates() {
-            text += &client(generated.filter(|_| tls.trusted_ca_file.is_none()), "admin");
+        text += &format!(" --cacert={}", file(source(&flags.tls.cert_file).0, "ca.crt"));
+        if flags.tls.asks_for_certificates() {
+            let (directory, name) = source(&flags.tls.trusted_ca_file);
+            let [certificate, key] =
+                ["crt", "key"].map(|end| file(directory, &format!("{name}.{end}")));
+            text += &format!(" --cert={certificate} --key={key}");
         }
     }
     text

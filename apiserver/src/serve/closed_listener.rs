@@ -21,7 +21,15 @@ pub(super) fn apply(flags: &mut StoreConfig) -> Option<PathBuf> {
     let (access, directory) = (&mut flags.etcd.access, directory(&flags.data_dir));
     match access.require_etcd_certificate {
         RequireCertificate::Never => return None,
-        _ if access.given.listen_client_urls => return None,
+        _ if access.given.listen_client_urls => {
+            if !flags.tls.asks_for_certificates() {
+                tracing::warn!(
+                    "--require-etcd-certificate has no effect with --listen-client-urls, so etcd \
+                     clients need no certificate. Use https:// URLs with --client-cert-auth"
+                );
+            }
+            return None;
+        }
         RequireCertificate::IfNew
             if !directory.exists() && flags.data_dir.join("admin.kubeconfig").exists() =>
         {

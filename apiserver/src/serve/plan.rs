@@ -17,7 +17,7 @@ use super::authority::{self, startup};
 use super::banner::{Banner, banner, certificate_flags, reachable};
 use super::kubernetes::kube_port;
 use super::ports::{self, EtcdPort, KubePort};
-use super::{ServeError, Started};
+use super::{ServeError, Started, exposure};
 use crate::cli::{ServeConfig, StoreConfig};
 
 /// The first and the longest pause of a core that waits for core 0 to prepare the listeners.
@@ -86,7 +86,7 @@ impl Plan {
         let pki = pki.as_ref().filter(|_| generates);
         let kubernetes = self.kubernetes.as_ref().map(|flags| kube_port(flags, pki)).transpose()?;
         if let Some(flags) = &self.kubernetes {
-            ports::warn_about_trusted_users(flags, pki);
+            exposure::warn_about_trusted_users(flags, pki);
         }
         let kubeconfig = pki.map(|pki| &*pki.kubeconfig);
         let banner = banner(&self.flags, kubernetes.as_ref(), kubeconfig, &certificate_flags);

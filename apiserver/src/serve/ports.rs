@@ -14,7 +14,6 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::{ConnectionLimiter, PortError};
 use mainstay_net::pki::Pki;
-use mainstay_net::pki::fingerprints::{of_certificates, overlap};
 use mainstay_net::tls::{Acceptor, Files, NamedFiles, Reloading, Rules};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 
@@ -152,10 +151,13 @@ pub(super) fn etcd(flags: &StoreConfig, pki: Option<&Pki>) -> Result<Vec<EtcdPor
     Ok(clients.chain(http).chain(monitoring).collect())
 }
 
+/// Whether this is the listener that a server has without `--listen-client-urls`.
+pub(super) fn is_default(flags: &StoreConfig, url: &ListenUrl) -> bool {
+    !flags.etcd.access.given.listen_client_urls && flags.etcd.listen_client_urls.contains(url)
+}
+
 fn access_policy(flags: &StoreConfig, url: &ListenUrl) -> AccessPolicy {
     let given = &flags.etcd.access;
-    let is_default =
-        !flags.etcd.access.given.listen_client_urls && flags.etcd.listen_client_urls.contains(url);
     let advertised =
         flags.etcd.advertise_client_urls.iter().filter_map(|url| url.split('/').nth(2));
     let mut policy = AccessPolicy::default();
@@ -163,7 +165,7 @@ fn access_policy(flags: &StoreConfig, url: &ListenUrl) -> AccessPolicy {
         url.tls && flags.tls.asks_for_certificates() && flags.tls.trusted_ca_file.is_none();
     policy.serves_profiles = flags.etcd.enable_pprof;
     policy.exposure = match url.tcp() {
-        Some(address) if is_default => Exposure::Default(address),
+        Some(address) if is_default(flags, url) => Exposure::Default(address),
         Some(address) if address.ip().is_loopback() => Exposure::Loopback,
         _ => Exposure::Network,
     };
@@ -248,22 +250,6 @@ pub(super) fn kubernetes_files(
 pub(super) fn client_authorities(flags: &ServeConfig, pki: Option<&Pki>) -> Vec<PathBuf> {
     let generated = pki.map(|pki| pki.files.authority.clone());
     generated.into_iter().chain(flags.serving.client_ca_file.clone()).collect()
-}
-
-/// Warns if the etcd API gives full access to the certificates of Kubernetes' users.
-pub(super) fn warn_about_trusted_users(flags: &ServeConfig, pki: Option<&Pki>) {
-    let Some(trusted) = &flags.store.tls.trusted_ca_file else { return };
-    // The listeners report a file that they cannot read.
-    let read = |path: &PathBuf| of_certificates(&std::fs::read(path).unwrap_or_default());
-    let of_users: Vec<_> = client_authorities(flags, pki).iter().flat_map(read).collect();
-    if super::clients(&flags.store).any(|url| url.tls) && overlap(&read(trusted), &of_users) {
-        tracing::warn!(
-            file = %trusted.display(),
-            "--trusted-ca-file has a CA of Kubernetes' users: unless etcd authentication is enabled, \
-             every user and kubelet with its certificate can read and write all Kubernetes objects \
-             through the etcd API; give etcd a CA of its own"
-        );
-    }
 }
 
 /// `credentials` ensures that one of the two is present.

@@ -82,6 +82,30 @@ fn trusting_the_ca_of_kubernetes_users_causes_a_warning() {
     let trusted = format!("--trusted-ca-file={}/pki/ca.crt", directory.path().display());
     assert!(warns(directory.path(), &trusted));
     assert!(!warns(other.path(), &trusted));
+
+    let peers = trusted.replace("--trusted", "--peer-trusted");
+    let server = Mainstay::serve(directory.path(), &[&peers]);
+    assert!(server.stderr().contains("give the members a CA of their own"));
+}
+
+#[test]
+fn a_url_that_needs_no_certificate_causes_a_warning() {
+    const HTTPS: &str = "--listen-client-urls=https://127.0.0.1:0";
+    const REQUIRE: &str = "--require-etcd-certificate=always";
+    let directory = Directory::new();
+    let warnings = |flags: &[&str]| {
+        // `Mainstay::serve` would add a URL without TLS.
+        let mut server = Command::new(binary());
+        server.args(["serve", "--secure-port=0", "--data-dir"]).arg(directory.path()).args(flags);
+        let log = Mainstay::spawn(server).stderr();
+        ["anyone who reaches this URL", "--require-etcd-certificate has no effect"]
+            .map(|warning| log.contains(warning))
+    };
+    assert_eq!(warnings(&[HTTPS]), [true, false]);
+    assert_eq!(warnings(&[HTTPS, REQUIRE]), [true, true]);
+    assert_eq!(warnings(&[HTTPS, REQUIRE, "--client-cert-auth"]), [false, false]);
+    let gateway = "--listen-client-http-urls=http://127.0.0.1:0";
+    assert_eq!(warnings(&[HTTPS, "--client-cert-auth", gateway]), [true, false]);
 }
 
 #[test]
@@ -90,7 +114,10 @@ fn the_banner_has_the_certificates_that_etcdctl_needs() {
         return etcdctl::skipped("the banner's command");
     }
     let directory = Directory::new();
-    for flags in [&[][..], &["--client-cert-auth"]] {
+    // The files of an earlier start with the default listener, which these flags do not use.
+    std::fs::create_dir(directory.path().join("etcd-pki")).unwrap();
+    let unused = ["--client-cert-auth", "--require-etcd-certificate=always"];
+    for flags in [&[][..], &["--client-cert-auth"], &unused] {
         let mut server = Command::new(binary());
         server.args(["store", "--listen-client-urls=https://127.0.0.1:0", "--data-dir"]);
         let mut server =
