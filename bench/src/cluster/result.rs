@@ -163,6 +163,9 @@ pub(crate) struct Measurement {
     /// The longest time for which any node had no renewal of its Lease acknowledged.
     #[serde(default)]
     pub(crate) longest_lease_gap_seconds: Option<f64>,
+    /// Leases whose last renewal in the window failed. Their gaps are longer than was measured.
+    #[serde(default)]
+    pub(crate) overdue_leases: u64,
     /// The latest error of an informer, if some had no watch at the end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_watch_error: Option<String>,
@@ -302,6 +305,7 @@ impl Measurement {
         self.last_watch_error = self.last_watch_error.take().or(other.last_watch_error.clone());
         let gaps = [self.longest_lease_gap_seconds, other.longest_lease_gap_seconds];
         self.longest_lease_gap_seconds = gaps.into_iter().flatten().reduce(f64::max);
+        self.overdue_leases += other.overdue_leases;
         self.loader_lag_p99_us = self.loader_lag_p99_us.max(other.loader_lag_p99_us);
         self.loader_read_lag_p99_us = self.loader_read_lag_p99_us.max(other.loader_read_lag_p99_us);
         let requests = self.requests();

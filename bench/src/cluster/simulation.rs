@@ -40,6 +40,8 @@ pub(super) struct Node<B: Backend> {
     heartbeat: Cell<i64>,
     /// When a renewal of its Lease was last acknowledged.
     pub(super) renewed: Cell<Option<Instant>>,
+    /// Its latest attempt to renew has failed.
+    pub(super) is_overdue: Cell<bool>,
     /// Held while a pod is replaced, so that a newer event on this node is that pod's binding.
     replacing: tokio::sync::Mutex<()>,
     /// Its own pods and its own Node, indexed by [`Watched`].
@@ -56,6 +58,7 @@ impl<B: Backend> Node<B> {
             turns: [1e6, 1e9].map(|scale| Cell::new((random * scale) as u64)),
             heartbeat: Cell::new(0),
             renewed: Cell::new(None),
+            is_overdue: Cell::new(false),
             replacing: tokio::sync::Mutex::new(()),
             topics: [Watched::Pods, Watched::Nodes].map(SharedTopic::new),
             informers: RefCell::default(),
@@ -153,6 +156,7 @@ impl<B: Backend> Simulation<B> {
             let (last, now) = (node.renewed.get().unwrap_or(scheduled), Instant::now());
             self.recorder.lease_gap(last..now);
             node.renewed.set(Some(if result.is_ok() { now } else { last }));
+            node.is_overdue.set(result.is_err());
         }
         if let Ok(Some(revision)) = result {
             self.expect_events(node, request, revision, due);

@@ -161,7 +161,14 @@ pub(super) fn recovery(fault: &Fault) -> String {
 
 pub(super) fn lease_gap(measurement: &Measurement) -> Option<String> {
     let seconds = measurement.longest_lease_gap_seconds?;
-    Some(format!("the longest gap in any node's Lease was {seconds:.1} s"))
+    Some(match measurement.overdue_leases {
+        0 => format!("the longest gap in any node's Lease was {seconds:.1} s"),
+        overdue => format!(
+            "the longest gap in any node's Lease was at least {seconds:.1} s: {} were not renewed \
+             again before the window ended",
+            count(overdue)
+        ),
+    })
 }
 
 /// A row's figures, and whether it holds its objective. The p99 includes the failures.

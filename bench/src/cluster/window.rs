@@ -141,6 +141,8 @@ impl<B: Backend> Simulation<B> {
         for renewed in self.nodes.borrow().iter().filter_map(|node| node.renewed.get()) {
             self.recorder.lease_gap(renewed..end.min(Instant::now()));
         }
+        measurement.overdue_leases =
+            self.nodes.borrow().iter().filter(|node| node.is_overdue.get()).count() as u64;
         let window = self.recorder.close();
         measurement.longest_lease_gap_seconds =
             window.longest_lease_gap.map(|gap| gap.as_secs_f64());

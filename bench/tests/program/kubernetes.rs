@@ -96,6 +96,28 @@ fn a_restart_is_timed_until_all_are_in_sync() {
 }
 
 #[test]
+fn a_gap_that_outlasts_the_window_is_a_lower_bound() {
+    let (files, Some(mainstay)) = (scratch("test-late-restart"), mainstay()) else { return };
+    let (late, started) = (files.path().join("late"), files.path().join("started"));
+    let script = format!(
+        "#!/bin/sh\n[ \"$1\" != serve ] || mkdir '{}' || sleep 4\nexec '{}' \"$@\"\n",
+        started.display(),
+        mainstay.display()
+    );
+    // A child writes it, so that no other test's fork holds it open for writing.
+    let write = ["-c", "printf %s \"$1\" >\"$0\" && chmod +x \"$0\""];
+    let written = std::process::Command::new("sh").args(write).arg(&late).arg(script).status();
+    assert!(written.unwrap().success());
+    let mut bench = command(&format!("{CLUSTER} --scenario restart --json result.json"));
+    bench.arg(format!("--peer=one=mainstay:{}", late.display()));
+    let output = bench.current_dir(files.path()).output().unwrap();
+    let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(printed.contains("Lease was at least"), "{printed}");
+    let result = read_json(&files.path().join("result.json"));
+    assert_eq!(result["servers"][0]["measurements"][0]["overdue_leases"], 3);
+}
+
+#[test]
 fn a_node_retries_a_failed_renewal() {
     let files = scratch("test-renewal");
     // A renewal is due every 10 ms, so some meet the restart.
