@@ -22,7 +22,8 @@ pub(super) fn apply(flags: &mut StoreConfig) -> Option<PathBuf> {
     match access.require_etcd_certificate {
         RequireCertificate::Never => return None,
         _ if access.given.listen_client_urls => {
-            if !flags.tls.asks_for_certificates() {
+            let has_port = flags.etcd.listen_client_urls.iter().any(|url| url.tcp().is_some());
+            if has_port && !flags.tls.asks_for_certificates() {
                 tracing::warn!(
                     "--require-etcd-certificate has no effect with --listen-client-urls, so etcd \
                      clients need no certificate. Use https:// URLs with --client-cert-auth"

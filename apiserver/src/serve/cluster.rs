@@ -1,17 +1,15 @@
 //! Cluster startup: builds the store's cluster configuration and publishes this member's
 //! attributes.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use mainstay_engine::cluster::{Initial, MemberInfo, MemberUpdate};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{ClusterConfig, Opened, timer};
 use mainstay_engine::{Store, StoreError};
-use mainstay_etcd::access::host_of;
 use mainstay_net::peers::{PeerTlsOptions, network, network_without_address_check};
 
-use super::{ServeError, client_urls, ports};
+use super::{ServeError, client_urls, exposure, ports};
 use crate::cli::StoreConfig;
 
 /// Delay between attempts to publish this member's attributes.
@@ -43,16 +41,7 @@ pub(super) fn cluster_config(
     let mut options = flags.cluster.options(&flags.name, client_urls(flags), initial);
     let listeners = flags.cluster.peer_listeners().map_err(ServeError::Cluster)?;
     let listeners = ports::reserve(&listeners, reserved)?;
-    let listening = listeners.iter().map(ToString::to_string);
-    let exposed = exposed(listening.chain(flags.cluster.initial_advertise_peer_urls.clone()));
-    if !exposed.is_empty() {
-        tracing::warn!(
-            "the peer URL {} is plain HTTP and not on loopback: anyone who reaches it can read and \
-             change all data, including Secrets and the CA's key. Use https:// with \
-             --peer-cert-file, --peer-key-file and --peer-trusted-ca-file",
-            exposed.join(", ")
-        );
-    }
+    exposure::warn_about_open_peer_urls(flags, &listeners);
     let tls = PeerTlsOptions::of_flags(&flags.cluster.peer_tls, flags.tls.policy());
     let network = match flags.cluster.peer_tls.peer_skip_client_san_verification {
         true => network_without_address_check(&listeners, &tls),
@@ -68,20 +57,6 @@ pub(super) fn cluster_config(
         network,
         metrics: mainstay_etcd::metrics::of_server().peers(),
     }))
-}
-
-/// The URLs without TLS that other machines may reach.
-fn exposed(urls: impl Iterator<Item = String>) -> Vec<String> {
-    let is_local = |host: &str| {
-        host.eq_ignore_ascii_case("localhost")
-            || host.parse::<IpAddr>().is_ok_and(|ip| ip.to_canonical().is_loopback())
-    };
-    let is_exposed =
-        |url: &String| url.strip_prefix("http://").is_some_and(|rest| !is_local(host_of(rest)));
-    let mut exposed: Vec<String> = urls.filter(is_exposed).collect();
-    exposed.sort();
-    exposed.dedup();
-    exposed
 }
 
 /// Publishes this member's name and client URLs, retrying until the membership shows them. The only
@@ -146,18 +121,5 @@ pub(super) async fn wait_until_ready(store: &Store, shutdown: &Shutdown) {
             "there is no leader yet: too few members can be reached. Requests wait for one, and \
                  serializable reads are served"
         );
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_plain_peer_urls_beyond_loopback_are_exposed() {
-        let safe =
-            "http://localhost:1 http://127.0.0.2:1 http://[::1]:1 https://a.test:1 unix://a:1";
-        let open = ["http://0.0.0.0:1", "http://[::]:1", "http://a.test:1"];
-        assert_eq!(exposed(safe.split(' ').chain(open).chain(open).map(str::to_owned)), open);
     }
 }

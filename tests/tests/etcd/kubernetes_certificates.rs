@@ -109,6 +109,20 @@ fn a_url_that_needs_no_certificate_causes_a_warning() {
 }
 
 #[test]
+fn a_peer_url_that_needs_no_certificate_causes_a_warning() {
+    let log = |scheme: &str, flags: &[&str]| {
+        let url = format!("{scheme}://127.0.0.1:{}", mainstay_tests::cluster::free_port());
+        let urls = ["listen", "initial-advertise"].map(|flag| format!("--{flag}-peer-urls={url}"));
+        let directory = Directory::new();
+        Mainstay::store(directory.path(), &[&[&*urls[0], &urls[1]], flags].concat()).stderr()
+    };
+    assert!(log("https", &["--peer-auto-tls"]).contains("--peer-auto-tls verifies no member"));
+    let closed = ["--listen-client-urls=https://127.0.0.1:0", "--client-cert-auth"];
+    assert!(log("http", &closed).contains("is plain HTTP"));
+    assert!(!log("http", &[]).contains("is plain HTTP"));
+}
+
+#[test]
 fn the_banner_has_the_certificates_that_etcdctl_needs() {
     if !etcdctl::is_present() {
         return etcdctl::skipped("the banner's command");
