@@ -192,6 +192,26 @@ impl Findings {
         }
     }
 
+    fn compare_recoveries(&mut self, subject: &str, [own, base]: [&Measurement; 2]) {
+        let figures = recovery(own).into_iter().zip(recovery(base));
+        for (own, base) in figures.filter(|(_, base)| base.seconds.is_some()) {
+            let subject = format!("{subject}, {}", own.name);
+            let readings =
+                [&own, &base].map(|one| Vec::from_iter(one.seconds.map(Reading::recovery)));
+            let earlier = self.violations.len();
+            self.compare(&subject, Some(&RECOVERY), &readings);
+            // A lower bound can prove only that its side is worse.
+            let better = if self.violations.len() > earlier { &base } else { &own };
+            if better.is_lower_bound {
+                self.violations.truncate(earlier);
+                self.unchecked.push(format!(
+                    "{subject}: a gap outlasted the window, so its time is only a lower bound; \
+                     measure longer"
+                ));
+            }
+        }
+    }
+
     fn compare_size(&mut self, server: &str, both @ [own, base]: [&Measurement; 2]) {
         let subject = format!("{server}, {} nodes", own.nodes);
         if let Some(aborted) = own.aborted.as_ref().filter(|aborted| !aborted.by_server) {
@@ -199,13 +219,7 @@ impl Findings {
         }
         self.violations.extend(own.hard_failures().iter().map(|text| format!("{subject}: {text}")));
         self.compare_endpoints(&subject, &both.map(|one| vec![&one.by_endpoint]));
-        for ((name, own), (_, base)) in recovery(own).into_iter().zip(recovery(base)) {
-            if base.is_some() {
-                let readings =
-                    [own, base].map(|seconds| Vec::from_iter(seconds.map(Reading::recovery)));
-                self.compare(&format!("{subject}, {name}"), Some(&RECOVERY), &readings);
-            }
-        }
+        self.compare_recoveries(&subject, both);
         if base.verdict.holds && !own.verdict.holds {
             self.violations.push(format!("{subject}: only the baseline held the SLOs"));
         }
@@ -242,13 +256,28 @@ impl Findings {
     }
 }
 
-/// The figures of a recovery, in seconds.
-fn recovery(one: &Measurement) -> Vec<(&'static str, Option<f64>)> {
+/// One figure of the recovery from a fault.
+struct RecoveryTime {
+    name: &'static str,
+    seconds: Option<f64>,
+    is_lower_bound: bool,
+}
+
+fn recovery(one: &Measurement) -> Vec<RecoveryTime> {
     let Some(fault) = &one.fault else { return Vec::new() };
+    let since_fault = |name, at: Option<f64>| RecoveryTime {
+        name,
+        seconds: at.map(|at| at - fault.at_seconds),
+        is_lower_bound: false,
+    };
     vec![
-        ("until watches were open", fault.recovered_seconds.map(|at| at - fault.at_seconds)),
-        ("until watches were in sync", fault.in_sync_seconds.map(|at| at - fault.at_seconds)),
-        ("without a Lease renewal", one.longest_lease_gap_seconds),
+        since_fault("until watches were open", fault.recovered_seconds),
+        since_fault("until watches were in sync", fault.in_sync_seconds),
+        RecoveryTime {
+            name: "without a Lease renewal",
+            seconds: one.longest_lease_gap_seconds,
+            is_lower_bound: one.overdue_leases > 0,
+        },
     ]
 }
 

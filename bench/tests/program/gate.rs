@@ -183,6 +183,12 @@ fn clusters_are_compared_at_one_size_or_by_their_searches() {
     let search = |nodes: u64, cut: Option<&str>| json!({"/servers/0/search": {"max_nodes": nodes, "lower_bound_because": cut}});
     let recovery =
         |seconds: f64| size("fault", json!({"at_seconds": 0, "recovered_seconds": seconds}));
+    let gap = |seconds: f64, overdue: u64| {
+        let mut edits = recovery(1.6);
+        edits["/servers/0/measurements/0/longest_lease_gap_seconds"] = json!(seconds);
+        edits["/servers/0/measurements/0/overdue_leases"] = json!(overdue);
+        edits
+    };
     let mut lossy_search = search(100, None);
     let mut larger = report["servers"][0]["measurements"][0].clone();
     (larger["nodes"], larger["verdict"]["holds"]) = (json!(200), json!(false));
@@ -195,6 +201,11 @@ fn clusters_are_compared_at_one_size_or_by_their_searches() {
         (3, json!({}), size("counts/events_lost", json!(50))),
         (0, recovery(1.6), recovery(1.6)),
         (3, recovery(1.6), recovery(295.0)),
+        // A gap with overdue Leases may be any longer.
+        (1, gap(20.0, 0), gap(20.0, 1)),
+        (3, gap(20.0, 0), gap(295.0, 1)),
+        (0, gap(20.0, 1), gap(20.0, 0)),
+        (1, gap(20.0, 1), gap(295.0, 0)),
         (1, search(4, Some("stopped by a signal")), search(4, None)),
         (0, size("rows/1/latency", latency(1.0)), size("rows/1/latency", latency(9.0))),
         (3, size("rows/0/latency", latency(6.0)), size("rows/0/latency", latency(300.0))),
