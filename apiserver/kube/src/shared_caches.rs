@@ -34,6 +34,8 @@ pub struct SharedCaches {
     pub(crate) handover: Arc<handover::Queues>,
     /// Some core has ended its watches for lack of a leader.
     pub(crate) is_leaderless: Arc<AtomicBool>,
+    /// The informers of `policy` have started, and no request has yet seen them synced.
+    pub(crate) awaits_roles: Arc<AtomicBool>,
 }
 
 impl std::fmt::Debug for SharedCaches {

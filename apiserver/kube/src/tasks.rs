@@ -24,6 +24,7 @@ impl Kube {
     /// current for all.
     pub fn start_informers(self: &Rc<Self>, first: bool) {
         self.allow_background();
+        startup::expect_roles(self);
         self.feeds.start_partition(&self.reader, &self.shutdown);
         let reader = Rc::downgrade(&self.reader);
         mainstay_net::usage::set_resource_names(move || {
@@ -78,8 +79,8 @@ impl Kube {
         select(pin!(preparing), pin!(self.shutdown.requested())).await;
     }
 
-    /// Waits until the authorizers know what they may allow. Await it before accepting connections: a
-    /// client whose watch gets 403 lists again.
+    /// Waits until the authorizers know what they may allow. Await it before accepting connections, so
+    /// that clients which reconnect at once need not repeat their requests.
     #[doc(hidden)]
     pub async fn wait_for_permissions(&self) {
         startup::wait(self, ACCEPT_WAIT, startup::knows_permissions).await;

@@ -291,12 +291,17 @@ impl ApiError {
     }
 
     pub fn too_many_requests(message: impl Into<String>, retry_after_seconds: u32) -> ApiError {
-        let mut error =
-            ApiError::new(StatusCode::TOO_MANY_REQUESTS, "TooManyRequests", message.into());
-        error.0.status.retry_after_seconds = Some(retry_after_seconds);
+        ApiError::new(StatusCode::TOO_MANY_REQUESTS, "TooManyRequests", message.into())
+            .with_retry_after(retry_after_seconds)
+    }
+
+    /// Asks the client to repeat the request. Replaces the error's details.
+    #[doc(hidden)]
+    pub fn with_retry_after(mut self, seconds: u32) -> ApiError {
+        self.0.status.retry_after_seconds = Some(seconds);
         let mut details = Map::new();
-        details.insert("retryAfterSeconds", retry_after_seconds.into());
-        error.with_details(details)
+        details.insert("retryAfterSeconds", seconds.into());
+        self.with_details(details)
     }
 
     /// A 422 for an invalid object or options. `errors` must not be empty.

@@ -7,6 +7,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::Sender;
 
+use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::log;
 use mainstay_net::pki::{Pki, members};
@@ -29,13 +30,15 @@ impl Banner {
         Banner { on_ready, ..Banner::default() }
     }
 
+    /// A shutdown ends the waits of the startup too, and then nothing is announced.
     pub(super) fn core_is_ready(
         &self,
+        shutdown: &Shutdown,
         cores: usize,
         text: &str,
         started: impl FnOnce() -> Option<Started>,
     ) {
-        if self.ready_cores.fetch_add(1, Ordering::AcqRel) + 1 != cores {
+        if self.ready_cores.fetch_add(1, Ordering::AcqRel) + 1 != cores || shutdown.is_announced() {
             return;
         }
         if let Some(sender) = &self.on_ready {

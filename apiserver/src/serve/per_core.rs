@@ -131,7 +131,8 @@ async fn finish_startup(core: &Core, config: &CoreConfig, port: Option<KubePort>
     let joining = &config.plan.flags.join;
     let is_to_vote = core.number == 0 && joining.join.is_some() && !joining.join_as_replica;
     let announcement = LazyCell::new(|| {
-        config.banner.core_is_ready(core.cores, banner, || config.plan.started(&core.shutdown));
+        let started = || config.plan.started(&core.shutdown);
+        config.banner.core_is_ready(&core.shutdown, core.cores, banner, started);
     });
     if let Some((port, release)) = port.zip(config.release.as_ref()) {
         let position = Endpoint::new(ListenAddress::Tcp(port.address), 0);

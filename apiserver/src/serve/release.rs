@@ -192,7 +192,11 @@ where
     }
 }
 
-async fn until_shutdown<T>(shutdown: &Shutdown, work: impl Future<Output = T>) -> Option<T> {
+/// Drops `work` and returns `None` at shutdown.
+pub(super) async fn until_shutdown<T>(
+    shutdown: &Shutdown,
+    work: impl Future<Output = T>,
+) -> Option<T> {
     match select(pin!(work), pin!(shutdown.requested())).await {
         Either::Left((result, _)) => Some(result),
         Either::Right(_) => None,

@@ -28,7 +28,7 @@ use super::banner::{Banner, banner_end};
 use super::kubernetes::{choose_api, kube_port};
 use super::per_core::{kubernetes_handler, listen, wait_for_bootstrap};
 use super::ports::{Endpoint, KubePort};
-use super::release::ReleaseChoice;
+use super::release::{ReleaseChoice, until_shutdown};
 use super::{ServeError, credentials, log_notices, ports};
 use crate::cli::{ApiserverConfig, ServersOverride};
 use crate::limits::ETCD_STARTUP_RETRY;
@@ -162,7 +162,7 @@ fn parts(
     overrides.iter().map(position).collect()
 }
 
-/// Connects this core to a cluster and waits for it to respond. Returns `None` at shutdown.
+/// Connects this core to a cluster and waits for it to respond. Returns `None` if its URLs are invalid.
 async fn storage(
     post: &StorelessCore,
     config: &CoreConfig,
@@ -188,9 +188,7 @@ async fn storage(
             tracing::warn!(%error, "etcd does not respond yet");
         }
         // A refusal, such as for want of a permission, comes at once.
-        if runtime::timer::timeout(ETCD_STARTUP_RETRY, post.shutdown.requested()).await.is_some() {
-            return None;
-        }
+        runtime::timer::sleep(ETCD_STARTUP_RETRY).await;
     }
     let storage: Rc<dyn Storage> = match &config.root {
         Some(root) => Rc::new(Prefixed::new(storage, root)),
@@ -221,10 +219,14 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
     let shutdown = &post.shutdown;
     let position = Endpoint::new(ListenAddress::Tcp(config.port.address), 0);
     let Some(listener) = listen(shutdown, &config.banner, &position) else { return };
-    let Some(storage) = all_storage(&post, &config).await else { return };
-    if post.number == 0 {
-        startup::check_remote(&*storage, &config.keys).await;
-    }
+    let connecting = async {
+        let storage = all_storage(&post, &config).await?;
+        if post.number == 0 {
+            startup::check_remote(&*storage, &config.keys).await;
+        }
+        Some(storage)
+    };
+    let Some(storage) = until_shutdown(shutdown, connecting).await.flatten() else { return };
     let chosen = config.release.apply(
         config.port,
         storage.clone(),
@@ -270,7 +272,7 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
         if post.number == 0 {
             wait_for_bootstrap(&kube).await;
         }
-        config.banner.core_is_ready(post.cores, &config.text, || None);
+        config.banner.core_is_ready(shutdown, post.cores, &config.text, || None);
         runtime::watchdog::start();
     };
     join(ready, pin!(serving)).await;

@@ -32,6 +32,7 @@ mod runbook;
 mod shared_records;
 mod slow_requests;
 mod stale_rights;
+mod startup;
 mod support;
 mod tenant;
 mod trust;

@@ -120,6 +120,7 @@ where
     let serving = kube.options.serving();
     let (attributes, cors_headers) =
         serving.cors().response_headers(&call.head.method, &call.head.headers);
+    let awaited_roles = startup::awaits_roles(&kube);
     let result = match attributes {
         CorsRequest::PREFLIGHT => Ok(response::nothing()),
         CorsRequest::ACTUAL => {
@@ -128,7 +129,12 @@ where
     };
     let mut response = match result {
         Ok(response) => response,
-        Err(error) => Box::pin(response::large::error(error, call.error_representation())).await,
+        Err(mut error) => {
+            if awaited_roles && error.status().code == http::StatusCode::FORBIDDEN {
+                error = startup::roles_not_read();
+            }
+            Box::pin(response::large::error(error, call.error_representation())).await
+        }
     };
     drop(running);
     let labels = Labels::of(&call, &kube.reader.catalog);

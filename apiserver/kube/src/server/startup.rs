@@ -1,8 +1,10 @@
 //! Whether a core has read the objects that decide how it responds.
 //!
 //! Until it has read the CRDs and APIServices, their resources look as if they did not exist. A
-//! client that believed the 404 could delete what such an object owns.
+//! client that believed the 404 could delete what such an object owns. Until it has read the roles, users
+//! look as if they had no permissions, and clients do not repeat a request after a 403.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use http::StatusCode;
@@ -25,6 +27,33 @@ pub(crate) fn is_synced(kube: &Kube) -> bool {
     knows_all_resources(kube)
         && kube.authorization.policy.is_synced()
         && kube.admission.extensions.is_synced()
+}
+
+/// Makes [`awaits_roles`] hold until the roles have been read. Roles that are not served never are.
+pub(crate) fn expect_roles(kube: &Kube) {
+    let is_served = |plural: &&str| kube.reader.catalog.preferred(sync::GROUP, plural).is_some();
+    kube.shared.awaits_roles.store(sync::PLURALS.iter().all(is_served), Ordering::Release);
+}
+
+/// Whether a refusal may be due to roles that have not been read yet. Call it before the decision,
+/// because they may arrive right after it. Once they are known, it takes no lock.
+pub(crate) fn awaits_roles(kube: &Kube) -> bool {
+    let awaits = &kube.shared.awaits_roles;
+    if awaits.load(Ordering::Acquire) && kube.authorization.policy.is_synced() {
+        awaits.store(false, Ordering::Release);
+    }
+    awaits.load(Ordering::Acquire)
+}
+
+/// The error that replaces a refusal while the server [`awaits_roles`].
+pub(crate) fn roles_not_read() -> ApiError {
+    not_read("roles and role bindings")
+}
+
+fn not_read(objects: &str) -> ApiError {
+    let message = format!("the server has not yet read all {objects}");
+    ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "ServiceUnavailable", message)
+        .with_retry_after(1)
 }
 
 /// Whether the informers of the authorizers have listed all resources that are served.
@@ -53,6 +82,5 @@ pub(crate) async fn wait_for_resources(kube: &Kube, info: &RequestInfo) -> Resul
     if !is_affected || wait(kube, STARTUP_WAIT, knows_all_resources).await {
         return Ok(());
     }
-    let message = "the server has not yet read all CustomResourceDefinitions and APIServices";
-    Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "ServiceUnavailable", message))
+    Err(not_read("CustomResourceDefinitions and APIServices"))
 }

@@ -10,7 +10,7 @@ use crate::authn::token_review;
 use crate::handlers::ResourceRequest;
 use crate::metadata::new_object::check_namespace;
 use crate::response::HttpResponse;
-use crate::server::Kube;
+use crate::server::{Kube, startup};
 
 impl ResourceRequest<'_> {
     /// Evaluates a token or access review.
@@ -33,7 +33,16 @@ impl ResourceRequest<'_> {
             };
             token_review::completed(&self.target, review, status?, &context)
         } else {
-            self.kube.authorization.review(&self.target, &self.user, review, &context).await?
+            let awaited_roles = self.target.entry.resource.group == "authorization.k8s.io"
+                && startup::awaits_roles(self.kube);
+            let review =
+                self.kube.authorization.review(&self.target, &self.user, review, &context).await?;
+            // Kubelets and aggregated servers cache a denial.
+            let allowed = review.get("status").and_then(|status| status["allowed"].as_bool());
+            if awaited_roles && allowed != Some(true) {
+                return Err(startup::roles_not_read());
+            }
+            review
         };
         self.plain(http::StatusCode::CREATED, response)
     }
