@@ -47,6 +47,11 @@ pub(super) fn at_release(
     let is_prepared =
         std::mem::replace(&mut flags.api.emulated_version.release, release) == release;
     let (api, notices) = api_options(&flags)?;
+    for key in api.runtime_config.unknown_keys(Schema::builtin()) {
+        tracing::warn!(
+            "--runtime-config: {key:?} is no known API version or resource, and is ignored"
+        );
+    }
     for notice in notices {
         tracing::warn!("--feature-gates: {notice}");
     }

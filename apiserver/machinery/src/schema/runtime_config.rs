@@ -20,7 +20,8 @@ impl RuntimeConfig {
         let mut choice = BTreeMap::new();
         for entry in entries.iter().filter(|entry| !entry.is_empty()) {
             let (key, value) = entry.split_once('=').unwrap_or((entry, "true"));
-            let is_on = match value {
+            let key = key.trim();
+            let is_on = match value.trim() {
                 "true" | "" => true,
                 "false" => false,
                 _ => return Err(format!("{entry:?} must have the value true or false")),
@@ -34,25 +35,21 @@ impl RuntimeConfig {
                     WILDCARDS.join(", ")
                 ));
             }
-            choice.insert(key.to_owned(), is_on);
+            choice.insert(without_core_prefix(key).to_owned(), is_on);
         }
         Ok(RuntimeConfig(choice))
     }
 
     /// Whether a resource is served. The most specific entry wins.
     fn serves(&self, row: &Resource, by_default: bool) -> bool {
-        let version = match row.group.as_str() {
-            "" => row.version.clone(),
-            group => format!("{group}/{}", row.version),
-        };
-        let maturity = match &row.version {
-            version if version.contains("alpha") => "api/alpha",
-            version if version.contains("beta") => "api/beta",
-            _ => "api/ga",
-        };
-        let resource = format!("{version}/{}", row.plural);
-        let keys = [resource.as_str(), &version, maturity, "api/all"];
-        keys.iter().find_map(|key| self.0.get(*key).copied()).unwrap_or(by_default)
+        keys_of(row).iter().find_map(|key| self.0.get(key).copied()).unwrap_or(by_default)
+    }
+
+    /// The keys that name no version or resource of the schema.
+    #[doc(hidden)]
+    pub fn unknown_keys(&self, schema: &Schema) -> Vec<&str> {
+        let is_known = |key: &String| schema.resources.iter().any(|row| keys_of(row).contains(key));
+        self.0.keys().filter(|key| !is_known(key)).map(String::as_str).collect()
     }
 
     /// The resources of a schema, marked as served or not according to the overrides.
@@ -84,6 +81,29 @@ impl RuntimeConfig {
         let mut lifetimes = schema.lifetimes.clone();
         lifetimes.iter_mut().for_each(|(_, row, _)| row.served = self.is_served(row));
         Schema { lifetimes, ..Schema::new(schema.types.clone(), self.resources(schema)) }
+    }
+}
+
+/// The keys that select a resource, the most specific first.
+fn keys_of(row: &Resource) -> [String; 4] {
+    let version = match row.group.as_str() {
+        "" => row.version.clone(),
+        group => format!("{group}/{}", row.version),
+    };
+    let maturity = match &row.version {
+        version if version.contains("alpha") => "api/alpha",
+        version if version.contains("beta") => "api/beta",
+        _ => "api/ga",
+    };
+    let resource = format!("{version}/{}", row.plural);
+    [resource, version, maturity.to_owned(), "api/all".to_owned()]
+}
+
+/// The core group's `v1` may also be written as `api/v1` or `/v1`.
+fn without_core_prefix(key: &str) -> &str {
+    match key.split_once('/') {
+        Some(("api" | "", rest)) if rest.split('/').next() == Some("v1") => rest,
+        _ => key,
     }
 }
 
