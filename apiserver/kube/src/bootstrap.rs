@@ -130,7 +130,9 @@ async fn create_all(
     unless_refused(create_namespaces(client).await)?;
     let access = authz::bootstrap_objects_with(&client.catalog().gates);
     inherit_public_access(client).await?;
-    let access = access.into_iter().map(|object| reconcile(client, object));
+    let access = access
+        .into_iter()
+        .map(|object| async move { unless_disabled(reconcile(client, object).await) });
     let access = stream::iter(access).buffer_unordered(RBAC_CONCURRENCY).try_collect::<()>();
     let priorities = try_join_all(PRIORITIES.map(|(name, value, text)| {
         let class = json!({
@@ -166,8 +168,16 @@ async fn create_all(
         timer::timeout(OPTIONAL_OBJECTS_WAIT, optional),
         unserved::warn(client),
     );
-    priorities.and(access).and(flows)?;
+    unless_disabled(priorities.map(drop)).and(access).and(unless_disabled(flows))?;
     [published, service, range].into_iter().try_for_each(unless_refused)
+}
+
+/// A resource that `--runtime-config` disables needs no objects.
+fn unless_disabled(result: Result<(), ApiError>) -> Result<(), ApiError> {
+    match result {
+        Err(error) if error == ApiError::no_such_path() => Ok(()),
+        result => result,
+    }
 }
 
 /// For objects that are written again while the server runs. A webhook or policy that refuses them must not

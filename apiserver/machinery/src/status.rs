@@ -41,6 +41,8 @@ pub enum Origin {
     CorruptObject,
     /// The request was stopped for its memory, its deadline or its cancellation.
     RequestLimit,
+    /// No authorizer allowed the request.
+    Authorizer,
 }
 
 /// The fields of a failure `Status`.

@@ -46,7 +46,7 @@ fn a_member_without_a_quorum_asks_for_a_retry_until_it_has_read_the_roles() {
 }
 
 #[test]
-fn access_reviews_allow_but_do_not_deny_while_a_role_is_unread() {
+fn an_unread_role_replaces_only_the_refusals_that_it_could_change() {
     let directory = Directory::new();
     put(&Mainstay::serve(directory.path(), &[]).etcd, "/registry/roles/default/damaged", "?");
     let server = Mainstay::serve(directory.path(), &[]);
@@ -62,6 +62,12 @@ fn access_reviews_allow_but_do_not_deny_while_a_role_is_unread() {
         review("/version").json()["status"]["allowed"] == true
     });
     assert_asks_for_a_retry(&review("/metrics"));
+    assert_eq!(api.delete("/api/v1/namespaces/default").status, 403, "admission refuses this");
+
+    server.stop();
+    let server = Mainstay::serve(directory.path(), &["--authorization-mode=Node"]);
+    let api = ApiServer::of(&server, directory.path());
+    assert_eq!(api.connect_as("alice", &[]).get("/api/v1/pods").status, 403);
 }
 
 #[test]

@@ -27,7 +27,7 @@ use mainstay_gate::User;
 use mainstay_gate::abac::Policies;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::request::query::Query;
-use mainstay_machinery::status::{ApiError, Named, quoted};
+use mainstay_machinery::status::{ApiError, Named, Origin, quoted};
 
 use self::authorizers::{Authorizer, Authorizers};
 use crate::lister::Lister;
@@ -132,7 +132,8 @@ fn refusal(user: &User, attributes: &Attributes<'_>, reason: &str) -> ApiError {
     if !attributes.path.is_empty() {
         let path = quoted(attributes.path);
         let what = escape_html(&format!("User {user} cannot {verb} path {path}"));
-        return ApiError::forbidden_path(format!("forbidden: {what}{reason}"));
+        return ApiError::forbidden_path(format!("forbidden: {what}{reason}"))
+            .with_origin(Origin::Authorizer);
     }
     let whole = match attributes.subresource {
         "" => resource.to_owned(),
@@ -151,6 +152,7 @@ fn refusal(user: &User, attributes: &Attributes<'_>, reason: &str) -> ApiError {
         attributes.name,
         &format!("{what}{reason}"),
     )
+    .with_origin(Origin::Authorizer)
 }
 
 /// Escapes client-supplied text that a browser might render.

@@ -155,9 +155,9 @@ impl Policy {
         }
     }
 
-    /// Whether both kinds of roles and of bindings have been listed.
-    pub(crate) fn is_synced(&self) -> bool {
-        self.state().synced.len() == super::sync::PLURALS.len()
+    /// Whether the roles or bindings of this kind have been listed.
+    pub(crate) fn has_listed(&self, kind: &str) -> bool {
+        self.state().synced.contains(kind)
     }
 
     /// Removes a role or binding.

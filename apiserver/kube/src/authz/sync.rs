@@ -15,6 +15,13 @@ pub(crate) const PLURALS: [&str; 4] =
     ["clusterroles", "clusterrolebindings", "roles", "rolebindings"];
 
 impl Authorization {
+    /// Whether all kinds of roles and bindings have been listed, except those that `--runtime-config`
+    /// disables.
+    pub(crate) fn knows_roles(&self) -> bool {
+        (PLURALS.iter().filter_map(|plural| self.lister.catalog().preferred(GROUP, plural)))
+            .all(|entry| self.policy.has_listed(&entry.resource.kind))
+    }
+
     /// Watches all roles and bindings until shutdown.
     pub(crate) async fn sync_policy(&self, informers: &Informers, shutdown: &Shutdown) {
         self.lister

@@ -19,7 +19,7 @@ use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::path::{RequestInfo, has_valid_escapes};
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, Origin};
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::request::latency::{self, Api};
 use mainstay_net::request::{self, Held, RequestState};
@@ -130,7 +130,7 @@ where
     let mut response = match result {
         Ok(response) => response,
         Err(mut error) => {
-            if awaited_roles && error.status().code == http::StatusCode::FORBIDDEN {
+            if awaited_roles && error.is_from(Origin::Authorizer) {
                 error = startup::roles_not_read();
             }
             Box::pin(response::large::error(error, call.error_representation())).await

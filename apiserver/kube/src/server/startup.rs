@@ -12,6 +12,7 @@ use mainstay_engine::runtime::timer;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
 
+use crate::authz::authorizers::Authorizer;
 use crate::authz::node::volumes;
 use crate::authz::sync;
 use crate::limits::{STARTUP_POLL, STARTUP_WAIT};
@@ -25,24 +26,26 @@ pub(crate) fn knows_all_resources(kube: &Kube) -> bool {
 /// Whether the roles and the admission configuration are known too.
 pub(crate) fn is_synced(kube: &Kube) -> bool {
     knows_all_resources(kube)
-        && kube.authorization.policy.is_synced()
+        && kube.authorization.knows_roles()
         && kube.admission.extensions.is_synced()
 }
 
-/// Makes [`awaits_roles`] hold until the roles have been read. Roles that are not served never are.
+/// Makes [`awaits_roles`] hold until the roles have been read.
 pub(crate) fn expect_roles(kube: &Kube) {
-    let is_served = |plural: &&str| kube.reader.catalog.preferred(sync::GROUP, plural).is_some();
-    kube.shared.awaits_roles.store(sync::PLURALS.iter().all(is_served), Ordering::Release);
+    kube.shared.awaits_roles.store(true, Ordering::Release);
 }
 
 /// Whether a refusal may be due to roles that have not been read yet. Call it before the decision,
 /// because they may arrive right after it. Once they are known, it takes no lock.
 pub(crate) fn awaits_roles(kube: &Kube) -> bool {
-    let awaits = &kube.shared.awaits_roles;
-    if awaits.load(Ordering::Acquire) && kube.authorization.policy.is_synced() {
-        awaits.store(false, Ordering::Release);
+    if !kube.shared.awaits_roles.load(Ordering::Acquire) {
+        return false;
     }
-    awaits.load(Ordering::Acquire)
+    if kube.authorization.knows_roles() {
+        kube.shared.awaits_roles.store(false, Ordering::Release);
+        return false;
+    }
+    kube.authorization.authorizers.current().iter().any(|one| matches!(one, Authorizer::Rbac))
 }
 
 /// The error that replaces a refusal while the server [`awaits_roles`].

@@ -106,11 +106,29 @@ fn health_checks_have_the_names_of_kube_apiserver() {
 
 #[test]
 fn nothing_waits_for_a_disabled_resource() {
-    let groups = ["admissionregistration", "apiextensions", "apiregistration"];
+    let groups =
+        ["admissionregistration", "apiextensions", "apiregistration", "rbac.authorization"];
     let disabled = groups.map(|group| format!("{group}.k8s.io/v1=false")).join(",");
     let server = Server::start(&[&format!("--runtime-config={disabled}")]);
     let api = ApiServer::new(server.directory.path());
     api.until(|reply| reply.status == 200, |api| api.get("/readyz"));
     assert_eq!(api.get("/apis").status, 200);
     assert_eq!(api.post("/api/v1/namespaces", &json!({"metadata": {"name": "a"}})).status, 201);
+}
+
+#[test]
+fn a_server_with_only_the_core_group_becomes_ready() {
+    for core in ["api/v1=true", "/v1", " v1 = true"] {
+        let directory = Directory::new();
+        let flag =
+            format!("--runtime-config=api/all=false,{core},api/v1/podtemplates=false,aps/v1");
+        let server = Mainstay::serve(directory.path(), &[&flag]);
+        let api = ApiServer::of(&server, directory.path());
+        let paths = ["/api/v1/pods", "/api/v1/podtemplates", "/apis/apps/v1/deployments"];
+        assert_eq!(paths.map(|path| api.get(path).status), [200, 404, 404], "{core}");
+        api.until(|reply| reply.status == 200, |api| api.get("/readyz"));
+        assert_eq!(api.connect_as("alice", &[]).get("/api/v1/pods").status, 403);
+        server.wait_for_log(r#"--runtime-config: "aps/v1" is no known"#);
+        assert_eq!(server.stderr().matches("is no known").count(), 1, "{}", server.stderr());
+    }
 }
