@@ -15,9 +15,11 @@ pub(crate) const AUDIT_WAITING_BYTES: usize = 128 << 20;
 /// The pause before a starting API server asks its external etcd again.
 pub(crate) const ETCD_STARTUP_RETRY: Duration = Duration::from_millis(500);
 
-/// How long a start waits for a quorum to read or record the Kubernetes release: one election by
-/// default. A member then goes by its own data. And the pause after a failed attempt.
-pub(crate) const RELEASE_QUORUM_WAIT: Duration = Duration::from_secs(2);
+/// How long a start waits for a quorum to read or record the Kubernetes release, or to read the
+/// cluster's keys: one election by default. A member then goes by its own data.
+pub(crate) const STARTUP_QUORUM_WAIT: Duration = Duration::from_secs(2);
+
+/// The pause after a failed attempt to read or record the Kubernetes release.
 pub(crate) const RELEASE_RETRY: Duration = Duration::from_millis(250);
 
 /// How long `--initial-cluster-detect` waits: twice the kubelet's longest pause before a restart, so

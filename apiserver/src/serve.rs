@@ -211,7 +211,8 @@ fn run(
         None => opened,
     };
     let certificates = credentials::needed(flags, kubernetes);
-    let plan = Plan::new(flags, kubernetes, certificates, server.election.is_some(), started);
+    let plan =
+        Plan::new(flags, kubernetes, certificates, server.election.is_some(), !is_empty, started);
     if let Some(flags) = kubernetes {
         choose_api(flags)?;
     }

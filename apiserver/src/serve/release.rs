@@ -19,7 +19,7 @@ use super::banner::Banner;
 use super::kubernetes;
 use super::ports::KubePort;
 use crate::cli::ServeConfig;
-use crate::limits::{RELEASE_QUORUM_WAIT, RELEASE_RETRY};
+use crate::limits::{RELEASE_RETRY, STARTUP_QUORUM_WAIT};
 
 const KEY: &str = "/registry/mainstay-release";
 const FORMAT: u64 = 1;
@@ -121,7 +121,7 @@ impl ReleaseChoice {
                 until_shutdown(&shutdown, record(&*storage, release, given.is_some())).await;
             });
             // A store without a quorum or without space must still be served.
-            if timer::timeout(RELEASE_QUORUM_WAIT, &mut recording).await.is_none() {
+            if timer::timeout(STARTUP_QUORUM_WAIT, &mut recording).await.is_none() {
                 spawn_local(recording);
             }
         }
@@ -130,7 +130,7 @@ impl ReleaseChoice {
 
     async fn find(&self, storage: &dyn Storage, local: Option<&Store>) -> Found {
         let mut confirmed = pin!(retry("read", || Found::read(storage)));
-        if let Some(found) = timer::timeout(RELEASE_QUORUM_WAIT, &mut confirmed).await {
+        if let Some(found) = timer::timeout(STARTUP_QUORUM_WAIT, &mut confirmed).await {
             return found;
         }
         if let Some(store) = local.filter(|_| self.had_data)

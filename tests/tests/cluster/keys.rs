@@ -237,3 +237,30 @@ fn of_two_rotations_that_start_at_once_one_wins() {
     assert!(started.contains(&file(cluster.data(2), "ca.crt")));
     (0..3).for_each(|member| wait_until_ready(&cluster, member, &keys));
 }
+
+#[test]
+fn a_member_without_keys_catches_up_before_it_takes_the_clusters() {
+    let directory = Directory::new();
+    let (mut cluster, _) = three_members(&directory);
+    let other = stranger(&directory);
+    // Member 2 misses that the keys are replaced.
+    cluster.stop(2);
+    cluster.stop(0);
+    copy_directory(&other.join("pki"), &cluster.data(0).join("pki"));
+    tool(&["ca", "publish", "--data-dir", text(cluster.data(0))]);
+    cluster.start_member(0);
+    wait_until_ready(&cluster, 0, &other);
+    let start_without_keys = |cluster: &mut Cluster| {
+        fs::remove_dir_all(cluster.data(2).join("pki")).unwrap();
+        cluster.start_member(2);
+        cluster.wait_member_id(2);
+        assert_eq!(file(cluster.data(2), "ca.crt"), file(&other, "ca.crt"));
+    };
+    start_without_keys(&mut cluster);
+    wait_until_ready(&cluster, 2, &other);
+
+    // Without a quorum, it goes by its own data, so that it can be backed up.
+    cluster.stop(2);
+    (0..2).for_each(|member| cluster.kill(member));
+    start_without_keys(&mut cluster);
+}

@@ -18,7 +18,7 @@ use mainstay_net::pki::repair::Repair;
 use mainstay_net::pki::{PkiError, Shared};
 use time::OffsetDateTime;
 
-use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_RETRY_MAX};
+use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_RETRY_MAX, STARTUP_QUORUM_WAIT};
 
 /// The documents, outside the key space, with the cluster's [`Shared`] keys and its [`KeyHistory`].
 const KEYS: &[u8] = b"pki/authority";
@@ -45,25 +45,33 @@ pub(super) struct Fetched {
 
 /// Writes the cluster's keys into `data_dir`. If the cluster has none, proposes those that are there
 /// and new ones for the rest. Returns `None` at shutdown.
+///
+/// The member catches up first, because older entries of the log may have keys that were replaced. If
+/// it finds no leader and `had_data` at its start, it goes by that data.
 pub(super) async fn fetch(
     store: &Store,
     data_dir: &Path,
+    had_data: bool,
     shutdown: &Shutdown,
 ) -> Result<Option<Fetched>, PkiError> {
     let mut proposal: Option<(Shared, StoredTrust)> = None;
     let mut pause = AUTHORITY_RETRY_INITIAL;
+    let quorum_deadline_ms = timer::monotonic_ms() + STARTUP_QUORUM_WAIT.as_millis() as u64;
     loop {
+        let has_leader = store.leader() != 0;
+        let is_current = has_leader && store.read_barrier().await.is_ok();
+        let uses_own_data = had_data && !has_leader && timer::monotonic_ms() >= quorum_deadline_ms;
         let document = store.document(KEYS).await;
-        if let Some(cluster) = document.as_deref().and_then(Shared::decode) {
+        if (is_current || uses_own_data)
+            && let Some(cluster) = document.as_deref().and_then(Shared::decode)
+        {
             adopt(&cluster, data_dir)?;
             Repair::remove(data_dir)?;
             let won = proposal.filter(|(proposed, _)| *proposed == cluster);
             return Ok(Some(Fetched { proposed_for: won.map(|(_, stored)| stored) }));
         }
-        if store.leader() != 0 {
+        if is_current {
             if proposal.is_none() {
-                // A restored member may not have applied its data yet.
-                let _confirmed = store.read_barrier().await;
                 let keys = Shared::read_or_make(data_dir, OffsetDateTime::now_utc())?;
                 proposal = Some((keys, startup::read_store(store).await));
             }
