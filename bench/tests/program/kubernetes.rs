@@ -24,13 +24,31 @@ pub(crate) fn mainstay() -> Option<PathBuf> {
 
 /// Runs the benchmark on a Mainstay with `flags`, and returns its JSON. Skips if there is none.
 fn run(files: &ScratchDirectory, arguments: &str, flags: &str) -> Option<Value> {
-    let mainstay = mainstay()?;
+    Some(run_on(&mainstay()?, files, arguments, flags))
+}
+
+fn run_on(mainstay: &Path, files: &ScratchDirectory, arguments: &str, flags: &str) -> Value {
     let mut bench = command(&format!("{arguments} --json result.json"));
     bench.arg(format!("--peer=one=mainstay:{} {flags}", mainstay.display()));
     let output = bench.current_dir(files.path()).output().unwrap();
     let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     assert!(output.status.success(), "{arguments}: {printed}");
-    Some(read_json(&files.path().join("result.json")))
+    read_json(&files.path().join("result.json"))
+}
+
+/// Writes a script that runs `mainstay`, and delays every start but the first.
+fn slow_to_restart(files: &ScratchDirectory, mainstay: &Path, seconds: f64) -> PathBuf {
+    let (late, started) = (files.path().join("late"), files.path().join("started"));
+    let script = format!(
+        "#!/bin/sh\n[ \"$1\" != serve ] || mkdir '{}' || sleep {seconds}\nexec '{}' \"$@\"\n",
+        started.display(),
+        mainstay.display()
+    );
+    // A child writes it, so that no other test's fork holds it open for writing.
+    let write = ["-c", "printf %s \"$1\" >\"$0\" && chmod +x \"$0\""];
+    let written = std::process::Command::new("sh").args(write).arg(&late).arg(script).status();
+    assert!(written.unwrap().success());
+    late
 }
 
 /// A node's request in the form of node-requests.txt.
@@ -98,16 +116,7 @@ fn a_restart_is_timed_until_all_are_in_sync() {
 #[test]
 fn a_gap_that_outlasts_the_window_is_a_lower_bound() {
     let (files, Some(mainstay)) = (scratch("test-late-restart"), mainstay()) else { return };
-    let (late, started) = (files.path().join("late"), files.path().join("started"));
-    let script = format!(
-        "#!/bin/sh\n[ \"$1\" != serve ] || mkdir '{}' || sleep 4\nexec '{}' \"$@\"\n",
-        started.display(),
-        mainstay.display()
-    );
-    // A child writes it, so that no other test's fork holds it open for writing.
-    let write = ["-c", "printf %s \"$1\" >\"$0\" && chmod +x \"$0\""];
-    let written = std::process::Command::new("sh").args(write).arg(&late).arg(script).status();
-    assert!(written.unwrap().success());
+    let late = slow_to_restart(&files, &mainstay, 4.0);
     let mut bench = command(&format!("{CLUSTER} --scenario restart --json result.json"));
     bench.arg(format!("--peer=one=mainstay:{}", late.display()));
     let output = bench.current_dir(files.path()).output().unwrap();
@@ -119,11 +128,12 @@ fn a_gap_that_outlasts_the_window_is_a_lower_bound() {
 
 #[test]
 fn a_node_retries_a_failed_renewal() {
-    let files = scratch("test-renewal");
-    // A renewal is due every 10 ms, so some meet the restart.
+    let (files, Some(mainstay)) = (scratch("test-renewal"), mainstay()) else { return };
+    // A renewal is due every 10 ms, and a server can be back sooner than that.
+    let late = slow_to_restart(&files, &mainstay, 0.3);
     let arguments = "cluster --nodes 100 --pods-per-node 0 --lease-interval 1s --warmup 1s \
         --duration 4s --scenario restart";
-    let Some(result) = run(&files, arguments, "") else { return };
+    let result = run_on(&late, &files, arguments, "");
     let rows = result["servers"][0]["measurements"][0]["rows"].as_array().unwrap();
     let row = rows.iter().find(|row| row["name"] == "update leases").unwrap();
     let [completed, failed] = ["completed", "failed"].map(|key| row[key].as_u64().unwrap());
