@@ -72,8 +72,11 @@ pub async fn ensure(client: &dyn Client) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Maintains the default objects until shutdown.
+/// Maintains the default objects until shutdown, unless `--runtime-config` disables their resources.
 pub async fn keep(client: &dyn Client, shutdown: &Shutdown) {
+    if [LEVELS, SCHEMAS].iter().any(|plural| target(client, plural, "").is_err()) {
+        return;
+    }
     while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
         let result = match ensure(client).await {
             Ok(()) => remove_outdated(client).await,

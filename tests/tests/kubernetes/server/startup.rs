@@ -4,6 +4,7 @@ use std::net::TcpStream;
 use std::thread;
 
 use mainstay_tests::api::ApiServer;
+use mainstay_tests::cluster::scenario::is_long;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::Wait;
 use serde_json::{Value, json};
@@ -131,4 +132,21 @@ fn a_server_with_only_the_core_group_becomes_ready() {
         server.wait_for_log(r#"--runtime-config: "aps/v1" is no known"#);
         assert_eq!(server.stderr().matches("is no known").count(), 1, "{}", server.stderr());
     }
+}
+
+#[test]
+fn disabled_flow_control_objects_are_not_maintained() {
+    if !is_long("the maintenance of flow control objects") {
+        return;
+    }
+    // The server without the API starts first, so its first round is due before the other's.
+    let directory = Directory::new();
+    let flag = "--runtime-config=flowcontrol.apiserver.k8s.io/v1=false";
+    let without = Mainstay::serve(directory.path(), &[flag]);
+    let with = Server::start(&[]);
+    let api = ApiServer::new(with.directory.path());
+    let path = "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/probes";
+    assert_eq!(api.delete(path).status, 200);
+    Wait::SLOW.until("the schema is created again", || api.get(path).status == 200);
+    assert!(!without.stderr().contains("cannot maintain"), "{}", without.stderr());
 }
