@@ -11,8 +11,7 @@ use crate::storage::informers::Informers;
 pub use crate::compat::access::sync_policy as run;
 
 pub const GROUP: &str = "rbac.authorization.k8s.io";
-pub(crate) const PLURALS: [&str; 4] =
-    ["clusterroles", "clusterrolebindings", "roles", "rolebindings"];
+const PLURALS: [&str; 4] = ["clusterroles", "clusterrolebindings", "roles", "rolebindings"];
 
 impl Authorization {
     /// Whether all kinds of roles and bindings have been listed, except those that `--runtime-config`

@@ -14,7 +14,6 @@ use mainstay_machinery::status::ApiError;
 
 use crate::authz::authorizers::Authorizer;
 use crate::authz::node::volumes;
-use crate::authz::sync;
 use crate::limits::{STARTUP_POLL, STARTUP_WAIT};
 use crate::server::Kube;
 
@@ -61,10 +60,9 @@ fn not_read(objects: &str) -> ApiError {
 
 /// Whether the informers of the authorizers have listed all resources that are served.
 pub(crate) fn knows_permissions(kube: &Kube) -> bool {
-    let roles = sync::PLURALS.map(|plural| (sync::GROUP, plural));
-    (roles.into_iter().chain([("", volumes::PLURAL)]))
-        .filter_map(|(group, plural)| kube.reader.catalog.preferred(group, plural))
-        .all(|entry| kube.shared.informers.have_listed(&entry.directory("")))
+    let volumes = kube.reader.catalog.preferred("", volumes::PLURAL);
+    kube.authorization.knows_roles()
+        && volumes.is_none_or(|entry| kube.shared.informers.have_listed(&entry.directory("")))
 }
 
 /// Waits for a condition or for shutdown. Returns whether the condition holds.
