@@ -37,6 +37,12 @@ pub(super) fn api_options(flags: &ServeConfig) -> Result<(ApiOptions, Vec<Notice
     Ok((ApiOptions { features, runtime_config, profiling, object_bytes }, notices))
 }
 
+/// A warning for each key of `--runtime-config` that has no effect.
+pub(super) fn runtime_config_warnings(config: &RuntimeConfig) -> Vec<String> {
+    let warning = |key| format!("{key:?} is no known API version or resource, and is ignored");
+    config.unknown_keys(Schema::builtin()).into_iter().map(warning).collect()
+}
+
 /// Sets all that depends on the release, which is known only when the store can be read.
 pub(super) fn at_release(
     flags: &ServeConfig,
@@ -47,10 +53,8 @@ pub(super) fn at_release(
     let is_prepared =
         std::mem::replace(&mut flags.api.emulated_version.release, release) == release;
     let (api, notices) = api_options(&flags)?;
-    for key in api.runtime_config.unknown_keys(Schema::builtin()) {
-        tracing::warn!(
-            "--runtime-config: {key:?} is no known API version or resource, and is ignored"
-        );
+    for warning in runtime_config_warnings(&api.runtime_config) {
+        tracing::warn!("--runtime-config: {warning}");
     }
     for notice in notices {
         tracing::warn!("--feature-gates: {notice}");

@@ -81,7 +81,11 @@ fn check(mut flags: ServeConfig, translation: &mut Translation) {
         translation.add_flag(Severity::Warning, name, format!("no effect: {reason}"));
         translation.settings.remove(name);
     }
-    for notice in super::kubernetes::api_options(&flags).unwrap_or_default().1 {
+    let (api, notices) = kubernetes::api_options(&flags).unwrap_or_default();
+    for warning in kubernetes::runtime_config_warnings(&api.runtime_config) {
+        translation.add_flag(Severity::Warning, "runtime-config", warning);
+    }
+    for notice in notices {
         translation.add_flag(Severity::Warning, "feature-gates", notice.to_string());
     }
     if let Some(warning) = flags.api.emulated_version.warning() {

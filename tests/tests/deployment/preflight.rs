@@ -75,7 +75,7 @@ fn the_configuration_serves_as_the_manifests_did() {
     let flags = format!(
         "{KEYS} --bind-address=127.0.0.1 --secure-port={port} --authorization-mode=RBAC \
          --etcd-servers=http://127.0.0.1:{etcd} --profiling=false --tls-min-version=VersionTLS13 \
-         --contention-profiling=false \
+         --contention-profiling=false --runtime-config=aps/v1=false \
          --feature-gates=SomeGate=true --service-cluster-ip-range=$(RANGE)"
     );
     manifest(path, "kube-apiserver", &flags);
@@ -87,6 +87,7 @@ fn the_configuration_serves_as_the_manifests_did() {
             "warning --snapshot-count: no effect",
             "warning --contention-profiling: no effect",
             "warning --feature-gates: SomeGate has no effect",
+            "warning --runtime-config: \"aps/v1\" is no known API version or resource",
             "warning --tls-min-version: kube-apiserver's value also applies to the etcd API",
             "note --emulated-version: 1.34, which kube-apiserver serves",
             "note --initial-cluster: left out",
