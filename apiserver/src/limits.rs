@@ -19,6 +19,10 @@ pub(crate) const ETCD_STARTUP_RETRY: Duration = Duration::from_millis(500);
 /// cluster's keys: one election by default. A member then goes by its own data.
 pub(crate) const STARTUP_QUORUM_WAIT: Duration = Duration::from_secs(2);
 
+/// The pause of a new member before it asks again whether it has caught up. Without a leader, that
+/// sends nothing.
+pub(crate) const CATCH_UP_RETRY: Duration = Duration::from_millis(10);
+
 /// The pause after a failed attempt to read or record the Kubernetes release.
 pub(crate) const RELEASE_RETRY: Duration = Duration::from_millis(250);
 

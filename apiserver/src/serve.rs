@@ -3,6 +3,7 @@
 mod access;
 mod authority;
 mod banner;
+mod catch_up;
 mod closed_listener;
 mod cluster;
 mod cluster_state;
@@ -211,22 +212,26 @@ fn run(
         None => opened,
     };
     let certificates = credentials::needed(flags, kubernetes);
-    let plan =
-        Plan::new(flags, kubernetes, certificates, server.election.is_some(), !is_empty, started);
+    let is_clustered = server.election.is_some();
+    let has_own_data = !is_empty && !catch_up::is_pending(&flags.data_dir);
+    let plan = Plan::new(flags, kubernetes, certificates, is_clustered, has_own_data, started);
     if let Some(flags) = kubernetes {
         choose_api(flags)?;
     }
-    let recovered = if server.election.is_none() && !opened.has_data().map_err(failed)? {
+    let recovered = if !is_clustered && !opened.has_data().map_err(failed)? {
         first_start_standalone(opened, &plan, failed)?
     } else {
         // Cluster members share one CA, so a member without one fetches it from the others first.
-        if server.election.is_none() || !plan.lacks_authority()? {
+        if !is_clustered || !plan.lacks_authority()? {
             plan.make()?;
         }
         let recovered = opened.recover().map_err(failed)?;
         crate::allocator::release_free_memory();
         recovered
     };
+    if is_empty && is_clustered {
+        catch_up::begin(&flags.data_dir).map_err(|error| failed(error.into()))?;
+    }
     if is_empty
         && backups.is_some()
         && flags.join.join.is_none()
@@ -244,7 +249,7 @@ fn run(
     keep_etcd_out(&flags.data_dir);
     let config = CoreConfig {
         plan: Arc::new(plan),
-        release: kubernetes.map(|flags| Arc::new(release::ReleaseChoice::new(flags, !is_empty))),
+        release: kubernetes.map(|flags| Arc::new(release::ReleaseChoice::new(flags, has_own_data))),
         options: server,
         shares_process: on_ready.is_some(),
         banner: Arc::new(Banner::new(on_ready)),

@@ -24,6 +24,8 @@ const PIECES_IN_FLIGHT: usize = 1024;
 pub struct Links {
     cut: BTreeSet<(usize, usize)>,
     delays: BTreeMap<(usize, usize), Duration>,
+    /// The bytes that each connection carries before it stalls.
+    limits: BTreeMap<(usize, usize), usize>,
     /// How often the connections between two members were broken.
     breaks: BTreeMap<(usize, usize), u64>,
 }
@@ -37,6 +39,10 @@ impl Links {
         self.delays.insert((from, to), delay);
     }
 
+    pub(crate) fn stall_after(&mut self, from: usize, to: usize, bytes: usize) {
+        self.limits.insert((from, to), bytes);
+    }
+
     pub fn break_connections(&mut self, one: usize, other: usize) {
         *self.breaks.entry(pair(one, other)).or_default() += 1;
     }
@@ -45,6 +51,12 @@ impl Links {
     pub fn heal(&mut self) {
         self.cut.clear();
         self.delays.clear();
+        self.limits.clear();
+    }
+
+    /// Whether a connection that has `carried` these bytes over a link may go on.
+    fn is_open(&self, link: (usize, usize), carried: usize) -> bool {
+        !self.cut.contains(&link) && self.limits.get(&link).is_none_or(|limit| carried < *limit)
     }
 
     fn breaks(&self, one: usize, other: usize) -> u64 {
@@ -169,14 +181,15 @@ async fn pump(
 ) -> Option<()> {
     let (sender, mut in_flight) = mpsc::channel(PIECES_IN_FLIGHT);
     let reading = async {
-        let mut piece = vec![0; PIECE_BYTES];
+        let (mut piece, mut carried) = (vec![0; PIECE_BYTES], 0);
         loop {
             // Treat a reset like an end of stream, which a cut holds back too.
             let length = from.read(&mut piece).await.unwrap_or(0);
             let delay = {
-                let links = links.wait_for(|links| !links.cut.contains(&link)).await.ok()?;
+                let links = links.wait_for(|links| links.is_open(link, carried)).await.ok()?;
                 links.delays.get(&link).copied().unwrap_or_default()
             };
+            carried += length;
             let (written, is_written) = oneshot::channel::<()>();
             sender.send((Instant::now() + delay, piece[..length].to_vec(), written)).await.ok()?;
             // Without a delay nothing is in flight, so a receiver that stalls holds up the sender.

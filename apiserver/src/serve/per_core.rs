@@ -32,7 +32,7 @@ use super::join::{become_voter, votes};
 use super::plan::Plan;
 use super::ports::{Endpoint, KubePort, Serves};
 use super::release::ReleaseChoice;
-use super::{closed_listener, cluster, corruption, credentials, hold, memory, telemetry};
+use super::{catch_up, closed_listener, cluster, corruption, credentials, hold, memory, telemetry};
 
 /// What every core needs to start its listeners.
 #[derive(Clone)]
@@ -270,6 +270,10 @@ fn start_etcd_background(core: &Core, config: &CoreConfig) {
         let alarms = config.options.alarms.clone();
         runtime::spawn_local(async move { alarms.sync(&store, &shutdown).await });
     }
+    let (store, shutdown, plan) = (core.store.clone(), core.shutdown.clone(), config.plan.clone());
+    runtime::spawn_local(async move {
+        shutdown.unless_requested(catch_up::finish(&store, &plan.flags.data_dir)).await;
+    });
     if let Some(tracer) = config.tracer.clone() {
         runtime::spawn_local(tracer.run());
     }

@@ -36,8 +36,8 @@ pub(super) struct Plan {
     pub(super) keys_condition: Option<Arc<Condition>>,
     /// Whether the data directory had a service account key before this start.
     had_key: bool,
-    /// Whether the store had data before this start.
-    had_data: bool,
+    /// Whether the member's own data may decide without a quorum; see [`super::catch_up`].
+    has_own_data: bool,
     prepared: OnceLock<Prepared>,
     keys_are_settled: AtomicBool,
 }
@@ -56,7 +56,7 @@ impl Plan {
         kubernetes: Option<&ServeConfig>,
         pki: Option<pki::Request>,
         is_clustered: bool,
-        had_data: bool,
+        has_own_data: bool,
         started: OffsetDateTime,
     ) -> Plan {
         Plan {
@@ -66,7 +66,7 @@ impl Plan {
             keys_condition: (is_clustered && pki.is_some()).then(sync::condition),
             pki: pki.map(Arc::new),
             had_key: startup::has_key(&flags.data_dir),
-            had_data,
+            has_own_data,
             prepared: OnceLock::new(),
             keys_are_settled: AtomicBool::new(false),
         }
@@ -139,9 +139,9 @@ impl Plan {
         let data_dir = &self.flags.data_dir;
         let (mut key_is_new, mut stored) = (!self.had_key, None);
         if self.prepared.get().is_none() {
-            let fetched = authority::fetch(store, data_dir, self.had_data, shutdown).await?;
-            let Some(fetched) = fetched else { return Ok(()) };
-            stored = fetched.proposed_for;
+            let fetching = authority::fetch(store, data_dir, self.has_own_data);
+            let Some(fetched) = shutdown.unless_requested(fetching).await else { return Ok(()) };
+            stored = fetched?.proposed_for;
             key_is_new &= stored.is_some();
             self.make()?;
         }

@@ -7,7 +7,6 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::sync::OnceLock;
 
-use futures_util::future::{Either, select};
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
@@ -73,14 +72,14 @@ impl Found {
 /// Gives all cores of a server the same release.
 pub(super) struct ReleaseChoice {
     flags: ServeConfig,
-    /// Whether local data may decide. A member that started empty may be halfway through the log.
-    had_data: bool,
+    /// Whether the member's own data may decide without a quorum; see [`super::catch_up`].
+    has_own_data: bool,
     port: OnceLock<Result<KubePort, String>>,
 }
 
 impl ReleaseChoice {
-    pub(super) fn new(flags: &ServeConfig, had_data: bool) -> ReleaseChoice {
-        ReleaseChoice { flags: flags.clone(), had_data, port: OnceLock::new() }
+    pub(super) fn new(flags: &ServeConfig, has_own_data: bool) -> ReleaseChoice {
+        ReleaseChoice { flags: flags.clone(), has_own_data, port: OnceLock::new() }
     }
 
     /// Waits until the release is known, and returns `port` with it. The core that creates the
@@ -97,7 +96,7 @@ impl ReleaseChoice {
         let given = self.flags.api.emulated_version.given();
         let release = match given {
             Some(_) => Ok(given),
-            None => until_shutdown(shutdown, self.find(&*storage, local)).await?.release(),
+            None => shutdown.unless_requested(self.find(&*storage, local)).await?.release(),
         };
         let port = self.port.get_or_init(|| {
             let release = release.map_err(|problem| {
@@ -118,7 +117,7 @@ impl ReleaseChoice {
         if records && (given.is_some() || release != UNRECORDED) {
             let shutdown = shutdown.clone();
             let mut recording = Box::pin(async move {
-                until_shutdown(&shutdown, record(&*storage, release, given.is_some())).await;
+                shutdown.unless_requested(record(&*storage, release, given.is_some())).await;
             });
             // A store without a quorum or without space must still be served.
             if timer::timeout(STARTUP_QUORUM_WAIT, &mut recording).await.is_none() {
@@ -133,7 +132,7 @@ impl ReleaseChoice {
         if let Some(found) = timer::timeout(STARTUP_QUORUM_WAIT, &mut confirmed).await {
             return found;
         }
-        if let Some(store) = local.filter(|_| self.had_data)
+        if let Some(store) = local.filter(|_| self.has_own_data)
             && let Some(local) = Found::read_local(store).await
             && local.release() != Ok(None)
         {
@@ -189,17 +188,6 @@ where
             }
         }
         timer::sleep(RELEASE_RETRY).await;
-    }
-}
-
-/// Drops `work` and returns `None` at shutdown.
-pub(super) async fn until_shutdown<T>(
-    shutdown: &Shutdown,
-    work: impl Future<Output = T>,
-) -> Option<T> {
-    match select(pin!(work), pin!(shutdown.requested())).await {
-        Either::Left((result, _)) => Some(result),
-        Either::Right(_) => None,
     }
 }
 

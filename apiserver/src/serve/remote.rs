@@ -28,7 +28,7 @@ use super::banner::{Banner, banner_end};
 use super::kubernetes::{choose_api, kube_port};
 use super::per_core::{kubernetes_handler, listen, wait_for_bootstrap};
 use super::ports::{Endpoint, KubePort};
-use super::release::{ReleaseChoice, until_shutdown};
+use super::release::ReleaseChoice;
 use super::{ServeError, credentials, log_notices, ports};
 use crate::cli::{ApiserverConfig, ServersOverride};
 use crate::limits::ETCD_STARTUP_RETRY;
@@ -226,7 +226,7 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
         }
         Some(storage)
     };
-    let Some(storage) = until_shutdown(shutdown, connecting).await.flatten() else { return };
+    let Some(storage) = shutdown.unless_requested(connecting).await.flatten() else { return };
     let chosen = config.release.apply(
         config.port,
         storage.clone(),

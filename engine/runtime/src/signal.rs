@@ -106,6 +106,15 @@ impl Shutdown {
         .await;
     }
 
+    /// Runs `work` to its end, or drops it and returns `None` when shutdown is requested.
+    #[doc(hidden)]
+    pub async fn unless_requested<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        match select(pin!(work), pin!(self.requested())).await {
+            Either::Left((result, _)) => Some(result),
+            Either::Right(_) => None,
+        }
+    }
+
     pub fn is_requested(&self) -> bool {
         self.0.requested.load(Ordering::SeqCst)
     }

@@ -126,6 +126,13 @@ impl Network {
         proxy.change(|links| links.delay(from, to, delay));
     }
 
+    /// Each connection stalls once it has carried `bytes` from `from` to `to` (proxies only).
+    #[doc(hidden)]
+    pub fn stall_after(&self, from: usize, to: usize, bytes: usize) {
+        let Network::Proxies { proxy, .. } = self else { panic!("only proxies count bytes") };
+        proxy.change(|links| links.stall_after(from, to, bytes));
+    }
+
     /// Connections between the two break (proxies only).
     pub fn break_connections(&self, one: usize, other: usize) {
         let Network::Proxies { proxy, .. } = self else { panic!("only proxies break connections") };

@@ -5,14 +5,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use mainstay_tests::api::ApiServer;
-use mainstay_tests::cluster::{Cluster, Kind, Options};
+use mainstay_tests::cluster::{Cluster, Kind, NetworkKind, Options};
 use mainstay_tests::http;
 use mainstay_tests::migration::{refused, text, tool};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Identity};
 
 use crate::runbook::{blocks, run};
-use crate::support::{copy_directory, wait_for};
+use crate::support::{copy_directory, files, marked, put, wait_for};
 
 const PAGE: &str = include_str!("../../../docs/how-to/certificates.md");
 const ROOT: &str = "/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt";
@@ -68,7 +68,12 @@ fn restart(cluster: &mut Cluster, member: usize) {
 
 /// Three members, and a data directory with only a copy of their keys.
 fn three_members(directory: &Directory) -> (Cluster, PathBuf) {
-    let cluster = Cluster::start(Options { kubernetes: true, ..Options::three(Kind::Mainstay) });
+    three_members_on(NetworkKind::Direct, directory)
+}
+
+fn three_members_on(network: NetworkKind, directory: &Directory) -> (Cluster, PathBuf) {
+    let options = Options { kubernetes: true, network, ..Options::three(Kind::Mainstay) };
+    let cluster = Cluster::start(options);
     let keys = directory.path().join("original");
     fs::create_dir(&keys).unwrap();
     // The member's report is the last file that it renames there.
@@ -84,6 +89,15 @@ fn stranger(directory: &Directory) -> PathBuf {
     let data = directory.path().join("stranger");
     assert!(Mainstay::store(&data, &["--listen-client-urls=https://127.0.0.1:0"]).stop().success());
     data
+}
+
+/// Restarts member 0 with the keys of `other`, and makes them the cluster's.
+fn replace_keys(cluster: &mut Cluster, other: &Path) {
+    cluster.stop(0);
+    copy_directory(&other.join("pki"), &cluster.data(0).join("pki"));
+    tool(&["ca", "publish", "--data-dir", text(cluster.data(0))]);
+    cluster.start_member(0);
+    wait_until_ready(cluster, 0, other);
 }
 
 #[test]
@@ -245,11 +259,7 @@ fn a_member_without_keys_catches_up_before_it_takes_the_clusters() {
     let other = stranger(&directory);
     // Member 2 misses that the keys are replaced.
     cluster.stop(2);
-    cluster.stop(0);
-    copy_directory(&other.join("pki"), &cluster.data(0).join("pki"));
-    tool(&["ca", "publish", "--data-dir", text(cluster.data(0))]);
-    cluster.start_member(0);
-    wait_until_ready(&cluster, 0, &other);
+    replace_keys(&mut cluster, &other);
     let start_without_keys = |cluster: &mut Cluster| {
         fs::remove_dir_all(cluster.data(2).join("pki")).unwrap();
         cluster.start_member(2);
@@ -263,4 +273,43 @@ fn a_member_without_keys_catches_up_before_it_takes_the_clusters() {
     cluster.stop(2);
     (0..2).for_each(|member| cluster.kill(member));
     start_without_keys(&mut cluster);
+}
+
+#[test]
+fn a_new_member_that_restarts_halfway_through_the_log_waits_for_a_leader() {
+    const WAITS: &str = "serves no client until it has caught up";
+    let directory = Directory::new();
+    let (mut cluster, _) = three_members_on(NetworkKind::Proxies, &directory);
+    let other = stranger(&directory);
+    // The log has the first keys, then 20 MiB of values, and then the other keys.
+    for number in 0..40 {
+        put(cluster.client(1), "padding", &(marked(number) + &"x".repeat(512 << 10)));
+    }
+    replace_keys(&mut cluster, &other);
+
+    let new = cluster.size();
+    (0..new).for_each(|member| cluster.network().stall_after(member, new, 5 << 20));
+    assert_eq!(cluster.add_read_replica(0), new);
+    // The entries after the first megabyte also say that those before them are committed.
+    let (wal, value) = (cluster.data(new).join("member/wal"), marked(5));
+    wait_for("the new member has a part of the log", || {
+        let has_value = |content: Vec<u8>| String::from_utf8_lossy(&content).contains(&value);
+        wal.is_dir() && files(&wal).iter().any(|path| fs::read(path).is_ok_and(has_value))
+    });
+    // A stop records the commit index, so the next start applies the first keys.
+    cluster.stop(new);
+    cluster.network().isolate(new, new);
+
+    let warnings = cluster.log(new).matches(WAITS).count();
+    cluster.join_member(new);
+    wait_for("it waits or takes keys", || {
+        cluster.log(new).matches(WAITS).count() > warnings
+            || !file(cluster.data(new), "ca.crt").is_empty()
+    });
+    assert_eq!(file(cluster.data(new), "ca.crt"), "");
+
+    cluster.network().heal();
+    wait_until_ready(&cluster, new, &other);
+    let marker = cluster.data(new).join("member/catching-up");
+    wait_for("its data may decide from now on", || !marker.exists());
 }

@@ -9,7 +9,6 @@ pub(super) mod sync;
 
 use std::path::Path;
 
-use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
 use mainstay_net::pki::agreement::KeyHistory;
@@ -18,6 +17,7 @@ use mainstay_net::pki::repair::Repair;
 use mainstay_net::pki::{PkiError, Shared};
 use time::OffsetDateTime;
 
+use super::catch_up;
 use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_RETRY_MAX, STARTUP_QUORUM_WAIT};
 
 /// The documents, outside the key space, with the cluster's [`Shared`] keys and its [`KeyHistory`].
@@ -44,23 +44,23 @@ pub(super) struct Fetched {
 }
 
 /// Writes the cluster's keys into `data_dir`. If the cluster has none, proposes those that are there
-/// and new ones for the rest. Returns `None` at shutdown.
+/// and new ones for the rest.
 ///
 /// The member catches up first, because older entries of the log may have keys that were replaced. If
-/// it finds no leader and `had_data` at its start, it goes by that data.
+/// it finds no leader and [`has_own_data`](catch_up), it goes by that data.
 pub(super) async fn fetch(
     store: &Store,
     data_dir: &Path,
-    had_data: bool,
-    shutdown: &Shutdown,
-) -> Result<Option<Fetched>, PkiError> {
+    has_own_data: bool,
+) -> Result<Fetched, PkiError> {
     let mut proposal: Option<(Shared, StoredTrust)> = None;
-    let mut pause = AUTHORITY_RETRY_INITIAL;
+    let (mut pause, mut logged_error) = (AUTHORITY_RETRY_INITIAL, None);
     let quorum_deadline_ms = timer::monotonic_ms() + STARTUP_QUORUM_WAIT.as_millis() as u64;
     loop {
-        let has_leader = store.leader() != 0;
-        let is_current = has_leader && store.read_barrier().await.is_ok();
-        let uses_own_data = had_data && !has_leader && timer::monotonic_ms() >= quorum_deadline_ms;
+        let confirmed = catch_up::confirm(store).await;
+        let is_current = confirmed.is_ok();
+        let is_late = timer::monotonic_ms() >= quorum_deadline_ms;
+        let uses_own_data = has_own_data && is_late && store.leader() == 0;
         let document = store.document(KEYS).await;
         if (is_current || uses_own_data)
             && let Some(cluster) = document.as_deref().and_then(Shared::decode)
@@ -68,7 +68,17 @@ pub(super) async fn fetch(
             adopt(&cluster, data_dir)?;
             Repair::remove(data_dir)?;
             let won = proposal.filter(|(proposed, _)| *proposed == cluster);
-            return Ok(Some(Fetched { proposed_for: won.map(|(_, stored)| stored) }));
+            return Ok(Fetched { proposed_for: won.map(|(_, stored)| stored) });
+        }
+        if let Err(error) = confirmed
+            && is_late
+            && logged_error.as_ref() != Some(&error)
+        {
+            tracing::warn!(
+                %error,
+                "this member serves no client until it has caught up and has the cluster's keys"
+            );
+            logged_error = Some(error);
         }
         if is_current {
             if proposal.is_none() {
@@ -84,9 +94,7 @@ pub(super) async fn fetch(
                 }
             }
         }
-        if timer::timeout(pause, shutdown.requested()).await.is_some() {
-            return Ok(None);
-        }
+        timer::sleep(pause).await;
         pause = (2 * pause).min(AUTHORITY_RETRY_MAX);
     }
 }

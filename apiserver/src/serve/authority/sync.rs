@@ -16,6 +16,7 @@ use mainstay_net::readiness::Condition;
 
 use super::{HISTORY, KEYS, adopt, cluster_keys, history, startup};
 use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_SYNC_INTERVAL};
+use crate::serve::catch_up;
 
 const NOT_COMPARED: &str = "this member's keys have not been compared with the cluster's yet";
 
@@ -174,10 +175,7 @@ impl KeySync {
             let action = theirs.as_ref().map(|theirs| history.decide(&mine, theirs, repair));
             // Only these two are right even if this member is behind.
             if !is_current && !matches!(action, Some(Action::Keep | Action::FollowStep)) {
-                if store.leader() == 0 {
-                    return Err(StoreError::NoLeader.into());
-                }
-                store.read_barrier().await?;
+                catch_up::confirm(&store).await?;
                 is_current = true;
                 continue;
             }
