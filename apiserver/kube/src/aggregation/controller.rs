@@ -30,8 +30,11 @@ const DEFINITIONS_DELAY: Duration = Duration::from_millis(50);
 /// Concurrent availability checks.
 const AT_ONCE: usize = 16;
 
-/// Runs until dropped or shutdown.
+/// Runs until dropped or shutdown. Does nothing if `--runtime-config` disables APIServices.
 pub async fn run(kube: &Rc<Kube>) {
+    if objects::entry(kube.client(), GROUP, PLURAL).is_err() {
+        return kube.shutdown.requested().await;
+    }
     let files = TlsFiles::new(kube.options.aggregation.tls.clone());
     let mut registered = Registered::default();
     while !kube.shutdown.is_requested() {

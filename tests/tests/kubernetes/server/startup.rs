@@ -135,18 +135,20 @@ fn a_server_with_only_the_core_group_becomes_ready() {
 }
 
 #[test]
-fn disabled_flow_control_objects_are_not_maintained() {
+fn objects_of_disabled_resources_are_not_maintained() {
     if !is_long("the maintenance of flow control objects") {
         return;
     }
     // The server without the API starts first, so its first round is due before the other's.
     let directory = Directory::new();
-    let flag = "--runtime-config=flowcontrol.apiserver.k8s.io/v1=false";
+    let flag =
+        "--runtime-config=flowcontrol.apiserver.k8s.io/v1=false,apiregistration.k8s.io/v1=false";
     let without = Mainstay::serve(directory.path(), &[flag]);
     let with = Server::start(&[]);
     let api = ApiServer::new(with.directory.path());
     let path = "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/probes";
     assert_eq!(api.delete(path).status, 200);
     Wait::SLOW.until("the schema is created again", || api.get(path).status == 200);
-    assert!(!without.stderr().contains("cannot maintain"), "{}", without.stderr());
+    let log = without.stderr();
+    assert!(!log.contains("cannot maintain") && !log.contains("will retry"), "{log}");
 }
