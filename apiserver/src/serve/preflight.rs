@@ -106,6 +106,7 @@ fn check(mut flags: ServeConfig, translation: &mut Translation) {
     let results = [
         flags.store.cluster.check().map_err(ServeError::Cluster),
         flags.store.storage.retention().map(drop).map_err(ServeError::Retention),
+        kubernetes::api_options(&flags).map(drop),
         outbound::egress(&flags.aggregation).map(drop),
         admission::Settings::read(&flags.admission).map(drop).map_err(ServeError::Admission),
         access::authorization(&flags.authorization).map(drop),

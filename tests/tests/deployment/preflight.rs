@@ -143,6 +143,10 @@ fn every_refused_flag_is_listed_and_nothing_is_written() {
     ];
     assert_lists(&report, &expected);
 
+    // Without keys, the options of the Kubernetes API cannot be checked as a whole.
+    manifest(path, "kube-apiserver", "--runtime-config=apps=false");
+    assert_lists(&preflight(path, "").1, &["error startup: --runtime-config: "]);
+
     std::fs::copy(path.join("manifests/etcd.yaml"), path.join("manifests/etcd.yaml.bak")).unwrap();
     assert_lists(&preflight(path, "").1, &["and manifests/etcd.yaml.bak run etcd"]);
     std::fs::write(
