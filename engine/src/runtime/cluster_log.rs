@@ -144,9 +144,14 @@ impl Observer {
         if self.leaderless_samples % LEADERLESS_REPEAT_SAMPLES == LEADERLESS_SAMPLES {
             let seconds = (SAMPLE_INTERVAL.as_millis() as u64 * self.leaderless_samples) / 1_000;
             let (needed, voters) = (now.voters.len() / 2 + 1, hex_list(&now.voters));
+            // A member that joins learns the voters from the log.
+            let quorum = match now.voters.is_empty() {
+                true => "a majority of the voters".to_owned(),
+                false => format!("{needed} of the voters [{voters}]"),
+            };
             return Some(Line::Warning(format!(
-                "no quorum: there has been no leader for {seconds} s; {needed} of the voters \
-                 [{voters}] must be running and connected"
+                "no quorum: there has been no leader for {seconds} s; {quorum} must be running and \
+                 connected"
             )));
         }
         let is_first =
@@ -197,6 +202,12 @@ mod tests {
         assert_eq!(isolated.len(), beginnings.len(), "{isolated:?}");
         assert!(isolated.iter().zip(beginnings).all(|(line, start)| line.starts_with(start)));
         assert_eq!(minute(&mut observer, &sample(3, 3)), ["member 3 is the leader in term 3"]);
+    }
+
+    #[test]
+    fn member_that_knows_no_voters_does_not_count_them() {
+        let lines = minute(&mut Observer::default(), &Sample::default());
+        assert!(lines[0].contains("; a majority of the voters must be running"), "{lines:?}");
     }
 
     #[test]
