@@ -47,7 +47,8 @@ def judge(request, reference, ours):
         return "identical"
     if {**reference, "code": 0} == {**ours, "code": 0} and ours["code"] in UNSERVED and reference["code"] in {500, *UNSERVED}:
         return "refused with another status"
-    if ours == {**reference, "code": 200} and is_listed(request, reference):
+    served = (200, 101) if request.transport == "websocket" else (200,)
+    if any(ours == {**reference, "code": code} for code in served) and is_listed(request, reference):
         return "listed"
     return "different"
 
