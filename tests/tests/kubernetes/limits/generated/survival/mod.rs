@@ -19,6 +19,7 @@ use std::time::{Duration, Instant};
 
 use mainstay_tests::api::Connection;
 use mainstay_tests::process::mainstay_bench;
+use mainstay_tests::wait::Wait;
 use serde_json::{Value, json};
 
 use self::actions::ACTIONS;
@@ -247,7 +248,16 @@ fn three_members_hold_a_hundred_nodes_beside_the_tenant() {
     let output = thread::scope(|threads| {
         let nodes = threads.spawn(|| nodes.output().unwrap());
         // The tenant may take all descriptors, so the nodes connect first.
-        sleep(Duration::from_secs(30));
+        let mut first_versions = BTreeMap::new();
+        Wait::SLOW.until("the setup is over, and the nodes renew their Leases", || {
+            let leases = servers.apis[0].get(LEASES).json();
+            let renewed = leases["items"].as_array().into_iter().flatten().filter(|lease| {
+                let [name, version] =
+                    ["name", "resourceVersion"].map(|key| lease["metadata"][key].to_string());
+                *first_versions.entry(name).or_insert_with(|| version.clone()) != version
+            });
+            renewed.count() >= 100 || nodes.is_finished()
+        });
         for seed in (first..).take_while(|_| !nodes.is_finished()) {
             Round::run(&servers, &resources, seed);
         }
