@@ -36,7 +36,7 @@ use std::time::Duration;
 use banner::Banner;
 use kubernetes::choose_api;
 use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
-use mainstay_engine::runtime::disk::{place_guards, wal_dir};
+use mainstay_engine::runtime::disk::{catching_up, place_guards, wal_dir};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Opened, Options, Recovered, Settings, StartError};
 use mainstay_etcd::alarm::Alarms;
@@ -213,8 +213,7 @@ fn run(
     };
     let certificates = credentials::needed(flags, kubernetes);
     let is_clustered = server.election.is_some();
-    let has_own_data = !is_empty && !catch_up::is_pending(&flags.data_dir);
-    let plan = Plan::new(flags, kubernetes, certificates, is_clustered, has_own_data, started);
+    let plan = Plan::new(flags, kubernetes, certificates, is_clustered, started);
     if let Some(flags) = kubernetes {
         choose_api(flags)?;
     }
@@ -229,9 +228,15 @@ fn run(
         crate::allocator::release_free_memory();
         recovered
     };
-    if is_empty && is_clustered {
-        catch_up::begin(&flags.data_dir).map_err(|error| failed(error.into()))?;
+    if flags.cluster.force_new_cluster
+        && let Some(warning) = catching_up::warning(&flags.data_dir)
+    {
+        tracing::warn!("--force-new-cluster: {warning}");
     }
+    if is_clustered && recovered.has_empty_log() {
+        catching_up::begin(&flags.data_dir).map_err(|error| failed(error.into()))?;
+    }
+    let has_own_data = !is_empty && !catching_up::is_pending(&flags.data_dir);
     if is_empty
         && backups.is_some()
         && flags.join.join.is_none()
@@ -249,6 +254,7 @@ fn run(
     keep_etcd_out(&flags.data_dir);
     let config = CoreConfig {
         plan: Arc::new(plan),
+        has_own_data,
         release: kubernetes.map(|flags| Arc::new(release::ReleaseChoice::new(flags, has_own_data))),
         options: server,
         shares_process: on_ready.is_some(),

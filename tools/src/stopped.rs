@@ -5,6 +5,7 @@ use std::path::Path;
 use clap::Args;
 use mainstay_engine::cluster::MemberInfo;
 use mainstay_engine::log::replay::LogPosition;
+use mainstay_engine::runtime::disk::catching_up;
 use mainstay_engine::runtime::disk::offline::{IdleDirectory, StoredState};
 
 use crate::failure::Failure;
@@ -28,6 +29,7 @@ impl Stopped {
             )));
         }
         print_membership(&stored);
+        warn_if_catching_up(path);
         let mut state = State::of(&mut stored);
         match unconfirmed(&stored) {
             Some(text) if self.include_unconfirmed => {
@@ -42,6 +44,12 @@ impl Stopped {
             None => {}
         }
         Ok(state)
+    }
+}
+
+pub(crate) fn warn_if_catching_up(data_dir: &Path) {
+    if let Some(warning) = catching_up::warning(data_dir) {
+        eprintln!("warning: {warning}");
     }
 }
 

@@ -1,43 +1,26 @@
-//! Whether a member's own data may decide what it reads only at startup: the cluster's keys and its
-//! release of Kubernetes.
+//! Waits for a member to catch up with its cluster.
 //!
-//! A member that started empty replays the cluster's history. Until it has caught up once, its data may
-//! have values that were replaced before it joined. A marker file keeps that state across restarts.
+//! A server reads the cluster's keys and its release of Kubernetes only at startup. Without a quorum, its
+//! own data decides them, unless it is still [`catching_up`].
 
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
+use mainstay_engine::runtime::disk::catching_up;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
-use mainstay_net::atomic_file;
 
 use crate::limits::CATCH_UP_RETRY;
 
-fn marker(data_dir: &Path) -> PathBuf {
-    data_dir.join("member/catching-up")
-}
-
-/// Whether the member started empty, and has not caught up since.
-pub(super) fn is_pending(data_dir: &Path) -> bool {
-    marker(data_dir).exists()
-}
-
-/// Marks an empty member. Call it before the member can receive entries.
-pub(super) fn begin(data_dir: &Path) -> io::Result<()> {
-    atomic_file::replace(&marker(data_dir), "", 0o600, |_| Ok(()))
-}
-
-/// Waits until the member has caught up, and removes the marker.
+/// Waits until a member that is [`catching_up`] has caught up, and records that.
 pub(super) async fn finish(store: &Store, data_dir: &Path) {
-    if !is_pending(data_dir) {
+    if !catching_up::is_pending(data_dir) {
         return;
     }
     while confirm(store).await.is_err() {
         timer::sleep(CATCH_UP_RETRY).await;
     }
-    let marker = marker(data_dir);
-    if let Err(error) = std::fs::remove_file(&marker) {
-        tracing::warn!(%error, "cannot remove {}", marker.display());
+    if let Err(error) = catching_up::end(data_dir) {
+        tracing::warn!(%error, "cannot remove member/catching-up from the data directory");
     }
 }
 

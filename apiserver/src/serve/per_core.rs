@@ -38,6 +38,8 @@ use super::{catch_up, closed_listener, cluster, corruption, credentials, hold, m
 #[derive(Clone)]
 pub(super) struct CoreConfig {
     pub(super) plan: Arc<Plan>,
+    /// Whether the member's own data may decide without a quorum; see [`catch_up`].
+    pub(super) has_own_data: bool,
     pub(super) release: Option<Arc<ReleaseChoice>>,
     pub(super) join_port: Option<JoinPort>,
     pub(super) retention: Option<Retention>,
@@ -66,7 +68,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         mainstay_etcd::backup::settle_forced(&core.store).await;
         runtime::spawn_local(mainstay_etcd::backup::follow_history(core.store.clone()));
     }
-    let Some(made) = config.plan.prepared(&core, &config.banner).await else { return };
+    let Some(made) = config.plan.prepared(&core, config.has_own_data, &config.banner).await else {
+        return;
+    };
     // A backup may include the keys, which a new member has only now.
     let archiver = if core.number == 0 { start_backups(&core, &config) } else { None };
     for port in made.etcd {

@@ -36,8 +36,6 @@ pub(super) struct Plan {
     pub(super) keys_condition: Option<Arc<Condition>>,
     /// Whether the data directory had a service account key before this start.
     had_key: bool,
-    /// Whether the member's own data may decide without a quorum; see [`super::catch_up`].
-    has_own_data: bool,
     prepared: OnceLock<Prepared>,
     keys_are_settled: AtomicBool,
 }
@@ -56,7 +54,6 @@ impl Plan {
         kubernetes: Option<&ServeConfig>,
         pki: Option<pki::Request>,
         is_clustered: bool,
-        has_own_data: bool,
         started: OffsetDateTime,
     ) -> Plan {
         Plan {
@@ -66,7 +63,6 @@ impl Plan {
             keys_condition: (is_clustered && pki.is_some()).then(sync::condition),
             pki: pki.map(Arc::new),
             had_key: startup::has_key(&flags.data_dir),
-            has_own_data,
             prepared: OnceLock::new(),
             keys_are_settled: AtomicBool::new(false),
         }
@@ -116,9 +112,14 @@ impl Plan {
 
     /// Waits until the listeners are prepared and the keys are checked. Returns `None` on failure or
     /// shutdown.
-    pub(super) async fn prepared(&self, core: &Core, banner: &Banner) -> Option<Prepared> {
+    pub(super) async fn prepared(
+        &self,
+        core: &Core,
+        has_own_data: bool,
+        banner: &Banner,
+    ) -> Option<Prepared> {
         if core.number == 0
-            && let Err(error) = self.settle_keys(&core.store, &core.shutdown).await
+            && let Err(error) = self.settle_keys(&core.store, has_own_data, &core.shutdown).await
         {
             let _first = banner.failure.set(error.to_string());
             core.shutdown.request();
@@ -135,11 +136,16 @@ impl Plan {
 
     /// Fetches the cluster's keys if necessary, and compares the keys with the data before any core
     /// can publish them there.
-    async fn settle_keys(&self, store: &Store, shutdown: &Shutdown) -> Result<(), ServeError> {
+    async fn settle_keys(
+        &self,
+        store: &Store,
+        has_own_data: bool,
+        shutdown: &Shutdown,
+    ) -> Result<(), ServeError> {
         let data_dir = &self.flags.data_dir;
         let (mut key_is_new, mut stored) = (!self.had_key, None);
         if self.prepared.get().is_none() {
-            let fetching = authority::fetch(store, data_dir, self.has_own_data);
+            let fetching = authority::fetch(store, data_dir, has_own_data);
             let Some(fetched) = shutdown.unless_requested(fetching).await else { return Ok(()) };
             stored = fetched?.proposed_for;
             key_is_new &= stored.is_some();

@@ -185,6 +185,12 @@ impl Recovered {
         }
     }
 
+    /// Whether there is no entry and no snapshot, as at a first start or after damaged files were set aside.
+    #[doc(hidden)]
+    pub fn has_empty_log(&self) -> bool {
+        self.setups.iter().all(CoreSetup::has_empty_log)
+    }
+
     /// Keeps the WAL until an [archive](super::archive_source) has said how much of it is needed.
     #[doc(hidden)]
     pub fn expect_archive(&self) {

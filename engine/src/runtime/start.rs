@@ -117,6 +117,10 @@ impl CoreSetup {
         Arc::clone(&self.removed)
     }
 
+    pub(super) fn has_empty_log(&self) -> bool {
+        self.reached.index == 0
+    }
+
     pub(super) fn expect_archive(&self) {
         self.shared.set_archive_needs_from(0);
     }

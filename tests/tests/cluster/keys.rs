@@ -11,8 +11,9 @@ use mainstay_tests::migration::{refused, text, tool};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Identity};
 
+use crate::catching_up::{wait_for_a_part_of_the_log, write_more_than_arrives_at};
 use crate::runbook::{blocks, run};
-use crate::support::{copy_directory, files, marked, put, wait_for};
+use crate::support::{copy_directory, wait_for};
 
 const PAGE: &str = include_str!("../../../docs/how-to/certificates.md");
 const ROOT: &str = "/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt";
@@ -226,6 +227,9 @@ fn a_member_with_other_keys_is_not_ready_until_it_is_repaired() {
     wait_until_ready(&cluster, 2, &other);
     for member in 0..2 {
         wait_until_not_ready(&cluster, member, "restart it");
+        wait_for("an old client certificate is refused without a restart", || {
+            get(cluster.kubernetes(member).unwrap(), &keys, ROOT).starts_with("HTTP/1.1 401")
+        });
         restart(&mut cluster, member);
         wait_until_ready(&cluster, member, &other);
     }
@@ -281,21 +285,11 @@ fn a_new_member_that_restarts_halfway_through_the_log_waits_for_a_leader() {
     let directory = Directory::new();
     let (mut cluster, _) = three_members_on(NetworkKind::Proxies, &directory);
     let other = stranger(&directory);
-    // The log has the first keys, then 20 MiB of values, and then the other keys.
-    for number in 0..40 {
-        put(cluster.client(1), "padding", &(marked(number) + &"x".repeat(512 << 10)));
-    }
-    replace_keys(&mut cluster, &other);
-
     let new = cluster.size();
-    (0..new).for_each(|member| cluster.network().stall_after(member, new, 5 << 20));
+    write_more_than_arrives_at(&cluster, new);
+    replace_keys(&mut cluster, &other);
     assert_eq!(cluster.add_read_replica(0), new);
-    // The entries after the first megabyte also say that those before them are committed.
-    let (wal, value) = (cluster.data(new).join("member/wal"), marked(5));
-    wait_for("the new member has a part of the log", || {
-        let has_value = |content: Vec<u8>| String::from_utf8_lossy(&content).contains(&value);
-        wal.is_dir() && files(&wal).iter().any(|path| fs::read(path).is_ok_and(has_value))
-    });
+    wait_for_a_part_of_the_log(cluster.data(new));
     // A stop records the commit index, so the next start applies the first keys.
     cluster.stop(new);
     cluster.network().isolate(new, new);

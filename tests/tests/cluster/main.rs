@@ -6,6 +6,7 @@ mod allocations;
 mod archive;
 mod backup;
 mod bootstrap;
+mod catching_up;
 mod cores;
 mod damage;
 mod disks;

@@ -34,6 +34,7 @@ pub(crate) struct Salvage {
 impl Salvage {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let directory = IdleDirectory::open_damaged(&self.data_dir)?;
+        crate::stopped::warn_if_catching_up(&self.data_dir);
         let keys = match Keys::of_data_directory(&self.data_dir) {
             Err(error) if error.kind() == ErrorKind::NotFound => Keys::default(),
             keys => keys.map_err(Failure::file("reading the keys of", &self.data_dir))?,

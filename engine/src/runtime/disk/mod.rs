@@ -45,6 +45,8 @@
 
 mod block_on;
 mod buffer;
+#[doc(hidden)]
+pub mod catching_up;
 mod condition;
 mod directory;
 mod error;
