@@ -286,6 +286,10 @@ pub(crate) const INDEXED_OBJECTS: usize = 10_000;
 /// The requirements of one selector that are tried against indexes.
 pub(crate) const INDEXED_TERMS: usize = 3;
 
+/// How often one object's text is searched for the values of field selectors, before the field is read
+/// instead. A search is faster, but a selector can have thousands of values.
+pub(crate) const FIELD_VALUE_SEARCHES: usize = 3;
+
 /// The number and total size of the indexes that clients choose: all but those by node. The size fits three
 /// labels of 150,000 pods.
 pub(crate) const INDEXES: usize = 64;

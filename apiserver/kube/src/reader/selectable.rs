@@ -1,6 +1,7 @@
 //! The labels and fields that selectors match on. They are read from the stored text where
 //! possible, because decoding costs several times as much.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use bytes::Bytes;
@@ -15,6 +16,7 @@ use mainstay_resources::fields;
 use super::ObjectReader;
 use super::encoding_cache::Version;
 use crate::catalog::Entry;
+use crate::limits::FIELD_VALUE_SEARCHES;
 use crate::storage::Stored;
 
 const SEPARATOR: u8 = 0xff;
@@ -29,14 +31,16 @@ pub struct SelectableFields {
     labels: OnceLock<Value>,
     /// By name. A resource has few selectable fields.
     fields: Mutex<Vec<(Text, Text)>>,
+    /// How often the text was searched for a value.
+    searches: AtomicUsize,
     object: OnceLock<Object>,
 }
 
 impl SelectableFields {
     /// `revision` becomes the object's resourceVersion.
     pub fn new(key: Bytes, value: Bytes, revision: i64) -> SelectableFields {
-        let (labels, fields, object) = Default::default();
-        SelectableFields { key, value, revision, labels, fields, object }
+        let (labels, fields, searches, object) = Default::default();
+        SelectableFields { key, value, revision, labels, fields, searches, object }
     }
 
     pub fn of(stored: &Stored) -> SelectableFields {
@@ -137,7 +141,10 @@ impl SelectableFields {
         expected: &str,
     ) -> Result<bool, ApiError> {
         let is_unread = self.known_fields().is_empty();
-        if is_unread && self.is_in_stored_text(entry, field) && !may_mention(&self.value, expected)
+        if is_unread
+            && self.is_in_stored_text(entry, field)
+            && self.searches.fetch_add(1, Ordering::Relaxed) < FIELD_VALUE_SEARCHES
+            && !may_mention(&self.value, expected)
         {
             return Ok(false);
         }

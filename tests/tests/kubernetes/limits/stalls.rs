@@ -1,6 +1,8 @@
 //! Wide and large requests of users with few rights do not hold an executor.
 
-use mainstay_tests::cpu_time::{Reading, wait_until_idle};
+use std::time::Duration;
+
+use mainstay_tests::cpu_time::{Reading, cpu_time_of, wait_until_idle};
 use mainstay_tests::http;
 use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::base64;
@@ -76,6 +78,29 @@ fn large_bodies_are_decoded_off_the_executor() {
         assert_eq!(response.status, status, "{path}");
         assert_no_stall(&server);
     }
+}
+
+#[test]
+fn a_long_field_selector_costs_a_large_object_no_more_than_a_short_one() {
+    let server = Server::start(&["--cores=1"]);
+    let mut admin = server.api.connect().patiently();
+    let data = json!({"names": many("x_", 100_000).join(" ")});
+    for name in many("large-", 4) {
+        admin.create(MAPS, &json!({"metadata": {"name": name}, "data": data}));
+    }
+    let pid = server.process.pid();
+    let mut cost_of = |terms: usize| {
+        // No object is selected, but only the last term says so.
+        let selector =
+            many("metadata.name!%3Dx", terms).join(",") + ",metadata.namespace!%3Ddefault";
+        wait_until_idle(pid);
+        cpu_time_of(pid, || {
+            let list = admin.get(&format!("{MAPS}?fieldSelector={selector}"));
+            assert_eq!(list.json()["items"], json!([]), "{}", list.status);
+        })
+    };
+    let (short, long) = (cost_of(10), cost_of(1400));
+    assert!(long < 10 * short + Duration::from_millis(100), "{long:?} against {short:?}");
 }
 
 #[test]
