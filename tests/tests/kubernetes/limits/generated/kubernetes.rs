@@ -265,6 +265,8 @@ fn no_request_holds_the_executor() {
         for (number, resource) in resources.iter().enumerate() {
             let is_thorough = ["configmaps", "things"].contains(&resource.plural());
             run.begin(&format!("{}/{}", resource.api_version, resource.plural()));
+            // The server closes an idle connection, and a tenant's work can take minutes.
+            admin = run.server.api.connect().patiently();
             let mut tenant = Tenant::new(&run, &mut admin, resource, number);
             tenant.work(threads, resource, is_thorough);
             if resource.plural() == "things" {
@@ -275,6 +277,7 @@ fn no_request_holds_the_executor() {
 
     run.begin("other paths");
     let mut nobody = run.server.api.connect_as("nobody", &[]).patiently();
+    admin = run.server.api.connect().patiently();
     let index = admin.get("/openapi/v3").json();
     let documents =
         index["paths"].as_object().unwrap().keys().map(|path| format!("/openapi/v3/{path}"));
