@@ -206,7 +206,7 @@ mod tests {
 
     #[test]
     fn member_that_knows_no_voters_does_not_count_them() {
-        let lines = minute(&mut Observer::default(), &Sample::default());
+        let lines = minute(&mut Observer::default(), &Sample { id: 1, ..Sample::default() });
         assert!(lines[0].contains("; a majority of the voters must be running"), "{lines:?}");
     }
 
