@@ -5,6 +5,9 @@
 //! member says that. A follower commits what is announced and also durable on its own disk. So the
 //! leader's commit index can be behind a follower's, and read indexes cover the announced index.
 //!
+//! Reads wait for what is announced. So the leader announces only entries that have left for a follower,
+//! and none that still wait for a slow link.
+//!
 //! An entry takes part only if it was proposed for that. All others are *ordinary*, among them the
 //! first of a term and every membership, and nothing is announced until the leader has committed them.
 
@@ -14,6 +17,7 @@ use crate::error::ProposeError;
 use crate::membership::Membership;
 use crate::messages::Body;
 use crate::node::Node;
+use crate::progress::State;
 use crate::types::Role;
 
 impl Node {
@@ -50,9 +54,26 @@ impl Node {
             && self.log.damaged.is_empty()
     }
 
+    /// Reports whether messages to `peer` wait for its link.
+    #[doc(hidden)]
+    pub fn set_backlog(&mut self, peer: u64, has_backlog: bool) {
+        self.backlogs.retain(|id| *id != peer);
+        self.backlogs.extend(has_backlog.then_some(peer));
+    }
+
+    /// The greatest index up to which all entries have left for one other voter.
+    fn transmitted(&self) -> u64 {
+        let peers = self.leading.peers.iter().filter(|(id, progress)| {
+            progress.state == State::Replicate
+                && !self.backlogs.contains(id)
+                && self.history.membership().is_voter(**id)
+        });
+        peers.map(|(_, progress)| progress.next - 1).max().unwrap_or(0)
+    }
+
     /// Tells the other voters how far the leader's log is durable, if they can commit by that.
     pub(crate) fn announce_durable(&mut self, peers: &[u64]) {
-        let durable = self.log.durable;
+        let durable = self.log.durable.min(self.transmitted());
         if durable <= self.visible_index() || self.leading.last_ordinary > self.hard_state.commit {
             return;
         }

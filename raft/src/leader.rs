@@ -230,6 +230,10 @@ impl Node {
         progress.round = progress.round.max(round.min(newest_round));
         progress.tick = progress.tick.max(tick.min(now));
         progress.update_catch_up(last_index, now, timeout_ticks);
+        if round == NO_RESPONSE_ROUND {
+            // A sign of life can be older than the acknowledgements that came before it.
+            return;
+        }
         let stalled = !progress.is_idle() && progress.matched == progress.matched_at_heartbeat;
         progress.matched_at_heartbeat = progress.matched;
         match &mut progress.state {

@@ -54,6 +54,8 @@ pub struct Node {
     pub(crate) acknowledged: u64,
     /// The greatest index that the leader of this term has announced as durable.
     pub(crate) leader_durable: u64,
+    /// The peers whose messages wait for their link.
+    pub(crate) backlogs: Vec<u64>,
     pub(crate) leading: LeaderState,
     pub(crate) reads: Reads,
     pub(crate) receiving: Option<Receiving>,
@@ -104,6 +106,7 @@ impl Node {
             verified: hard_state.commit,
             acknowledged: 0,
             leader_durable: 0,
+            backlogs: Vec::new(),
             leading: LeaderState::default(),
             reads: Reads::default(),
             receiving: config.partial_snapshot.map(Receiving::resumed),

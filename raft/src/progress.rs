@@ -8,6 +8,12 @@ use std::collections::VecDeque;
 
 use crate::types::{Peer, PeerState, Snapshot};
 
+/// The size limit of the first appends after a probe, and the number of such appends in flight. The size
+/// doubles with each acknowledgement. So a slow connection that often breaks still delivers whole
+/// messages, and a peer that cannot store entries is sent few.
+const FIRST_MESSAGE_BYTES: usize = 128 << 10;
+const FULL_MESSAGES_IN_FLIGHT: usize = 8;
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum State {
     /// Searching for the matching index, one message at a time. `sent` is the heartbeat round of
@@ -27,6 +33,10 @@ pub(crate) struct Transfer {
     pub(crate) snapshot: Option<Snapshot>,
     /// Bytes that the peer has received.
     pub(crate) received: u64,
+    /// Where the part that was last sent ends.
+    pub(crate) sent: u64,
+    /// The peer was asked how much it has, and has not responded.
+    pub(crate) is_probing: bool,
     /// Its size, once the last part was sent.
     pub(crate) end: Option<u64>,
     /// A part was requested from the owner and has not been delivered.
@@ -45,6 +55,8 @@ pub(crate) struct Progress {
     /// Last index and size of each unacknowledged message.
     in_flight: VecDeque<(u64, usize)>,
     in_flight_bytes: usize,
+    /// The size limit of the next append, unless the options have a lower one.
+    pub(crate) message_bytes: usize,
     /// The greatest commit index sent to the peer.
     pub(crate) commit_sent: u64,
     /// Heard from since the last check for a quorum.
@@ -88,6 +100,7 @@ impl Progress {
             next: last_index + 1,
             in_flight: VecDeque::new(),
             in_flight_bytes: 0,
+            message_bytes: FIRST_MESSAGE_BYTES,
             commit_sent: 0,
             // A new peer counts as active until the first quorum check.
             active: true,
@@ -123,6 +136,7 @@ impl Progress {
                 self.reading.is_none()
                     && self.in_flight.len() < messages
                     && self.in_flight_bytes < bytes
+                    && self.in_flight_bytes / FULL_MESSAGES_IN_FLIGHT < self.message_bytes
             }
             State::Snapshot(_) => false,
         }
@@ -156,6 +170,7 @@ impl Progress {
             && let Some((_, bytes)) = self.in_flight.pop_front()
         {
             self.in_flight_bytes -= bytes;
+            self.message_bytes = self.message_bytes.saturating_mul(2);
         }
         match &self.state {
             State::Probe { .. } => {
@@ -196,6 +211,7 @@ impl Progress {
     fn clear(&mut self) {
         self.in_flight.clear();
         self.in_flight_bytes = 0;
+        self.message_bytes = FIRST_MESSAGE_BYTES;
         self.reading = None;
     }
 

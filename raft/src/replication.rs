@@ -18,8 +18,6 @@ impl Node {
     /// follow.
     fn send_next(&mut self, peer: u64) -> bool {
         let (messages, bytes) = (self.options.inflight_messages, self.options.inflight_bytes);
-        let (max_bytes, entry_bytes) = (self.options.message_bytes, self.options.entry_bytes);
-        let round = self.reads.newest_round();
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return false };
         if !progress.may_send(messages, bytes) {
             return false;
@@ -29,24 +27,48 @@ impl Node {
             self.begin_snapshot(peer);
             return false;
         }
-        let probing = matches!(progress.state, State::Probe { .. });
-        match self.log.slice(next, max_bytes, entry_bytes) {
+        if matches!(progress.state, State::Probe { .. }) {
+            self.send_probe(peer, next);
+            return false;
+        }
+        let max_bytes = progress.message_bytes.min(self.options.message_bytes);
+        match self.log.slice(next, max_bytes, self.options.entry_bytes) {
             Slice::Entries(entries) => {
                 self.send_entries(peer, entries);
-                !probing
+                true
             }
             Slice::Stored { to } => {
                 progress.reading = Some(next);
                 self.out.entries_wanted.push(EntriesWanted { from: next, to, max_bytes });
                 false
             }
-            Slice::End | Slice::Blocked => {
-                if probing {
-                    progress.sent(next - 1, 0, round);
-                    self.send_empty_append(peer);
-                }
-                false
-            }
+            Slice::End | Slice::Blocked => false,
+        }
+    }
+
+    /// Asks whether the peer's log matches before `next`. A probe may be rejected or repeated, so it
+    /// has no payload. It does carry a term's first entry, which is empty: that saves a new leader a
+    /// round trip.
+    fn send_probe(&mut self, peer: u64, next: u64) {
+        if let Slice::Entries(first) = self.log.slice(next, 0, 1)
+            && first[0].data.is_empty()
+        {
+            return self.send_entries(peer, first);
+        }
+        let round = self.reads.newest_round();
+        let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
+        progress.sent(next - 1, 0, round);
+        self.send_empty_append(peer);
+    }
+
+    /// Reports that the connection to `peer` broke. The entries in flight may be lost, so a leader
+    /// sends no more until it knows what has arrived.
+    #[doc(hidden)]
+    pub fn peer_unreachable(&mut self, peer: u64) {
+        if let Some(progress) = self.leading.peers.get_mut(&peer)
+            && progress.state == State::Replicate
+        {
+            progress.become_probe(progress.matched + 1);
         }
     }
 

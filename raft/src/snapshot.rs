@@ -6,6 +6,9 @@
 //! index and fingerprint. When it is complete, [`Ready::install`] makes the receiver's owner
 //! install it; no entries are accepted meanwhile.
 //!
+//! A part without a response may only be slow. So the sender repeats no data after a timeout, but sends
+//! an empty part behind it, and repeats the data if the response to that shows no progress.
+//!
 //! A snapshot whose last entry is in the receiver's log is needed only if an earlier entry is
 //! damaged. The entries after it then stay, because they may have been acknowledged.
 //!
@@ -100,7 +103,9 @@ impl Node {
         };
         transfer.received = offset;
         transfer.snapshot = Some(snapshot.clone());
-        transfer.end = done.then_some(offset + data.len() as u64);
+        transfer.sent = offset + data.len() as u64;
+        transfer.end = done.then_some(transfer.sent);
+        transfer.is_probing = false;
         self.send(to, Body::SnapshotPart(SnapshotPart { snapshot, offset, data, done }));
     }
 
@@ -115,7 +120,7 @@ impl Node {
         }
     }
 
-    /// Resends parts that got no response for an election timeout.
+    /// Probes the peers whose part got no response for an election timeout.
     pub(crate) fn retry_snapshots(&mut self) {
         let (now, timeout_ticks) = (self.now, u64::from(self.options.election_ticks));
         let peers = self.leading.peers.iter();
@@ -125,8 +130,20 @@ impl Node {
         });
         let late: Vec<u64> = late.map(|(id, _)| *id).collect();
         for peer in late {
-            self.request_part(peer);
+            self.probe_transfer(peer);
         }
+    }
+
+    fn probe_transfer(&mut self, peer: u64) {
+        let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
+        let State::Snapshot(transfer) = &mut progress.state else { return };
+        let Some(snapshot) = transfer.snapshot.clone().filter(|_| !transfer.part_requested) else {
+            return self.request_part(peer);
+        };
+        (transfer.is_probing, transfer.tick) = (true, self.now);
+        let (offset, done) = (transfer.sent, transfer.end.is_some());
+        let part = SnapshotPart { snapshot, offset, data: Bytes::new(), done };
+        self.send(peer, Body::SnapshotPart(part));
     }
 
     pub(crate) fn handle_snapshot_response(
@@ -138,8 +155,12 @@ impl Node {
         let now = self.now;
         let Some(progress) = self.leading.peers.get_mut(&from) else { return };
         let State::Snapshot(transfer) = &mut progress.state else { return };
-        // A response without progress is treated as a duplicate; the retry covers other causes.
-        if transfer.snapshot.as_ref() != Some(snapshot) || received == transfer.received {
+        if transfer.snapshot.as_ref() != Some(snapshot) {
+            return;
+        }
+        // A response without progress is a duplicate, unless it is that to a probe.
+        let was_probing = std::mem::take(&mut transfer.is_probing);
+        if received == transfer.received && !was_probing {
             return;
         }
         transfer.received = received;
@@ -187,12 +208,14 @@ impl Node {
                 if part.done && part.offset + part.data.len() as u64 == receiving.queued {
                     (part.offset, part.data) = (receiving.queued, Bytes::new());
                 }
-                if part.offset == receiving.queued && !receiving.complete {
+                let is_next = part.offset == receiving.queued;
+                if is_next && !receiving.complete && (part.done || !part.data.is_empty()) {
                     receiving.queued += part.data.len() as u64;
                     receiving.complete = part.done;
                     receiving.last_write = self.writes.newest + 1;
                     self.out.snapshot_parts.push(part);
-                } else {
+                } else if !is_next || receiving.durable == receiving.queued {
+                    // Otherwise nothing is lost, and the response follows the write.
                     self.send_snapshot_response();
                 }
             }

@@ -9,6 +9,22 @@ use crate::limits::LOG_PAYLOAD_BYTES;
 /// frame. Large enough that headers and checksums cost little.
 pub const FRAME_BYTES: usize = 128 << 10;
 
+/// A frame is cut to fit a connection's window, but not below this, so that its header costs little.
+pub(super) const FRAME_BYTES_MIN: usize = 4 << 10;
+
+/// The smallest window of a connection. An urgent message can wait for that much: a second at 256 kbit/s.
+pub(super) const WINDOW_BYTES_MIN: u64 = 32 << 10;
+
+/// The time that data may wait in the buffers of a link. It is half the default heartbeat interval, and
+/// longer than the usual pauses of a busy peer.
+pub(super) const QUEUE_DELAY_US: u64 = 50_000;
+
+/// The interval of pings on an idle connection. After two of them, a late ping's predecessor is answered again.
+pub(crate) const PING_INTERVAL_US: u64 = 1_000_000;
+
+/// The time without a pong after which a connection is closed, as in etcd.
+pub(super) const SILENCE_US: u64 = 5_000_000;
+
 /// Bytes that a compressed frame stands for. They fit a frame even if they grow.
 pub(super) const COMPRESSED_FRAME_BYTES: usize = FRAME_BYTES / 2;
 

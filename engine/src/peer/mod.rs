@@ -1,12 +1,13 @@
 //! The peer protocol: frames, messages, handshake and send queues.
 //!
 //! It does no I/O: `wire` encodes and decodes messages, `frame` splits and reassembles them,
-//! `outbox` schedules them, and `session` is one end of a connection. The sockets are in
+//! `outbox` schedules them, `flow` paces them, and `session` is one end of a connection. The sockets are in
 //! [`runtime::peers`](crate::runtime::peers), and docs/internals/peer-protocol.md gives an
 //! overview.
 
 pub(crate) mod commit_notices;
 mod compression;
+mod flow;
 pub mod frame;
 mod join;
 pub mod limits;
@@ -19,6 +20,8 @@ pub mod session;
 mod tests;
 pub mod wire;
 
+#[doc(hidden)]
+pub use flow::Flow;
 pub use mainstay_runtime::peer::{PeerUrl, UrlError};
 pub use message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason};
 pub use outbox::Outbox;

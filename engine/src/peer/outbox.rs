@@ -54,10 +54,15 @@ impl Queue {
     }
 
     /// Returns the frame's size without compression.
-    fn write_frame(&mut self, batch: &mut Vec<u8>, compressor: &mut Compressor) -> usize {
+    fn write_frame(
+        &mut self,
+        batch: &mut Vec<u8>,
+        max_bytes: usize,
+        compressor: &mut Compressor,
+    ) -> usize {
         let message = self.messages.front_mut().expect("asked when there is one");
         let unsent = message.unsent();
-        let is_last = message.write_frame_with(batch, compressor);
+        let is_last = message.write_frame_with(batch, max_bytes, compressor);
         let bytes = HEADER_BYTES + unsent - message.unsent();
         if is_last {
             self.bytes -= message.length();
@@ -194,26 +199,39 @@ impl Outbox {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.control.is_empty()
-            && self.urgent.messages.is_empty()
-            && self.queues.iter().all(|queue| queue.messages.is_empty())
+        self.control.is_empty() && self.urgent.messages.is_empty() && self.data_bytes() == 0
+    }
+
+    /// The unsent bytes of the messages that are not urgent.
+    pub(super) fn data_bytes(&self) -> usize {
+        let sent = |message: &Encoded| message.length() - message.unsent();
+        self.queues.iter().map(|queue| queue.bytes - queue.messages.front().map_or(0, sent)).sum()
     }
 
     /// Takes what is to be sent next, as much as goes in one write.
     pub fn fill(&mut self, batch: &mut Vec<u8>) {
+        self.fill_within(batch, usize::MAX);
+    }
+
+    /// The same, but only urgent messages are added once the batch has `room` bytes.
+    pub(super) fn fill_within(&mut self, batch: &mut Vec<u8>, room: usize) {
         batch.append(&mut self.control);
         // Counted before compression, which bounds the time that this takes.
         let mut bytes = batch.len();
         while bytes < limits::BATCH_BYTES {
             if !self.urgent.messages.is_empty() {
-                bytes += self.urgent.write_frame(batch, &mut self.compressor);
+                bytes += self.urgent.write_frame(batch, usize::MAX, &mut self.compressor);
                 continue;
+            }
+            if batch.len() >= room {
+                return;
             }
             let positions = (0..TURNS.len()).map(|step| (self.turn + step) % TURNS.len());
             let mut waiting =
                 positions.filter(|position| !self.queues[*position].messages.is_empty());
             let Some(position) = waiting.next() else { return };
-            bytes += self.queues[position].write_frame(batch, &mut self.compressor);
+            let max_bytes = (room - batch.len()).max(limits::FRAME_BYTES_MIN);
+            bytes += self.queues[position].write_frame(batch, max_bytes, &mut self.compressor);
             self.turn = (position + 1) % TURNS.len();
         }
     }

@@ -8,6 +8,7 @@
 use std::collections::BTreeSet;
 
 use super::frame::{FrameError, Kind, Reader, Received};
+use super::limits::PING_INTERVAL_US;
 use super::message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason};
 use super::wire::{self, WireError};
 use super::{LEAST_VERSION, NEWEST_VERSION};
@@ -128,6 +129,10 @@ pub struct Session {
     output: Vec<u8>,
     /// The other end's Hello has the standby flag.
     is_flagged: bool,
+    /// The number of the last ping.
+    last_ping: Option<u64>,
+    /// When [`confirm_progress`](Session::confirm_progress) first saw that number or last repeated it.
+    last_pong: (Option<u64>, u64),
 }
 
 impl Session {
@@ -164,7 +169,16 @@ impl Session {
 
     fn new(own: Identity, side: Side) -> Session {
         let (reader, state, output) = (Reader::default(), State::Greeting, Vec::new());
-        Session { own, side, reader, state, output, is_flagged: false }
+        Session {
+            own,
+            side,
+            reader,
+            state,
+            output,
+            is_flagged: false,
+            last_ping: None,
+            last_pong: (None, 0),
+        }
     }
 
     fn send_hello(&mut self, to: u64, peer_urls: Vec<String>, is_standby: bool) {
@@ -182,6 +196,21 @@ impl Session {
     /// Records that `count` bytes were received into it.
     pub fn filled(&mut self, count: usize) {
         self.reader.filled(count);
+    }
+
+    /// Repeats the last pong if the next ping is late, so that the dialer knows that its data arrives.
+    /// Call it when bytes were received.
+    #[doc(hidden)]
+    pub fn confirm_progress(&mut self, now_us: u64) {
+        let (State::Open(peer), Some(number)) = (&self.state, self.last_ping) else { return };
+        let (seen, at_us) = self.last_pong;
+        if seen == Some(number) {
+            if now_us < at_us + 2 * PING_INTERVAL_US {
+                return;
+            }
+            self.output.extend(wire::ping(Kind::Pong, peer.version, number));
+        }
+        self.last_pong = (Some(number), now_us);
     }
 
     /// Whether a frame or message is incomplete.
@@ -334,6 +363,7 @@ impl Session {
             (Kind::Ping, _) => {
                 let number = wire::decode_ping(received)?;
                 self.output.extend(wire::ping(Kind::Pong, peer.version, number));
+                self.last_ping = Some(number);
                 Ok(None)
             }
             (Kind::Pong, _) => Ok(Some(Event::Pong(wire::decode_ping(received)?))),

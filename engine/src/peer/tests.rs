@@ -21,7 +21,7 @@ fn roster(members: &[u64]) -> Roster {
     roster
 }
 
-fn give(session: &mut Session, mut bytes: &[u8]) {
+pub(super) fn give(session: &mut Session, mut bytes: &[u8]) {
     while !bytes.is_empty() {
         let space = session.space();
         let count = space.len().min(bytes.len());
@@ -42,7 +42,7 @@ fn pass(
 }
 
 /// Both ends after a successful handshake.
-fn opened() -> (Session, Session, Roster) {
+pub(super) fn opened() -> (Session, Session, Roster) {
     let roster = roster(&[1, 2, 3]);
     let mut dialer = Session::dial(identity(9, 1, "one"), urls(), 2);
     let mut acceptor = Session::accept(identity(9, 2, "two"));

@@ -215,6 +215,12 @@ impl Handler for PeerHandler {
         self.core.drive(|replica, out| replica.peer_connected(timer::monotonic_ms(), out));
     }
 
+    fn backlog(&self, peer: u64, has_backlog: bool) {
+        self.core.drive(|replica, out| {
+            replica.peer_backlog(peer, has_backlog, timer::monotonic_ms(), out);
+        });
+    }
+
     fn lost(&self, peer: u64) {
         self.core.drive(|replica, out| replica.peer_lost(peer, timer::monotonic_ms(), out));
     }

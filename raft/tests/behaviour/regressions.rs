@@ -243,8 +243,10 @@ fn a_lost_acknowledgement_is_probed_for() {
     cluster.settle();
     let response = |body| mainstay_raft::Message { from: 2, to: 1, term: 1, incarnation: 0, body };
     let node = cluster.node(1);
-    let forgetful = Body::HeartbeatResponse { round: 0, tick: 0, verified: 0 };
-    node.step(2, response(forgetful)).expect("sensible");
+    let forgetful = |round| Body::HeartbeatResponse { round, tick: 0, verified: 0 };
+    node.step(2, response(forgetful(0))).expect("sensible");
+    assert_eq!(node.peers()[&2].state, PeerState::Replicate, "a sign of life may be old");
+    node.step(2, response(forgetful(1))).expect("sensible");
     assert_eq!(node.peers()[&2].state, PeerState::Probe);
     node.propose(Bytes::from_static(b"x")).expect("leads");
     let ready = node.ready();

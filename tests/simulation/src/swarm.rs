@@ -236,6 +236,13 @@ impl Swarm {
         self.allow_lagging_wal();
     }
 
+    /// Makes everything but the limited links fast, and Raft's messages as large as in production.
+    pub(crate) fn make_links_the_limit(&mut self) {
+        (self.network.delay_us, self.write_us, self.task_us) = (200, 100, 2);
+        (self.message_bytes, self.part_bytes, self.inflight_messages) = (4 << 20, 1 << 20, 256);
+        (self.cache_bytes, self.dense_from_us, self.lease_reads) = (8 << 20, 0, false);
+    }
+
     /// Makes everything fast, and Raft's windows and the segments as wide as in production.
     pub(crate) fn make_flushes_the_limit(&mut self) {
         self.allow_lagging_wal();

@@ -251,6 +251,17 @@ mod clusters {
     }
 
     #[test]
+    fn catching_up_over_a_slow_link_costs_little_more_than_its_data() {
+        scripted(3, &[Drill::EntriesOverSlowLink]);
+        assert!(scripted(3, &[Drill::SnapshotOverSlowLink]).installed > 0);
+    }
+
+    #[test]
+    fn small_reads_do_not_wait_for_large_writes() {
+        scripted(3, &[Drill::ReadBesideBurst]);
+    }
+
+    #[test]
     fn majority_with_a_new_voter_elects_a_leader() {
         scripted(3, &[Drill::AddVoterAndLosePower]);
     }

@@ -112,21 +112,26 @@ impl Encoded {
 
     /// Writes the next frame. Returns whether it was the last.
     pub fn write_frame(&mut self, out: &mut Vec<u8>) -> bool {
-        let at = self.open_frame(out, limits::FRAME_BYTES);
+        self.write_plain_frame(out, limits::FRAME_BYTES)
+    }
+
+    fn write_plain_frame(&mut self, out: &mut Vec<u8>, max_bytes: usize) -> bool {
+        let at = self.open_frame(out, max_bytes.min(limits::FRAME_BYTES));
         seal(out, at, self.kind, self.version, self.length - self.sent);
         self.sent == self.length
     }
 
-    /// The same, with compression if the message allows it.
+    /// The same for at most `max_bytes` of the message, with compression if the message allows it.
     pub(super) fn write_frame_with(
         &mut self,
         out: &mut Vec<u8>,
+        max_bytes: usize,
         compressor: &mut Compressor,
     ) -> bool {
         if !self.is_compressible {
-            return self.write_frame(out);
+            return self.write_plain_frame(out, max_bytes);
         }
-        let at = self.open_frame(out, limits::COMPRESSED_FRAME_BYTES);
+        let at = self.open_frame(out, max_bytes.min(limits::COMPRESSED_FRAME_BYTES));
         seal_compressed(out, at, (self.kind, self.version), self.length - self.sent, compressor);
         self.sent == self.length
     }

@@ -390,6 +390,7 @@ impl Replica {
             && controller.is_clustered()
         {
             controller.cluster.peer_activity.forget(peer);
+            controller.sequencer.node_mut().peer_unreachable(peer);
             if controller.sequencer.node().leader() == peer {
                 controller.sequencer.node_mut().suspect_leader();
             }
@@ -402,6 +403,23 @@ impl Replica {
         let controller = self.controller.as_mut().expect("only core 0 has peers");
         if controller.is_clustered() {
             controller.sequencer.node_mut().heartbeat_now();
+            controller.cluster.raft_pending = true;
+            self.resume(now_ms, out);
+        }
+    }
+
+    /// Reports whether messages to `peer` wait for its link.
+    pub(crate) fn peer_backlog(
+        &mut self,
+        peer: u64,
+        has_backlog: bool,
+        now_ms: u64,
+        out: &mut Output,
+    ) {
+        let controller = self.controller.as_mut().expect("only core 0 has peers");
+        controller.sequencer.node_mut().set_backlog(peer, has_backlog);
+        if controller.is_clustered() && !has_backlog {
+            // The entries that have left may now be announced.
             controller.cluster.raft_pending = true;
             self.resume(now_ms, out);
         }

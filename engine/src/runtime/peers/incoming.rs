@@ -151,6 +151,7 @@ impl Inner {
                 if let Err(ended) = decoded {
                     return ended;
                 }
+                session.confirm_progress(received_ms.get() * 1000);
                 if let Err(error) = send_output(stream, session).await {
                     return error.into();
                 }

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 pub(super) use mainstay_runtime::limits::DIAL_TIMEOUT;
 
+use crate::peer::limits::PING_INTERVAL_US;
+
 /// Timeout for the protocol handshake.
 pub(super) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -15,14 +17,8 @@ pub(super) const BACKOFF_MOST: Duration = Duration::from_secs(1);
 /// Dial delay after a peer reports that this member was removed.
 pub(super) const REMOVED_PAUSE: Duration = Duration::from_secs(30);
 
-/// Interval between pings.
-pub(super) const PING_INTERVAL: Duration = Duration::from_secs(1);
-
-/// Time without a pong after which a connection is closed, as in etcd.
-pub(super) const SILENCE_MS: u64 = 5000;
-
-/// Timeout for one write, which is at most about 400 KB.
-pub(super) const WRITE_MS: u64 = 10_000;
+/// Interval between pings, and between the checks of a connection.
+pub(super) const PING_INTERVAL: Duration = Duration::from_micros(PING_INTERVAL_US);
 
 /// Idle timeout of an incoming connection. Peers ping every second.
 pub(super) const IDLE_MS: u64 = 10_000;

@@ -8,19 +8,17 @@ use std::sync::Arc;
 use futures_util::future::{Either, select};
 use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-use super::BoxedStream;
-use super::Inner;
 use super::connection::{ConnectionError, handshake, receive};
 use super::limits::{
-    BACKOFF_FIRST, BACKOFF_MOST, DIAL_TIMEOUT, LINGER, PING_INTERVAL, REMOVED_PAUSE, SILENCE_MS,
-    WRITE_MS,
+    BACKOFF_FIRST, BACKOFF_MOST, DIAL_TIMEOUT, LINGER, PING_INTERVAL, REMOVED_PAUSE,
 };
 use super::metrics::PeerCounters;
+use super::{BoxedStream, Handler, Inner};
 use crate::error::StoreError;
-use crate::peer::frame::Kind;
 use crate::peer::outbox::Pushed;
 use crate::peer::{
-    Event, Outbox, PeerMessage, PeerUrl, Refusal, RefusalReason, Roster, Session, limits, wire,
+    Event, Flow, Outbox, PeerMessage, PeerUrl, Refusal, RefusalReason, Roster, Session, limits,
+    wire,
 };
 use crate::runtime::backoff::Backoff;
 use crate::runtime::local::Flag;
@@ -158,13 +156,6 @@ impl Link {
     }
 }
 
-/// State shared by a connection's tasks.
-struct Progress {
-    last_pong_ms: Cell<u64>,
-    /// When the current write started.
-    writing_ms: Cell<Option<u64>>,
-}
-
 impl Inner {
     /// Maintains a connection to the peer until the link ends.
     pub(super) async fn maintain(self: Rc<Self>, link: Rc<Link>) {
@@ -252,13 +243,12 @@ impl Inner {
         stream: BoxedStream,
         session: Session,
     ) -> ConnectionError {
-        let now_ms = monotonic_ms();
-        let progress = Progress { last_pong_ms: Cell::new(now_ms), writing_ms: Cell::new(None) };
+        let flow = RefCell::new(Flow::new(monotonic_us()));
         let (reader, mut writer) = stream.split();
         let ended = {
-            let write = pin!(write(link, &mut writer, &progress));
-            let read = pin!(listen(link, reader, session, &progress));
-            let watch = pin!(watch(link, &progress));
+            let write = pin!(write(link, &mut writer, &flow, &*self.handler));
+            let read = pin!(listen(link, reader, session, &flow));
+            let watch = pin!(watch(link, &flow));
             match select(write, select(read, watch)).await {
                 Either::Left((ended, _))
                 | Either::Right((Either::Left((ended, _)) | Either::Right((ended, _)), _)) => ended,
@@ -273,11 +263,21 @@ impl Inner {
 async fn write(
     link: &Link,
     writer: &mut (impl AsyncWrite + Unpin),
-    progress: &Progress,
+    flow: &RefCell<Flow>,
+    handler: &dyn Handler,
 ) -> ConnectionError {
     let mut batch = Vec::with_capacity(limits::BATCH_BYTES);
+    let mut reported_backlog = None;
     loop {
-        link.outbox.borrow_mut().fill(&mut batch);
+        if link.is_ended() {
+            link.outbox.borrow_mut().fill(&mut batch);
+        } else {
+            let has_backlog =
+                flow.borrow_mut().fill(&mut link.outbox.borrow_mut(), &mut batch, monotonic_us());
+            if reported_backlog.replace(has_backlog) != Some(has_backlog) {
+                handler.backlog(link.id, has_backlog);
+            }
+        }
         if batch.is_empty() {
             if link.is_ended() {
                 return ConnectionError::Over;
@@ -285,7 +285,6 @@ async fn write(
             link.wake.wait().await;
             continue;
         }
-        progress.writing_ms.set(Some(monotonic_ms()));
         let written = async {
             writer.write_all(&batch).await?;
             writer.flush().await
@@ -293,7 +292,6 @@ async fn write(
         if let Err(error) = written.await {
             return error.into();
         }
-        progress.writing_ms.set(None);
         link.counters.sent(batch.len());
         batch.clear();
         // Yield while the socket keeps accepting data.
@@ -308,15 +306,16 @@ async fn listen(
     link: &Link,
     mut reader: impl AsyncRead + Unpin,
     mut session: Session,
-    progress: &Progress,
+    flow: &RefCell<Flow>,
 ) -> ConnectionError {
     let roster = Roster::default();
     loop {
         match session.next_event(&roster) {
-            Ok(Some(Event::Pong(sent_us))) => {
-                let now_us = monotonic_us();
-                progress.last_pong_ms.set(now_us / 1000);
-                link.counters.round_trip(now_us.saturating_sub(sent_us));
+            Ok(Some(Event::Pong(number))) => {
+                if let Some(round_trip_us) = flow.borrow_mut().pong(number, monotonic_us()) {
+                    link.counters.round_trip(round_trip_us);
+                    link.wake.raise();
+                }
             }
             Ok(Some(_)) => {}
             Ok(None) => match receive(&mut reader, &mut session).await {
@@ -333,27 +332,15 @@ async fn listen(
     }
 }
 
-/// Sends pings and detects a dead connection.
-async fn watch(link: &Link, progress: &Progress) -> ConnectionError {
-    let mut pinged_ms = monotonic_ms();
+/// Wakes the writer for its pings, and detects a dead connection.
+async fn watch(link: &Link, flow: &RefCell<Flow>) -> ConnectionError {
     loop {
-        let now_ms = monotonic_ms();
-        if now_ms - std::mem::replace(&mut pinged_ms, now_ms) > SILENCE_MS / 2 {
-            // This core was blocked and sent no pings, so the peer has missed none.
-            progress.last_pong_ms.set(now_ms);
-        }
-        let heard_ms = progress.last_pong_ms.get().max(link.standby_ms.get());
-        if now_ms.saturating_sub(heard_ms) > SILENCE_MS {
+        sleep(PING_INTERVAL).await;
+        let mut flow = flow.borrow_mut();
+        flow.heard(link.standby_ms.get() * 1000);
+        if !flow.tick(monotonic_us()) {
             return ConnectionError::TooSlow("it has stopped responding");
         }
-        let since = progress.writing_ms.get();
-        if since.is_some_and(|since| now_ms.saturating_sub(since) > WRITE_MS) {
-            return ConnectionError::TooSlow("write timed out");
-        }
-        let Some(version) = link.version() else { return ConnectionError::Over };
-        let ping = wire::ping(Kind::Ping, version, monotonic_us());
-        link.outbox.borrow_mut().say(&ping);
         link.wake.raise();
-        sleep(PING_INTERVAL).await;
     }
 }

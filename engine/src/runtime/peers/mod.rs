@@ -58,6 +58,10 @@ pub trait Handler {
     /// A connection to or from a peer has opened.
     #[doc(hidden)]
     fn connected(&self) {}
+
+    /// Messages to `peer` have begun or ceased to wait for its link.
+    #[doc(hidden)]
+    fn backlog(&self, _peer: u64, _has_backlog: bool) {}
 }
 
 /// Connections to all other members, open until [`stop`](Peers::stop).

@@ -97,6 +97,15 @@ pub enum Drill {
     /// A key that writes compare changes under another leader, and then the first one leads again.
     #[doc(hidden)]
     CompareAcrossLeaders,
+    /// A follower catches up over a link with little bandwidth, at a bounded cost.
+    #[doc(hidden)]
+    EntriesOverSlowLink,
+    /// The same, when it needs a snapshot.
+    #[doc(hidden)]
+    SnapshotOverSlowLink,
+    /// Small reads are served while large writes wait for such links.
+    #[doc(hidden)]
+    ReadBesideBurst,
 }
 
 /// A planted bug that only a drill can show.
@@ -208,21 +217,32 @@ pub fn run_drills(
         if script.contains(&Drill::SlowFollower) {
             swarm.make_flushes_the_limit();
         }
-        if script.iter().any(|drill| {
+        let has_slow_links = script.iter().any(|drill| {
             matches!(
                 drill,
-                Drill::FillDisks
-                    | Drill::FillFollower
-                    | Drill::VoteWithoutRoom
-                    | Drill::DamageLeader
-                    | Drill::LaggingFollower
-                    | Drill::SlowLeader
-                    | Drill::SilenceLeader
-                    | Drill::OvertakeLeader
-                    | Drill::LoseRespondedEntry
-                    | Drill::CompareAcrossLeaders
+                Drill::EntriesOverSlowLink | Drill::SnapshotOverSlowLink | Drill::ReadBesideBurst
             )
-        }) {
+        });
+        if has_slow_links {
+            swarm.make_links_the_limit();
+        }
+        if has_slow_links
+            || script.iter().any(|drill| {
+                matches!(
+                    drill,
+                    Drill::FillDisks
+                        | Drill::FillFollower
+                        | Drill::VoteWithoutRoom
+                        | Drill::DamageLeader
+                        | Drill::LaggingFollower
+                        | Drill::SlowLeader
+                        | Drill::SilenceLeader
+                        | Drill::OvertakeLeader
+                        | Drill::LoseRespondedEntry
+                        | Drill::CompareAcrossLeaders
+                )
+            })
+        {
             // These write keys themselves, and no client's compaction is to help them.
             (swarm.is_recorded, swarm.request_weights) =
                 (false, std::array::from_fn(|kind| usize::from(kind == 0)));

@@ -11,6 +11,7 @@ mod liveness;
 pub(crate) mod operator;
 mod procedures;
 mod recovery;
+mod slow_links;
 mod wal;
 
 use crate::cluster::Drill;
@@ -54,6 +55,9 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::LoseRespondedEntry
         | Drill::LoseDiskTwice
         | Drill::SilenceLeader
+        | Drill::EntriesOverSlowLink
+        | Drill::SnapshotOverSlowLink
+        | Drill::ReadBesideBurst
         | Drill::LaggingFollower => voters == 3,
         Drill::Remove
         | Drill::ForceNewCluster
@@ -139,6 +143,9 @@ impl World {
             Drill::OvertakeLeader => self.overtake_leader(),
             Drill::LoseRespondedEntry => self.lose_entry_of_early_response(leader, followers[0]),
             Drill::StallElectedLeader => self.stall_elected_leader(leader, &followers),
+            Drill::EntriesOverSlowLink => self.catch_up_slowly(leader, followers[0], false),
+            Drill::SnapshotOverSlowLink => self.catch_up_slowly(leader, followers[0], true),
+            Drill::ReadBesideBurst => self.read_beside_burst(leader, &followers),
             Drill::CutLearnerOff => self.cut_learner_off(&voters),
             Drill::LoseDiskEarly => self.lose_disk_of_unnamed_member(leader),
         }

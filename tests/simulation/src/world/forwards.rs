@@ -97,6 +97,7 @@ impl World {
         match message {
             PeerMessage::Raft(message) => {
                 let message = self.plant_in_message(message);
+                let Some(message) = self.send_slowly(from.member, to, message) else { return };
                 let delays = self.network.send(way, &mut self.random, &mut self.faults);
                 for delay_us in delays {
                     let message = Box::new(PeerMessage::Raft(message.clone()));

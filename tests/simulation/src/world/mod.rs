@@ -8,6 +8,7 @@ mod member;
 mod nemesis;
 mod network;
 mod notices;
+mod slow_link;
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -33,6 +34,7 @@ pub(crate) use lifecycle::Ending;
 pub(crate) use member::{Member, PendingRequest, Requester};
 pub(crate) use network::End;
 use network::Network;
+use slow_link::SlowLink;
 
 /// Identifies one run of a member's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,6 +57,14 @@ pub(crate) enum Event {
         from: Life,
         to: u64,
         message: Box<PeerMessage>,
+    },
+    /// A member writes to a link with a limited bandwidth.
+    Write {
+        way: (u64, u64),
+    },
+    /// Such a link carries its next bytes.
+    Transmit {
+        way: (u64, u64),
     },
     /// The sender of a forwarded request learns that it will get no response.
     Broken {
@@ -130,6 +140,8 @@ pub(crate) struct World {
     pub(crate) members: BTreeMap<u64, Member>,
     pub(crate) network: Network,
     forwards: Forwards,
+    /// By sender and receiver.
+    slow_links: BTreeMap<(u64, u64), SlowLink>,
     pub(crate) clients: Clients,
     pub(crate) watchers: Vec<Watcher>,
     pub(crate) history: History,
@@ -160,6 +172,7 @@ impl World {
             members: BTreeMap::new(),
             network: Network::new(swarm.network.clone()),
             forwards: Forwards::default(),
+            slow_links: BTreeMap::new(),
             clients: Clients::default(),
             watchers: Vec::new(),
             history: History { start_revision: 1, ..History::default() },
@@ -247,6 +260,8 @@ impl World {
             Event::Job(life, job, kind) => self.finish_job(life, job, kind),
             Event::Start { member } => self.start(member),
             Event::Deliver { from, to, message } => self.deliver(from, to, *message),
+            Event::Write { way } => self.write_to_link(way),
+            Event::Transmit { way } => self.transmit(way),
             Event::Broken { from, number, was_sent } => self.broken(from, number, was_sent),
             Event::PeerLost { of, peer } => self.with_handler(of, |handler| handler.lost(peer)),
             Event::Dial { from, to } => drop(self.is_accepted(from, to)),
