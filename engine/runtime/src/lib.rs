@@ -20,6 +20,8 @@ mod compat;
 #[doc(hidden)]
 pub mod context;
 pub mod counters;
+#[doc(hidden)]
+pub mod free_space;
 pub mod huge_pages;
 pub mod io_backend;
 #[doc(hidden)]

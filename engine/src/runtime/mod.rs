@@ -45,8 +45,8 @@ pub use mainstay_runtime::{
 
 #[doc(hidden)]
 pub use mainstay_runtime::{
-    backoff, cache, classes, context, counters, kernel, memory, meter, pacer, poller::is_executor,
-    polling, thread, timing, watchdog,
+    backoff, cache, classes, context, counters, free_space, kernel, memory, meter, pacer,
+    poller::is_executor, polling, thread, timing, watchdog,
 };
 
 #[doc(hidden)]

@@ -7,6 +7,8 @@ use std::process::Command;
 
 use crate::process::Directory;
 
+const SECTOR_BYTES: u32 = 512;
+
 /// A mounted file system of fixed size, unmounted on drop.
 pub struct SmallDisk {
     // Unmounted before the directory goes.
@@ -34,12 +36,51 @@ impl SmallDisk {
     /// # Errors
     /// It requires root, `mkfs.ext4` and a loop device.
     pub fn ext4(bytes: u64) -> Result<SmallDisk, String> {
+        SmallDisk::formatted(bytes, &["mkfs.ext4", "-q", "-m0"], SECTOR_BYTES)
+    }
+
+    /// Mounts a new XFS with sectors of this size, which has about `bytes` free.
+    ///
+    /// # Errors
+    /// It requires root, `mkfs.xfs` and a loop device.
+    #[doc(hidden)]
+    pub fn xfs(bytes: u64, sector_bytes: u32) -> Result<SmallDisk, String> {
+        // The smallest XFS has 300 MB, and its log takes 64 MB.
+        let blocks = format!("size={}", sector_bytes.max(4096));
+        let mkfs = ["mkfs.xfs", "-q", "-b", &blocks];
+        let disk = SmallDisk::formatted(bytes + (320 << 20), &mkfs, sector_bytes)?;
+        let free = mainstay_engine::runtime::free_space::available_bytes(disk.path());
+        let surplus = free.ok().flatten().expect("a size").saturating_sub(bytes).to_string();
+        run(Command::new("fallocate").args(["-l", &surplus]).arg(disk.path().join("surplus")))?;
+        Ok(disk)
+    }
+
+    /// One disk of each recommended file system, with about `bytes` free. Reports those that cannot be
+    /// made as skipped.
+    #[doc(hidden)]
+    pub fn of_each_kind(what: &str, bytes: u64) -> impl Iterator<Item = SmallDisk> {
+        ["ext4", "XFS"].into_iter().filter_map(move |kind| {
+            eprintln!("{what}, on {kind}");
+            let disk = match kind {
+                "ext4" => SmallDisk::ext4(bytes + bytes / 10),
+                _ => SmallDisk::xfs(bytes, SECTOR_BYTES),
+            };
+            disk.map_err(|reason| crate::skip(what, format!("{kind}: {reason}"))).ok()
+        })
+    }
+
+    fn formatted(bytes: u64, mkfs: &[&str], sector_bytes: u32) -> Result<SmallDisk, String> {
         let directory = Directory::new();
         let (image, point) = (directory.path().join("image"), directory.path().join("mount"));
         File::create(&image).and_then(|file| file.set_len(bytes)).expect("an image file");
         std::fs::create_dir(&point).expect("a mount point");
-        run(Command::new("mkfs.ext4").args(["-q", "-m0"]).arg(&image))?;
-        run(Command::new("mount").args(["-o", "loop"]).args([&image, &point]))?;
+        let sector = format!("--sector-size={sector_bytes}");
+        let device =
+            output(Command::new("losetup").args(["--find", "--show", &sector]).arg(&image))?;
+        let mounted = run(Command::new(mkfs[0]).args(&mkfs[1..]).arg(&device))
+            .and_then(|()| run(Command::new("mount").arg(&device).arg(&point)));
+        // A mounted device is detached when it is unmounted.
+        run(Command::new("losetup").args(["--detach", &device])).and(mounted)?;
         Ok(SmallDisk { mounted: Mount(point), _directory: directory })
     }
 
@@ -61,10 +102,13 @@ impl SmallDisk {
     /// Takes all space that is left.
     pub fn fill(&self) {
         static PIECE: [u8; 64 << 10] = [0x5a; 64 << 10];
-        let mut file = File::create(self.filler()).expect("a file can be made");
-        for size in [PIECE.len(), 4096] {
+        let file = File::options().create(true).append(true).open(self.filler());
+        let mut file = file.expect("a file can be made");
+        for size in [PIECE.len(), 4096, 4096] {
             // Ends at the first piece that finds no room.
             while file.write_all(&PIECE[..size]).is_ok() {}
+            // Returns what the file system has reserved for delayed allocation.
+            file.sync_all().expect("a sync");
         }
     }
 
@@ -93,9 +137,13 @@ impl Drop for Frozen<'_> {
 }
 
 pub(super) fn run(command: &mut Command) -> Result<(), String> {
+    output(command).map(drop)
+}
+
+fn output(command: &mut Command) -> Result<String, String> {
     let output = command.output().map_err(|error| format!("{command:?} does not run: {error}"))?;
     match output.status.success() {
-        true => Ok(()),
+        true => Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned()),
         false => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
     }
 }

@@ -5,7 +5,9 @@ use std::io::Read as _;
 use std::path::Path;
 use std::time::Instant;
 
-use mainstay_proto::kv::{CompactionRequest, CompactionResponse};
+use mainstay_proto::kv::{
+    CompactionRequest, CompactionResponse, DeleteRangeRequest, DeleteRangeResponse,
+};
 use mainstay_proto::maintenance::{AlarmRequest, AlarmResponse, AlarmType};
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::scenario::{announce, one_at_a_time};
@@ -16,7 +18,7 @@ use mainstay_tests::http;
 use mainstay_tests::process::Mainstay;
 use serde_json::json;
 
-use crate::support::{DISK_BYTES, files, has_etcdctl, id, put, try_put, wait_for};
+use crate::support::{DISK_BYTES, files, get, has_etcdctl, id, put, try_put, wait_for};
 
 #[test]
 fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
@@ -81,10 +83,11 @@ fn alarms(address: &str) -> Vec<i32> {
 #[test]
 fn full_disk_raises_nospace_until_there_is_space() {
     let _exclusive = one_at_a_time();
-    let disk = match SmallDisk::new(160 << 20) {
-        Ok(disk) => disk,
-        Err(reason) => return mainstay_tests::skip("the alarm of a full disk", reason),
-    };
+    SmallDisk::of_each_kind("the alarm of a full disk", 160 << 20)
+        .for_each(|disk| raise_nospace(&disk));
+}
+
+fn raise_nospace(disk: &SmallDisk) {
     // There is room for the first, small WAL segment, and not for the next one.
     let filler = disk.path().join("filler");
     std::fs::write(&filler, vec![1; 120 << 20]).unwrap();
@@ -128,10 +131,11 @@ fn releasable_bytes(data: &Path) -> u64 {
 
 #[test]
 fn deleting_and_compacting_at_the_newest_revision_frees_a_full_disk() {
-    let disk = match SmallDisk::new(180 << 20) {
-        Ok(disk) => disk,
-        Err(reason) => return mainstay_tests::skip("compaction on a full disk", reason),
-    };
+    SmallDisk::of_each_kind("compaction on a full disk", 180 << 20)
+        .for_each(|disk| delete_and_compact(&disk));
+}
+
+fn delete_and_compact(disk: &SmallDisk) {
     if !has_etcdctl("compaction on a full disk") {
         return;
     }
@@ -149,12 +153,12 @@ fn deleting_and_compacting_at_the_newest_revision_frees_a_full_disk() {
 
 #[test]
 fn full_follower_is_visible_says_why_it_lags_and_recovers_by_a_compaction() {
-    const WHAT: &str = "a follower with a full disk";
     let _exclusive = one_at_a_time();
-    let disk = match SmallDisk::new(100 << 20) {
-        Ok(disk) => disk,
-        Err(reason) => return mainstay_tests::skip(WHAT, reason),
-    };
+    SmallDisk::of_each_kind("a follower with a full disk", 100 << 20)
+        .for_each(|disk| fill_follower(&disk));
+}
+
+fn fill_follower(disk: &SmallDisk) {
     let data_of = Some((2, disk.path().join("data")));
     let mut cluster = Cluster::start(Options { data_of, ..Options::three(Kind::Mainstay) });
     let value = "x".repeat(1_000_000);
@@ -170,6 +174,65 @@ fn full_follower_is_visible_says_why_it_lags_and_recovers_by_a_compaction() {
     cluster.wait_member_healthy(2);
     wait_for("the alarm ends", || alarms(cluster.client(0)).is_empty());
     cluster.assert_replicas_equal(put(cluster.client(2), "b", ""));
+}
+
+/// Another program takes all space, also what a stop or a start frees.
+#[test]
+fn server_starts_on_a_full_disk() {
+    let _exclusive = one_at_a_time();
+    for disk in SmallDisk::of_each_kind("a start on a full disk", 200 << 20) {
+        let data_of = Some((0, disk.path().join("data")));
+        let options =
+            Options { members: 1, kubernetes: true, data_of, ..Options::three(Kind::Mainstay) };
+        let mut cluster = Cluster::start(options);
+        wait_for("the first start ends", || cluster.log(0).contains("ready to serve"));
+        put(cluster.client(0), "kept", "value");
+        for (key, end) in [("a", Cluster::stop as fn(&mut Cluster, usize)), ("b", Cluster::kill)] {
+            put(cluster.client(0), key, "1");
+            disk.fill();
+            end(&mut cluster, 0);
+            disk.fill();
+            cluster.start_member(0);
+            wait_for("it starts", || {
+                assert!(cluster.is_running(0), "it has ended");
+                cluster.status(0)
+            });
+            assert_eq!(get(cluster.client(0), "kept").as_deref(), Some("value"));
+            let request = DeleteRangeRequest { key: key.into(), ..DeleteRangeRequest::default() };
+            let deleted: Option<Result<DeleteRangeResponse, _>> =
+                cluster.ask(0, "/etcdserverpb.KV/DeleteRange", &request);
+            assert_eq!(deleted.unwrap().unwrap().deleted, 1);
+            disk.empty();
+        }
+    }
+}
+
+#[test]
+fn tmpfs_without_a_size_is_not_full() {
+    let disk = match SmallDisk::new(0) {
+        Ok(disk) => disk,
+        Err(reason) => return mainstay_tests::skip("a tmpfs without a size", reason),
+    };
+    let server = Mainstay::store(&disk.path().join("data"), &[]);
+    let value = "x".repeat(1_000_000);
+    for _ in 0..20 {
+        try_put(&server.etcd, "a", &value).unwrap();
+    }
+    assert_eq!(alarms(&server.etcd), [0; 0]);
+    assert!(!http::get(&server.etcd, "/metrics").body.contains("mainstay_disk_available_bytes"));
+}
+
+#[test]
+fn unsupported_sector_size_is_named() {
+    let disk = match SmallDisk::xfs(100 << 20, 8192) {
+        Ok(disk) => disk,
+        Err(reason) => return mainstay_tests::skip("a disk with large sectors", reason),
+    };
+    let mut server = std::process::Command::new(mainstay_tests::process::binary());
+    server.args(["store", "--listen-client-urls=http://127.0.0.1:0", "--data-dir"]);
+    let ended = server.arg(disk.path().join("data")).output().unwrap();
+    let log = String::from_utf8_lossy(&ended.stderr);
+    assert!(!ended.status.success() && log.contains("has sectors of 8192 bytes"), "{log}");
 }
 
 #[test]

@@ -220,10 +220,10 @@ fn a_disk_is_full() {
         return;
     }
     let _exclusive = one_at_a_time();
-    let disk = match SmallDisk::new(DISK_BYTES) {
-        Ok(disk) => disk,
-        Err(reason) => return mainstay_tests::skip("a full disk", reason),
-    };
+    SmallDisk::of_each_kind("a full disk", DISK_BYTES).for_each(|disk| fill_follower(&disk));
+}
+
+fn fill_follower(disk: &SmallDisk) {
     let Some(mut options) = options("a full disk", NetworkKind::Direct) else { return };
     let member = 1;
     options.data_of = Some((member, disk.path().join("data")));

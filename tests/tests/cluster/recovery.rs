@@ -12,10 +12,11 @@ use crate::support::{DISK_BYTES, flip_a_bit_of, id, marked, wait_for};
 #[test]
 fn leader_with_a_full_disk_transfers_leadership() {
     let _exclusive = one_at_a_time();
-    let disk = match SmallDisk::new(DISK_BYTES) {
-        Ok(disk) => disk,
-        Err(reason) => return mainstay_tests::skip("a leader with a full disk", reason),
-    };
+    SmallDisk::of_each_kind("a leader with a full disk", DISK_BYTES)
+        .for_each(|disk| fill_leader(&disk));
+}
+
+fn fill_leader(disk: &SmallDisk) {
     if !etcdctl::is_present() {
         return etcdctl::skipped("a leader with a full disk");
     }

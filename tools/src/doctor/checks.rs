@@ -119,6 +119,9 @@ pub(super) fn disk(data_dir: &Path) -> Vec<Finding> {
             let detail = format!("{} is on tmpfs, so a reboot loses all data", directory.display());
             finding("disk space", Status::Warning, detail)
         }
+        Ok(system) if system.f_blocks == 0 => {
+            finding("disk space", Status::Ok, format!("{} has no size", directory.display()))
+        }
         Ok(system) => {
             let free = system.f_bavail.saturating_mul(system.f_bsize as u64);
             let detail = format!("{} MiB free at {}", free >> 20, directory.display());

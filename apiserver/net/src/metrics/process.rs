@@ -89,9 +89,9 @@ pub fn encode(encoder: &mut Encoder) {
     }
 }
 
-/// The bytes that may still be written to the file system of `path`.
+/// The bytes that may still be written to the file system of `path`, if it has a size.
 pub fn available_bytes(path: &Path) -> Option<u64> {
-    rustix::fs::statvfs(path).ok().map(|found| found.f_bavail.saturating_mul(found.f_frsize))
+    mainstay_runtime::free_space::available_bytes(path).ok().flatten()
 }
 
 fn field(stat: &str, number: usize) -> Option<f64> {

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::buffer::AlignedBuffer;
 use super::condition::Condition;
 use super::error::DiskError;
-use super::fs::{self, Access, File, FileHandle};
+use super::fs::{self, Access, File, FileHandle, is_full};
 use crate::limits::BACKGROUND_URGENT_STEP_BYTES;
 use crate::log::frame::{BLOCK_BYTES, HEADER_BYTES, frame_bytes};
 use crate::log::packed::{self, Footer, Unpacked};
@@ -200,10 +200,21 @@ pub(super) fn open(path: &Path, mode: OpenMode) -> io::Result<File> {
 
 /// Whether the file system of `directory` supports direct I/O.
 pub(super) fn supports_direct(directory: &Path) -> io::Result<bool> {
-    let path = directory.join("direct.tmp");
-    fs::open(&path, Access::CREATE)?;
-    let direct = open(&path, OpenMode { direct: true, synced: false });
-    fs::remove_file(&path)?;
+    let (probe, mode) = (directory.join("direct.tmp"), OpenMode { direct: true, synced: false });
+    let direct = match fs::open(&probe, Access::CREATE) {
+        Ok(_) => {
+            let direct = open(&probe, mode);
+            fs::remove_file(&probe)?;
+            direct
+        }
+        // On XFS even an empty file needs space. So try a file of this directory, or of the data directory.
+        Err(error) if is_full(&error) => {
+            let listed = directory.ancestors().take(3).flat_map(fs::list).flatten();
+            let mut files = listed.filter(|path| !fs::is_directory(path));
+            fs::open(&files.next().ok_or(error)?, Access { direct: true, ..Access::READ })
+        }
+        Err(error) => return Err(error),
+    };
     match direct {
         Ok(_) => Ok(true),
         Err(error) if error.raw_os_error() == Some(libc::EINVAL) => Ok(false),

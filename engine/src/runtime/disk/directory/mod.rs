@@ -174,9 +174,11 @@ fn lock(path: &Path) -> Result<File, DiskError> {
         let pid = fs::read_to_string(&name).ok().and_then(|holder| holder.trim().parse().ok());
         return Err(DiskError::Locked { path: path.to_owned(), pid });
     }
-    file.set_length(0).map_err(&failed)?;
-    file.write_all_at(format!("{}\n", std::process::id()).as_bytes(), 0).map_err(&failed)?;
-    Ok(file)
+    let pid = format!("{}\n", std::process::id());
+    match file.set_length(0).and_then(|()| file.write_all_at(pid.as_bytes(), 0)) {
+        Err(error) if !fs::is_full(&error) => Err(failed(error)),
+        _ => Ok(file),
+    }
 }
 
 /// Reads the salt of an existing data directory.

@@ -147,6 +147,11 @@ pub(super) fn free_bytes(directory: &Path) -> io::Result<u64> {
     on(|system| system.free_bytes(directory))
 }
 
+/// Whether an operation has failed for lack of space or quota.
+pub(super) fn is_full(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+}
+
 /// Reads a small file.
 pub(super) fn read(path: &Path) -> io::Result<Vec<u8>> {
     let file = open(path, Access::READ)?;

@@ -6,11 +6,15 @@ use std::num::NonZeroU64;
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{Advice, CWD, RenameFlags, fadvise, renameat_with};
+use rustix::fs::{Advice, AtFlags, CWD, RenameFlags, StatxFlags, fadvise, renameat_with, statx};
 use rustix::io::Errno;
 
 use super::{Access, File, FileHandle, FileSystem, Metadata};
 use crate::limits::DESCRIPTOR_WAIT_MS;
+use crate::log::frame::BLOCK_BYTES;
+
+/// The free space of a file system without a size. Sums with it do not overflow.
+const UNLIMITED_BYTES: u64 = 1 << 60;
 
 pub(super) struct Os;
 
@@ -31,6 +35,18 @@ fn with_descriptor<T>(path: &Path, open: impl Fn() -> io::Result<T>) -> io::Resu
     Err(io::Error::other(format!("the disk has not failed, but {LACK}")))
 }
 
+/// With larger sectors, the write of a block could tear the acknowledged block beside it. Kernels that do
+/// not report the size have no such sectors.
+fn check_sector_size(file: &fs::File) -> io::Result<()> {
+    let found = statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::DIOALIGN);
+    match found.map_or(0, |found| found.stx_dio_offset_align as usize) {
+        ..=BLOCK_BYTES => Ok(()),
+        bytes => Err(io::Error::other(format!(
+            "the disk has sectors of {bytes} bytes, and at most {BLOCK_BYTES} are supported"
+        ))),
+    }
+}
+
 impl FileSystem for Os {
     fn open(&self, path: &Path, access: Access) -> io::Result<File> {
         let direct = if access.direct { libc::O_DIRECT } else { 0 };
@@ -38,7 +54,11 @@ impl FileSystem for Os {
         let mut options = OpenOptions::new();
         options.read(true).write(access.write).create(access.create).truncate(access.truncate);
         options.mode(0o600).custom_flags(direct | synced);
-        Ok(Box::new(OsFile(with_descriptor(path, || options.open(path))?)))
+        let file = with_descriptor(path, || options.open(path))?;
+        if access.direct {
+            check_sector_size(&file)?;
+        }
+        Ok(Box::new(OsFile(file)))
     }
 
     fn metadata(&self, path: &Path) -> io::Result<Metadata> {
@@ -77,8 +97,7 @@ impl FileSystem for Os {
     }
 
     fn free_bytes(&self, directory: &Path) -> io::Result<u64> {
-        let found = rustix::fs::statvfs(directory)?;
-        Ok(found.f_bavail.saturating_mul(found.f_frsize))
+        Ok(mainstay_runtime::free_space::available_bytes(directory)?.unwrap_or(UNLIMITED_BYTES))
     }
 }
 

@@ -35,7 +35,11 @@ pub(crate) fn record(wal: &Path, sequence: u64) -> io::Result<()> {
     match read(wal)? {
         Some(recorded) if recorded == sequence => return Ok(()),
         Some(recorded) => fs::rename(&path_of(wal, recorded), &path_of(wal, sequence))?,
-        None => drop(fs::open(&path_of(wal, sequence), Access::CREATE)?),
+        None => match fs::open(&path_of(wal, sequence), Access::CREATE) {
+            // A WAL without a marker is valid, and a server must start on a full disk.
+            Err(error) if fs::is_full(&error) => return Ok(()),
+            created => drop(created?),
+        },
     }
     sync_directory(wal)
 }
