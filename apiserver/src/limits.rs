@@ -15,13 +15,17 @@ pub(crate) const AUDIT_WAITING_BYTES: usize = 128 << 20;
 /// The pause before a starting API server asks its external etcd again.
 pub(crate) const ETCD_STARTUP_RETRY: Duration = Duration::from_millis(500);
 
-/// How long a start waits for a quorum to read or record the Kubernetes release, or to read the
-/// cluster's keys: one election by default. A member then goes by its own data.
-pub(crate) const STARTUP_QUORUM_WAIT: Duration = Duration::from_secs(2);
+/// How often a cluster member's state is updated from its store: the default heartbeat interval.
+pub(crate) const STATE_SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The pause of a new member before it asks again whether it has caught up. Without a leader, that
-/// sends nothing.
-pub(crate) const CATCH_UP_RETRY: Duration = Duration::from_millis(10);
+/// How often a starting member looks for a leader, to ask for its first read barrier. That sends nothing.
+pub(crate) const STATE_STARTUP_POLL: Duration = Duration::from_millis(5);
+
+/// How often a member that is behind logs its progress.
+pub(crate) const STATE_LOG_INTERVAL_MS: u64 = 10_000;
+
+/// How long a start waits to record the Kubernetes release: one election by default.
+pub(crate) const RELEASE_RECORD_WAIT: Duration = Duration::from_secs(2);
 
 /// The pause after a failed attempt to read or record the Kubernetes release.
 pub(crate) const RELEASE_RETRY: Duration = Duration::from_millis(250);

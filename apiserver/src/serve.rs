@@ -2,13 +2,15 @@
 
 mod access;
 mod authority;
+mod background;
 mod banner;
-mod catch_up;
 mod closed_listener;
 mod cluster;
 mod cluster_state;
+mod core_config;
 mod corruption;
 mod credentials;
+mod early_probes;
 mod exposure;
 mod hold;
 mod join;
@@ -23,6 +25,7 @@ mod preflight;
 mod release;
 mod remote;
 mod requests;
+mod state;
 mod telemetry;
 
 use std::net::SocketAddr;
@@ -34,6 +37,7 @@ use std::thread;
 use std::time::Duration;
 
 use banner::Banner;
+use core_config::CoreConfig;
 use kubernetes::choose_api;
 use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
 use mainstay_engine::runtime::disk::{catching_up, place_guards, wal_dir};
@@ -46,10 +50,11 @@ use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::PortError;
 use mainstay_net::peers::PeerNetworkError;
 use mainstay_net::pki::PkiError;
+use mainstay_net::serving::{Serving, Transitions};
 use mainstay_net::tls::TlsError;
 use mainstay_net::{log, open_files};
 use mainstay_resources::address_range::AddressRangeError;
-use per_core::{CoreConfig, open};
+use per_core::open;
 use plan::Plan;
 pub(crate) use remote::run_apiserver;
 
@@ -221,8 +226,9 @@ fn run(
         first_start_standalone(opened, &plan, failed)?
     } else {
         // Cluster members share one CA, so a member without one fetches it from the others first.
-        if !is_clustered || !plan.lacks_authority()? {
-            plan.make()?;
+        match is_clustered && plan.lacks_authority()? {
+            true => plan.make_without_keys()?,
+            false => plan.make()?,
         }
         let recovered = opened.recover().map_err(failed)?;
         crate::allocator::release_free_memory();
@@ -236,7 +242,12 @@ fn run(
     if is_clustered && recovered.has_empty_log() {
         catching_up::begin(&flags.data_dir).map_err(|error| failed(error.into()))?;
     }
-    let has_own_data = !is_empty && !catching_up::is_pending(&flags.data_dir);
+    let has_complete_data = !is_empty && !catching_up::is_pending(&flags.data_dir);
+    let transitions = Transitions::new(
+        flags.cluster.election_timeout,
+        has_complete_data,
+        runtime::timer::monotonic_ms(),
+    );
     if is_empty
         && backups.is_some()
         && flags.join.join.is_none()
@@ -254,8 +265,8 @@ fn run(
     keep_etcd_out(&flags.data_dir);
     let config = CoreConfig {
         plan: Arc::new(plan),
-        has_own_data,
-        release: kubernetes.map(|flags| Arc::new(release::ReleaseChoice::new(flags, has_own_data))),
+        serving: Arc::new(Serving::new(transitions)),
+        release: kubernetes.map(|flags| Arc::new(release::ReleaseChoice::new(flags))),
         options: server,
         shares_process: on_ready.is_some(),
         banner: Arc::new(Banner::new(on_ready)),
@@ -266,7 +277,7 @@ fn run(
             .filter(|_| flags.join.is_enabled())
             .map(join::settings::chosen),
         tracer,
-        corruption: corruption::Checks::new(flags.corruption.checks(&flags.feature_gates)),
+        corruption: flags.corruption.checks(&flags.feature_gates),
         kubernetes_bounds: flags.bounds.of_kubernetes(),
     };
     let banner = config.banner.clone();

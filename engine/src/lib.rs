@@ -9,6 +9,8 @@ mod admission;
 pub mod alarms;
 #[doc(hidden)]
 pub mod auth_version;
+#[doc(hidden)]
+pub mod catch_up;
 pub mod cluster;
 mod compare_cache;
 mod compat;

@@ -8,6 +8,7 @@ use mainstay_runtime::counters::Counter;
 
 use crate::admission::Admission;
 use crate::alarms::Alarms;
+use crate::catch_up::CatchUp;
 use crate::compare_cache::CompareCache;
 #[doc(hidden)]
 pub use crate::compat::shared::*;
@@ -48,6 +49,7 @@ pub struct Shared {
     documents_version: AtomicU64,
     space: SharedSpace,
     obstacle: std::sync::Mutex<Option<Obstacle>>,
+    catch_up: std::sync::Mutex<CatchUp>,
     /// Only the reserve is left.
     disk_is_full: AtomicBool,
     memory_room_bytes: AtomicUsize,
@@ -187,6 +189,7 @@ impl Shared {
             documents_version: AtomicU64::new(0),
             space: SharedSpace::new(),
             obstacle: None.into(),
+            catch_up: CatchUp::default().into(),
             disk_is_full: AtomicBool::new(false),
             memory_room_bytes: AtomicUsize::new(usize::MAX),
             disk_is_stalled: AtomicBool::new(false),
@@ -402,6 +405,14 @@ impl Shared {
 
     pub(crate) fn set_obstacle(&self, obstacle: Option<Obstacle>) {
         *self.obstacle.lock().expect("no panic while held") = obstacle;
+    }
+
+    pub(crate) fn catch_up(&self) -> CatchUp {
+        *self.catch_up.lock().expect("no panic while held")
+    }
+
+    pub(crate) fn set_catch_up(&self, catch_up: CatchUp) {
+        *self.catch_up.lock().expect("no panic while held") = catch_up;
     }
 
     /// Whether this member's disk is full, or one that it needs for a quorum.

@@ -1,9 +1,10 @@
 //! A TCP proxy in front of every member's peer port. It identifies the dialing member by the
 //! socket's owner, independently of the protocol, so each direction between two members can be
-//! blocked, delayed or broken.
+//! blocked, delayed, throttled or broken.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -26,6 +27,8 @@ pub struct Links {
     delays: BTreeMap<(usize, usize), Duration>,
     /// The bytes that each connection carries before it stalls.
     limits: BTreeMap<(usize, usize), usize>,
+    /// The bytes a second of each connection, and the count of all that they have carried.
+    rates: BTreeMap<(usize, usize), (usize, Arc<AtomicUsize>)>,
     /// How often the connections between two members were broken.
     breaks: BTreeMap<(usize, usize), u64>,
 }
@@ -43,6 +46,10 @@ impl Links {
         self.limits.insert((from, to), bytes);
     }
 
+    pub(crate) fn throttle(&mut self, link: (usize, usize), rate: usize, count: Arc<AtomicUsize>) {
+        self.rates.insert(link, (rate, count));
+    }
+
     pub fn break_connections(&mut self, one: usize, other: usize) {
         *self.breaks.entry(pair(one, other)).or_default() += 1;
     }
@@ -52,6 +59,7 @@ impl Links {
         self.cut.clear();
         self.delays.clear();
         self.limits.clear();
+        self.rates.clear();
     }
 
     /// Whether a connection that has `carried` these bytes over a link may go on.
@@ -184,7 +192,13 @@ async fn pump(
         let (mut piece, mut carried) = (vec![0; PIECE_BYTES], 0);
         loop {
             // Treat a reset like an end of stream, which a cut holds back too.
-            let length = from.read(&mut piece).await.unwrap_or(0);
+            let most = links.borrow().rates.get(&link).map_or(PIECE_BYTES, |(rate, _)| rate / 50);
+            let length = from.read(&mut piece[..most.min(PIECE_BYTES)]).await.unwrap_or(0);
+            let throttle = links.borrow().rates.get(&link).cloned();
+            if let Some((rate, count)) = throttle {
+                count.fetch_add(length, Ordering::Relaxed);
+                tokio::time::sleep(Duration::from_secs_f64(length as f64 / rate as f64)).await;
+            }
             let delay = {
                 let links = links.wait_for(|links| links.is_open(link, carried)).await.ok()?;
                 links.delays.get(&link).copied().unwrap_or_default()

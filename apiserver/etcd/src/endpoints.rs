@@ -14,6 +14,7 @@ use mainstay_net::BoxedBody;
 use mainstay_net::grpc::{Status, method_not_allowed};
 use mainstay_net::metrics::endpoint::{self, View};
 use mainstay_net::metrics::{Prefixes, summary};
+use mainstay_net::serving::{Service, State};
 use mainstay_proto::maintenance::AlarmType;
 
 use super::auth::{Caller, RequiredPermissions, Who};
@@ -88,7 +89,9 @@ impl EtcdServer {
         let serializable =
             values(query, "serializable").next().is_some_and(|value| value == "true");
         let excluded: Vec<_> = values(query, "exclude").collect();
-        let outcome = match self.alarm(&excluded) {
+        // An alarm of a member that catches up may have been disarmed long ago.
+        let alarm = self.alarm(&excluded).filter(|_| self.serving.serves(Service::Clients));
+        let outcome = match alarm {
             Some(reason) => Err(reason.to_owned()),
             None if !serializable && self.store.disk_is_stalled() => Err("DISK STALLED".to_owned()),
             None if !serializable && self.store.lacks_leader() => Err("RAFT NO LEADER".to_owned()),
@@ -117,8 +120,13 @@ impl EtcdServer {
     }
 
     async fn read_with_quorum(&self) -> Result<(), String> {
+        let state = self.serving.state();
         match self.store.obstacle() {
+            Some(obstacle) if state == State::Behind => {
+                Err(format!("{}; {obstacle}", self.serving.describe()))
+            }
             Some(obstacle) => Err(format!("this member makes no progress: {obstacle}")),
+            None if !state.serves(Service::Readiness) => Err(self.serving.describe()),
             None => self.read(false).await,
         }
     }
@@ -188,6 +196,11 @@ impl EtcdServer {
         let mut healthy = true;
         for check in checks {
             let outcome = match *check {
+                "serializable_read"
+                    if root == "/readyz" && !self.serving.serves(Service::Clients) =>
+                {
+                    Err(self.serving.describe())
+                }
                 "serializable_read" => self.read(true).await,
                 "linearizable_read" if self.store.disk_is_stalled() => {
                     Err("the disk is stalled: a WAL write does not complete".to_owned())
@@ -257,13 +270,14 @@ impl EtcdServer {
                 endpoint::metrics(
                     request.headers(),
                     metrics::render(&self.store.status(), disk_bytes)
-                        + &metrics::render_cores(&self.store),
+                        + &metrics::render_cores(&self.store)
+                        + &metrics::render_serving(self.serving.state(), &self.store),
                 )
             }
             View::StatusPage => endpoint::status_page(),
             View::Summary => {
-                // Key names are only for those who may read `/usage`.
-                let is_root = match caller {
+                // Key names are only for those who may read `/usage`, which old users and roles cannot tell.
+                let is_root = match caller.filter(|_| self.serving.serves(Service::Clients)) {
                     Some(caller) => self
                         .auth
                         .permit_locally(caller, RequiredPermissions::who(Who::Root))

@@ -5,6 +5,7 @@
 //! data.
 
 pub mod access;
+mod admission;
 pub mod alarm;
 #[doc(hidden)]
 pub mod archive;
@@ -61,6 +62,7 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::spawn_local;
 use mainstay_net::grpc::{Code, Head, Status};
 use mainstay_net::readiness::Condition;
+use mainstay_net::serving::{Service, Serving, State};
 use mainstay_net::usage::path_resource;
 use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody, grpc};
 use mainstay_proto::ResponseHeader;
@@ -109,6 +111,7 @@ pub struct EtcdServer {
     options: EtcdServerOptions,
     access: Arc<AccessPolicy>,
     shutdown: Shutdown,
+    serving: Arc<Serving>,
     metrics: CoreHandle,
     auth: Rc<Auth>,
     /// Present on a member that can be without a leader.
@@ -141,7 +144,14 @@ impl EtcdServer {
         shutdown: Shutdown,
         metrics: &'static CoreMetrics,
     ) -> Rc<EtcdServer> {
-        EtcdServer::start(store, options, access, shutdown, CoreHandle::Static(metrics))
+        EtcdServer::start(
+            store,
+            options,
+            access,
+            shutdown,
+            Arc::default(),
+            CoreHandle::Static(metrics),
+        )
     }
 
     /// Like [`with_access`](EtcdServer::with_access), on core `number` of the calling thread's server.
@@ -151,9 +161,10 @@ impl EtcdServer {
         options: EtcdServerOptions,
         access: Arc<AccessPolicy>,
         shutdown: Shutdown,
+        serving: Arc<Serving>,
         number: usize,
     ) -> Rc<EtcdServer> {
-        EtcdServer::start(store, options, access, shutdown, CoreHandle::of(number))
+        EtcdServer::start(store, options, access, shutdown, serving, CoreHandle::of(number))
     }
 
     fn start(
@@ -161,6 +172,7 @@ impl EtcdServer {
         options: EtcdServerOptions,
         access: Arc<AccessPolicy>,
         shutdown: Shutdown,
+        serving: Arc<Serving>,
         metrics: CoreHandle,
     ) -> Rc<EtcdServer> {
         let auth = Auth::new(store.clone(), options.auth.clone());
@@ -168,7 +180,8 @@ impl EtcdServer {
         spawn_local(auth.clone().follow_logins(shutdown.clone()));
         let leaderless = options.election.map(|election| {
             let (leaderless, store) = (Rc::new(Leaderless::default()), store.clone());
-            let is_a_leader = move || !store.lacks_leader();
+            let serving = serving.clone();
+            let is_a_leader = move || !store.lacks_leader() && serving.serves(Service::Clients);
             spawn_local(leaderless.clone().watch(is_a_leader, election, shutdown.clone()));
             leaderless
         });
@@ -180,6 +193,7 @@ impl EtcdServer {
             options,
             access,
             shutdown,
+            serving,
             metrics,
             auth,
             leaderless,
@@ -254,9 +268,21 @@ impl EtcdServer {
         }
     }
 
+    /// Every request of a client listener passes here.
+    fn route(
+        self: Rc<EtcdServer>,
+        request: Box<Request<RequestBody>>,
+        connection: Rc<ConnectionInfo>,
+    ) -> ResponseFuture {
+        match self.serving.state() {
+            State::Serving => self.dispatch(request, connection),
+            _ => Box::pin(self.admit(request, connection)),
+        }
+    }
+
     /// Selects the handler. Each kind of request is boxed separately, so that the few large futures
     /// do not enlarge the many small ones.
-    fn route(
+    fn dispatch(
         self: Rc<EtcdServer>,
         mut request: Box<Request<RequestBody>>,
         connection: Rc<ConnectionInfo>,
@@ -421,7 +447,7 @@ impl EtcdServer {
     }
 }
 
-/// A boxed response future; see [`EtcdServer::route`].
+/// A boxed response future; see [`EtcdServer::dispatch`].
 type ResponseFuture = LocalBoxFuture<'static, Response<BoxedBody>>;
 
 fn ready_response(response: Response<BoxedBody>) -> ResponseFuture {

@@ -143,12 +143,8 @@ pub(super) const SNAPSHOT_MESSAGE_BYTES: usize = 64 << 10;
 /// Concurrent lease lookups for a snapshot.
 pub(super) const SNAPSHOT_LEASE_LOOKUPS: usize = 64;
 
-/// How long a snapshot waits for a quorum before it takes this member's own state. Longer than a
-/// default election.
-pub(super) const SNAPSHOT_QUORUM_WAIT: Duration = Duration::from_secs(2);
-
-/// How often a starting member checks for the quorum that its first scheduled backup needs.
-pub(super) const BACKUP_QUORUM_CHECK: Duration = Duration::from_millis(100);
+/// The pause before another attempt to record the history of the backups.
+pub(super) const HISTORY_RETRY: Duration = Duration::from_millis(100);
 
 /// How far a backup's time may be ahead of another clock before it counts as wrong.
 pub(super) const BACKUP_SKEW_SECONDS: i64 = 60;

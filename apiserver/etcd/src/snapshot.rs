@@ -3,10 +3,12 @@
 //! Pieces are built on blocking threads, as fast as the client reads.
 
 use std::cell::RefCell;
+use std::pin::pin;
 use std::rc::{Rc, Weak};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
+use futures_util::future::{Either, select};
 use futures_util::stream;
 use http::Response;
 use mainstay_bbolt::etcd::write::STORAGE_VERSION;
@@ -16,12 +18,13 @@ use mainstay_engine::runtime::memory::{self, Level};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, spawn_local, timer};
 use mainstay_net::grpc::{Code, Status};
+use mainstay_net::serving::{Service, State};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::maintenance::{SnapshotRequest, SnapshotResponse};
 
 use super::auth::Permit;
 use super::snapshot_file::File;
-use super::{Caller, EtcdServer, errors, limits};
+use super::{Caller, EtcdServer, admission, errors, limits};
 use crate::metrics::CallGuard;
 
 /// Snapshot streams in progress, across all cores.
@@ -34,7 +37,7 @@ pub(super) async fn serve(
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
-    let (slot, file) = match prepare(&server, body).await {
+    let (slot, file, source) = match prepare(&server, body).await {
         Ok(prepared) => prepared,
         Err(status) => {
             call.end(status.code);
@@ -63,14 +66,55 @@ pub(super) async fn serve(
             }
         }
     });
-    server.stream(caller, messages).await
+    let mut response = server.stream(caller, messages).await;
+    if source == Source::OwnData {
+        admission::warn_of_old_data(&mut response);
+    }
+    response
 }
 
-async fn prepare(server: &EtcdServer, body: RequestBody) -> Result<(SnapshotSlot, File), Status> {
+async fn prepare(
+    server: &EtcdServer,
+    body: RequestBody,
+) -> Result<(SnapshotSlot, File, Source), Status> {
     grpc::request::<_, SnapshotRequest>(body, limits::MESSAGE_BYTES).await?;
     let slot = SnapshotSlot::take()?;
-    let file = File::on_request(&server.store, &server.options).await?;
-    Ok((slot, file))
+    let source = Source::choose(server).await?;
+    let file = File::on_request(&server.store, &server.options, source == Source::OwnData).await?;
+    if source == Source::OwnData {
+        tracing::warn!(
+            revision = file.revision,
+            "sending a snapshot: {}",
+            State::NoQuorum.description()
+        );
+    }
+    Ok((slot, file, source))
+}
+
+/// Who vouches for a snapshot's content.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    Quorum,
+    /// As in etcd: an operator needs a backup most when the cluster is down.
+    OwnData,
+}
+
+impl Source {
+    /// A quorum may have been lost so recently that the member's state has yet to change.
+    async fn choose(server: &EtcdServer) -> Result<Source, Status> {
+        let (barrier, serving) = (pin!(server.store.read_barrier()), &server.serving);
+        let is_unconfirmed =
+            |state: State| state == State::NoQuorum || !state.serves(Service::Clients);
+        let state = match select(pin!(serving.until(is_unconfirmed)), barrier).await {
+            Either::Right((Ok(()), _)) => return Ok(Source::Quorum),
+            Either::Right((Err(error), _)) => return Err(errors::from_store(error)),
+            Either::Left((state, _)) => state,
+        };
+        match state {
+            State::NoQuorum => Ok(Source::OwnData),
+            _ => Err(admission::unavailable(&serving.describe())),
+        }
+    }
 }
 
 /// One of the limited slots for concurrent snapshots.

@@ -13,7 +13,7 @@ use mainstay_bbolt::etcd::write::{Chunks, Contents, DatabaseMetadata, KeyVersion
 use mainstay_bbolt::etcd::{Auth, Lease, Member, document};
 use mainstay_bbolt::keys::Keys;
 use mainstay_engine::request::{KeyRange, RangeRequest};
-use mainstay_engine::runtime::{blocking, timer};
+use mainstay_engine::runtime::blocking;
 use mainstay_engine::{LeaseId, Record, Store, StoreError};
 use mainstay_net::grpc::{Code, Status};
 
@@ -54,12 +54,6 @@ async fn collect(
         }],
     };
     Ok((metadata, read.records))
-}
-
-/// Whether a linearizable read succeeds.
-pub(super) async fn has_quorum(store: &Store) -> bool {
-    let read = timer::timeout(limits::SNAPSHOT_QUORUM_WAIT, store.members(true));
-    !store.lacks_leader() && matches!(read.await, Some(Ok(_)))
 }
 
 /// Only the leader knows the exact remaining times; `is_local` takes the last checkpoints instead.
@@ -131,13 +125,13 @@ pub(super) struct File {
 }
 
 impl File {
-    /// Captures the store's current state. Without a quorum that is the state that this member has
-    /// applied, as in etcd: an operator needs a backup most when the cluster is down.
+    /// Captures the store's current state, or if `is_local`, the state that this member has applied.
     pub(super) async fn on_request(
         store: &Store,
         options: &EtcdServerOptions,
+        is_local: bool,
     ) -> Result<File, Status> {
-        let (metadata, records) = collect(store, options, !has_quorum(store).await).await?;
+        let (metadata, records) = collect(store, options, is_local).await?;
         blocking(move || File::new(&metadata, records, Vec::new())).await
     }
 

@@ -20,6 +20,7 @@ use mainstay_machinery::feature;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::schema::Schema;
 use mainstay_net::readiness::Condition;
+use mainstay_net::serving::Serving;
 use mainstay_resources::address_range::ServiceRanges;
 
 use self::drain::Drain;
@@ -148,7 +149,9 @@ pub struct Kube {
     /// Completes when this server has removed itself from the `kubernetes` endpoints.
     pub(crate) deregistration: RefCell<Option<LocalBoxFuture<'static, ()>>>,
     pub shutdown: Shutdown,
-    /// Requested at shutdown, and when a cluster member has lost its leader.
+    /// The state of the member whose store this is. With an external etcd it always serves.
+    pub(crate) member: Arc<Serving>,
+    /// Requested at shutdown, and when a cluster member has lost its leader or is behind.
     end_of_watches: RefCell<Shutdown>,
     /// Writes that arrive from then on wait until this member has caught up.
     rules_valid_until_ms: Cell<u64>,
@@ -258,6 +261,7 @@ impl Kube {
             remotes: RefCell::default(),
             options,
             api,
+            member: deployment.serving.clone(),
             deployment,
             store,
             lead: Lead::default(),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::{join, select};
 use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_net::serving::Service;
 
 use crate::admission::extension::programs;
 use crate::audit::OwnRequests;
@@ -303,7 +304,7 @@ impl Kube {
     /// external etcd.
     async fn while_leading<F: Future<Output = ()>>(&self, work: impl Fn() -> F) {
         let leads = || match &self.store {
-            Some(store) => store.is_leader(),
+            Some(store) => store.is_leader() && self.member.serves(Service::Background),
             None => self.lead.is_held(),
         };
         controllers::while_leading(leads, &self.shutdown, work).await;

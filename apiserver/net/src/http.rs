@@ -13,6 +13,7 @@ use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::task::Poll;
 
 use bytes::Bytes;
@@ -32,6 +33,7 @@ use super::body::{BoxedBody, GoAway, RequestBody};
 use super::head_limit::HeadLimit;
 use super::http2::PREFACE;
 use super::http2::driver::{self, DriveError, World};
+use super::http2::hold::hold;
 use super::raw::{RawStream, Takeover};
 use super::request;
 use super::request::latency::Report;
@@ -39,6 +41,7 @@ use super::request_line::RequestLines;
 use super::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
 use super::{Bounds, client_memory, http1, limits};
 use crate::request::Resumption;
+use crate::serving::{Service, Serving};
 
 /// Information about a connection's client, shared by all its requests.
 #[derive(Debug, Clone, Default)]
@@ -98,6 +101,8 @@ pub struct Server {
     /// The signal at which the listener closes.
     pub(super) closing: Shutdown,
     bounds: Bounds,
+    /// New HTTP/2 connections are held while it serves no clients.
+    serving: Option<Arc<Serving>>,
 }
 
 /// Why a connection ended abnormally. Used only for logging.
@@ -127,7 +132,14 @@ impl Server {
     pub fn new(shutdown: Shutdown, bounds: Bounds) -> Server {
         request::keep_thread_responsive();
         let closing = shutdown.clone();
-        Server { timer: CoreTimer::default(), buffer: read_buffer(), shutdown, closing, bounds }
+        let (timer, buffer) = (CoreTimer::default(), read_buffer());
+        Server { timer, buffer, shutdown, closing, bounds, serving: None }
+    }
+
+    /// Keeps gRPC clients from using this listener while the member serves no clients.
+    #[doc(hidden)]
+    pub fn holding_connections(self, serving: Arc<Serving>) -> Server {
+        Server { serving: Some(serving), ..self }
     }
 
     /// Closes the listener at an earlier signal. Open connections continue until shutdown.
@@ -177,6 +189,19 @@ impl Server {
         match protocol {
             Protocol::Http1 => Box::pin(self.serve_http1(stream, prefix, info, handler)).await,
             Protocol::Http2 => {
+                let mut prefix = prefix;
+                if let Some(serving) = &self.serving
+                    && !serving.serves(Service::Clients)
+                {
+                    let mut input = prefix.to_vec();
+                    let holding = Box::pin(hold(serving, &mut stream, &mut input));
+                    if timer::timeout(limits::IDLE_TIMEOUT, holding).await.transpose()?
+                        != Some(true)
+                    {
+                        return Ok(());
+                    }
+                    prefix = input.into();
+                }
                 info.batching.begin();
                 let shutdown = self.shutdown.clone();
                 let world = World {

@@ -43,6 +43,8 @@ mod refuse;
 pub mod request;
 mod request_line;
 mod rt;
+#[doc(hidden)]
+pub mod serving;
 pub mod tls;
 #[doc(hidden)]
 pub mod trace;

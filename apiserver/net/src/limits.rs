@@ -55,6 +55,13 @@ pub(crate) const TARGET_BYTES: usize = u16::MAX as usize - 1;
 /// kube-apiserver also uses 90 s.
 pub const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
 
+/// The longest wait of a request for a starting member. The states in which it waits usually last
+/// milliseconds, and at most a few election timeouts.
+pub(crate) const SERVING_WAIT: Duration = Duration::from_secs(10);
+
+/// The input that is read from a held HTTP/2 connection: far more than a client's opening frames.
+pub(crate) const HELD_INPUT_BYTES: usize = 4 << 10;
+
 /// The time for a client's first bytes, because a silent connection occupies a slot.
 pub const FIRST_BYTES_TIMEOUT: Duration = Duration::from_secs(30);
 

@@ -1,24 +1,24 @@
 //! Cluster startup: builds the store's cluster configuration and publishes this member's
 //! attributes.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use mainstay_engine::Store;
 use mainstay_engine::cluster::{Initial, MemberInfo, MemberUpdate};
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{ClusterConfig, Opened, timer};
-use mainstay_engine::{Store, StoreError};
+use mainstay_engine::runtime::{ClusterConfig, Core, Opened, spawn_local, timer};
 use mainstay_net::peers::{PeerTlsOptions, network, network_without_address_check};
+use mainstay_net::serving::{Service, Serving};
 
+use super::core_config::CoreConfig;
 use super::{ServeError, client_urls, exposure, ports};
 use crate::cli::StoreConfig;
 
 /// Delay between attempts to publish this member's attributes.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(250);
 
-/// How long startup waits to join the cluster, as in etcd. After that, the member serves what it
-/// can without a quorum.
-pub(super) const READY_TIMEOUT: Duration = Duration::from_secs(5);
-const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// How long the ready message waits for that. A full disk must not hold it up.
+const PUBLISH_WAIT: Duration = Duration::from_secs(5);
 
 /// The cluster configuration, or `None` for a standalone member. Without `initial`, etcd's flags say
 /// how it starts.
@@ -59,67 +59,48 @@ pub(super) fn cluster_config(
     }))
 }
 
-/// Publishes this member's name and client URLs, retrying until the membership shows them. The only
-/// member of a cluster also publishes `peer_urls`. Others do not, or a cloned machine would take the
+/// Publishes this member's attributes. If that takes long, it goes on in the background.
+pub(super) async fn publish(core: &Core, config: &CoreConfig) {
+    let options = &config.options;
+    let attributes = MemberUpdate {
+        id: core.store.member_id(),
+        name: Some(options.name.clone()),
+        client_urls: Some(options.client_urls.clone()),
+        // With etcd's flags, only `etcdctl member update` changes these.
+        peer_urls: config.plan.flags.join.is_enabled().then(|| options.peer_urls.clone()),
+    };
+    let mut publishing =
+        Box::pin(publish_until_done(core.store.clone(), attributes, config.serving.clone()));
+    if !config.serving.serves(Service::Background)
+        || core.shutdown.unless_requested(timer::timeout(PUBLISH_WAIT, &mut publishing)).await
+            == Some(None)
+    {
+        spawn_local(publishing);
+    }
+}
+
+/// Only the sole member of a cluster publishes its peer URLs. Otherwise a cloned machine would take the
 /// place of its original.
-pub(super) async fn publish(
-    store: Store,
-    name: String,
-    client_urls: Vec<String>,
-    peer_urls: Option<Vec<String>>,
-    shutdown: Shutdown,
-) {
-    let id = store.member_id();
-    let mut last_error = None;
-    while !shutdown.is_requested() {
+async fn publish_until_done(store: Store, attributes: MemberUpdate, serving: Arc<Serving>) {
+    let (id, mut last_error) = (attributes.id, None);
+    while serving.wait_for(Service::Background).await {
         let members = store.members(false).await.unwrap_or_default();
-        let peer_urls =
-            peer_urls.clone().filter(|_| matches!(&members[..], [only] if only.id == id));
+        let mut update = attributes.clone();
+        update.peer_urls.take_if(|_| !matches!(&members[..], [only] if only.id == id));
         let is_published = |info: &MemberInfo| {
-            (info.id, &info.name, &info.client_urls) == (id, &name, &client_urls)
-                && peer_urls.as_ref().is_none_or(|urls| info.peer_urls == *urls)
+            info.id == id
+                && update.name.as_ref() == Some(&info.name)
+                && update.client_urls.as_ref() == Some(&info.client_urls)
+                && update.peer_urls.as_ref().is_none_or(|urls| info.peer_urls == *urls)
         };
         if members.iter().any(is_published) {
             return;
         }
-        let update = MemberUpdate {
-            id,
-            name: Some(name.clone()),
-            client_urls: Some(client_urls.clone()),
-            peer_urls,
-        };
-        if store.leader() != 0
-            && let Err(error) = store.update_member(update).await
-            && last_error.as_ref() != Some(&error)
-        {
-            log_publish_failure(&error);
+        let Err(error) = store.update_member(update).await else { return };
+        if last_error.as_ref() != Some(&error) {
+            tracing::warn!(%error, "this member's client URLs are not published yet");
             last_error = Some(error);
         }
-        timer::timeout(PUBLISH_INTERVAL, shutdown.requested()).await;
-    }
-}
-
-fn log_publish_failure(error: &StoreError) {
-    tracing::warn!(%error, "this member's client URLs are not published yet");
-}
-
-/// Waits until there is a leader and this member is published, or until the timeout.
-pub(super) async fn wait_until_ready(store: &Store, shutdown: &Shutdown) {
-    let id = store.member_id();
-    let is_known = async || {
-        let started = |info: &MemberInfo| info.id == id && !info.name.is_empty();
-        store.leader() != 0
-            && store.members(false).await.is_ok_and(|members| members.iter().any(started))
-    };
-    let known = async {
-        while !is_known().await && !shutdown.is_requested() {
-            timer::sleep(READY_POLL_INTERVAL).await;
-        }
-    };
-    if timer::timeout(READY_TIMEOUT, known).await.is_none() {
-        tracing::warn!(
-            "there is no leader yet: too few members can be reached. Requests wait for one, and \
-                 serializable reads are served"
-        );
+        timer::sleep(PUBLISH_INTERVAL).await;
     }
 }

@@ -112,6 +112,7 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
         access::authentication(flags, pki, &external_address, &egress)?;
     let tracer = telemetry::kubernetes(flags.api.tracing_config_file.as_deref(), &egress);
     let deployment = DeploymentOptions {
+        serving: Arc::default(),
         tracer: telemetry::unless_invalid(tracer),
         egress,
         signer: access::external_signer(flags, &mut authentication)?,

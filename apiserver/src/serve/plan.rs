@@ -1,28 +1,23 @@
 //! Prepares the listeners. A cluster member may first have to fetch the cluster's certificate
 //! authority.
 
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
 
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{Core, spawn_local, timer};
+use mainstay_engine::runtime::spawn_local;
 use mainstay_net::pki::{self, PkiError};
 use mainstay_net::readiness::Condition;
+use mainstay_net::serving::Serving;
 use time::OffsetDateTime;
 
 use super::authority::sync::{self, KeySync};
 use super::authority::{self, startup};
-use super::banner::{Banner, banner, certificate_flags, reachable};
+use super::banner::{banner, certificate_flags, reachable};
 use super::kubernetes::kube_port;
 use super::ports::{self, EtcdPort, KubePort};
 use super::{ServeError, Started, exposure};
 use crate::cli::{ServeConfig, StoreConfig};
-
-/// The first and the longest pause of a core that waits for core 0 to prepare the listeners.
-const POLL_INITIAL: Duration = Duration::from_micros(500);
-const POLL_MAX: Duration = Duration::from_millis(20);
 
 /// The inputs for preparing the listeners.
 pub(super) struct Plan {
@@ -36,14 +31,14 @@ pub(super) struct Plan {
     pub(super) keys_condition: Option<Arc<Condition>>,
     /// Whether the data directory had a service account key before this start.
     had_key: bool,
+    first_ports: OnceLock<Vec<EtcdPort>>,
     prepared: OnceLock<Prepared>,
-    keys_are_settled: AtomicBool,
 }
 
 /// The prepared listeners and the startup banner.
-#[derive(Clone)]
 pub(super) struct Prepared {
-    pub(super) etcd: Vec<EtcdPort>,
+    /// The etcd listeners that had to wait for the cluster's keys.
+    pub(super) late_ports: Vec<EtcdPort>,
     pub(super) kubernetes: Option<KubePort>,
     pub(super) banner: String,
 }
@@ -64,7 +59,7 @@ impl Plan {
             pki: pki.map(Arc::new),
             had_key: startup::has_key(&flags.data_dir),
             prepared: OnceLock::new(),
-            keys_are_settled: AtomicBool::new(false),
+            first_ports: OnceLock::new(),
         }
     }
 
@@ -73,13 +68,24 @@ impl Plan {
         Ok(self.pki.is_some() && authority::must_fetch(&self.flags.data_dir)?)
     }
 
+    /// Prepares the listeners that need no generated certificate, so that probes are served while the
+    /// member fetches the cluster's keys.
+    pub(super) fn make_without_keys(&self) -> Result<(), ServeError> {
+        let ports = ports::etcd(&self.flags, None, |_| true)
+            .or_else(|_| ports::etcd(&self.flags, None, |url| !url.tls))?;
+        let _first = self.first_ports.set(ports);
+        Ok(())
+    }
+
     /// Prepares the listeners, generating any missing certificates.
     pub(super) fn make(&self) -> Result<(), ServeError> {
         let pki = match &self.pki {
             Some(request) => Some(pki::prepare(request, OffsetDateTime::now_utc())?),
             None => None,
         };
-        let etcd = ports::etcd(&self.flags, pki.as_ref())?;
+        let is_missing = |url: &_| self.first_ports().iter().all(|port| port.url != *url);
+        let ports = ports::etcd(&self.flags, pki.as_ref(), is_missing)?;
+        let late_ports = self.first_ports.set(ports).err().unwrap_or_default();
         let certificate_flags = certificate_flags(&self.flags, pki.as_ref());
         let generates =
             self.kubernetes.as_ref().is_some_and(|flags| flags.certificates.generate_ca);
@@ -90,7 +96,7 @@ impl Plan {
         }
         let kubeconfig = pki.map(|pki| &*pki.kubeconfig);
         let banner = banner(&self.flags, kubernetes.as_ref(), kubeconfig, &certificate_flags);
-        let _first = self.prepared.set(Prepared { etcd, kubernetes, banner });
+        let _first = self.prepared.set(Prepared { late_ports, kubernetes, banner });
         Ok(())
     }
 
@@ -110,44 +116,31 @@ impl Plan {
         })
     }
 
-    /// Waits until the listeners are prepared and the keys are checked. Returns `None` on failure or
-    /// shutdown.
-    pub(super) async fn prepared(
-        &self,
-        core: &Core,
-        has_own_data: bool,
-        banner: &Banner,
-    ) -> Option<Prepared> {
-        if core.number == 0
-            && let Err(error) = self.settle_keys(&core.store, has_own_data, &core.shutdown).await
-        {
-            let _first = banner.failure.set(error.to_string());
-            core.shutdown.request();
-        }
-        let mut pause = POLL_INITIAL;
-        while !self.keys_are_settled.load(Ordering::Acquire) {
-            if timer::timeout(pause, core.shutdown.requested()).await.is_some() {
-                return None;
-            }
-            pause = (2 * pause).min(POLL_MAX);
-        }
-        self.prepared.get().cloned()
+    /// The etcd listeners that open at once.
+    pub(super) fn first_ports(&self) -> &[EtcdPort] {
+        self.first_ports.get().map_or(&[], Vec::as_slice)
+    }
+
+    /// `None` until the member has its keys.
+    pub(super) fn prepared(&self) -> Option<&Prepared> {
+        self.prepared.get()
     }
 
     /// Fetches the cluster's keys if necessary, and compares the keys with the data before any core
     /// can publish them there.
-    async fn settle_keys(
+    pub(super) async fn settle_keys(
         &self,
         store: &Store,
-        has_own_data: bool,
+        serving: &Arc<Serving>,
         shutdown: &Shutdown,
     ) -> Result<(), ServeError> {
         let data_dir = &self.flags.data_dir;
         let (mut key_is_new, mut stored) = (!self.had_key, None);
         if self.prepared.get().is_none() {
-            let fetching = authority::fetch(store, data_dir, has_own_data);
-            let Some(fetched) = shutdown.unless_requested(fetching).await else { return Ok(()) };
-            stored = fetched?.proposed_for;
+            let Some(fetched) = authority::fetch(store, data_dir, serving).await? else {
+                return Ok(());
+            };
+            stored = fetched.proposed_for;
             key_is_new &= stored.is_some();
             self.make()?;
         }
@@ -164,11 +157,10 @@ impl Plan {
             let condition = self.keys_condition.clone();
             let mut sync = KeySync::new(store.clone(), data_dir.clone(), condition, own, in_use);
             sync.check_data(&stored).await;
-            spawn_local(sync.run(shutdown.clone()));
+            spawn_local(sync.run(serving.clone(), shutdown.clone()));
         } else if let Some(in_use) = in_use {
             startup::warn(&stored.missing_from(&in_use), None);
         }
-        self.keys_are_settled.store(true, Ordering::Release);
         Ok(())
     }
 }

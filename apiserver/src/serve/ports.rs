@@ -35,6 +35,7 @@ pub(super) struct KubePort {
 /// One etcd API listener.
 #[derive(Clone)]
 pub(super) struct EtcdPort {
+    pub(super) url: ListenUrl,
     pub(super) endpoint: Arc<Endpoint>,
     pub(super) limiter: Arc<ConnectionLimiter>,
     pub(super) tls: Option<Arc<Reloading>>,
@@ -130,14 +131,19 @@ pub(super) fn reserve(
         .collect()
 }
 
-/// The etcd API listeners.
-pub(super) fn etcd(flags: &StoreConfig, pki: Option<&Pki>) -> Result<Vec<EtcdPort>, ServeError> {
+/// The etcd API listeners whose URLs are `wanted`.
+pub(super) fn etcd(
+    flags: &StoreConfig,
+    pki: Option<&Pki>,
+    wanted: impl Fn(&ListenUrl) -> bool,
+) -> Result<Vec<EtcdPort>, ServeError> {
     let clients = &flags.etcd.listen_client_urls;
     let http = &flags.etcd.listen_client_http_urls;
     let monitoring = &flags.etcd.listen_metrics_urls;
     let mut urls = clients.iter().chain(http).chain(monitoring);
-    let tls = urls.any(|url| url.tls).then(|| etcd_tls(flags, pki)).transpose()?;
+    let tls = urls.any(|url| url.tls && wanted(url)).then(|| etcd_tls(flags, pki)).transpose()?;
     let port = |url: &ListenUrl, serves| EtcdPort {
+        url: url.clone(),
         endpoint: Endpoint::new(url.address.clone(), flags.etcd.unix_socket_mode),
         limiter: ConnectionLimiter::new(flags.bounds.max_connections),
         tls: tls.clone().filter(|_| url.tls),
@@ -148,7 +154,7 @@ pub(super) fn etcd(flags: &StoreConfig, pki: Option<&Pki>) -> Result<Vec<EtcdPor
     let clients = clients.iter().map(|url| port(url, all));
     let http = http.iter().map(|url| port(url, Serves::Http));
     let monitoring = monitoring.iter().map(|url| port(url, Serves::Monitoring));
-    Ok(clients.chain(http).chain(monitoring).collect())
+    Ok(clients.chain(http).chain(monitoring).filter(|port| wanted(&port.url)).collect())
 }
 
 /// Whether this is the listener that a server has without `--listen-client-urls`.

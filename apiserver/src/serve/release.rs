@@ -3,7 +3,6 @@
 //!
 //! The record is an ordinary key, so that backups, exports and an external etcd have it too.
 
-use std::pin::pin;
 use std::rc::Rc;
 use std::sync::OnceLock;
 
@@ -12,13 +11,14 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_kube::storage::{Storage, StorageError, Write, Written};
 use mainstay_machinery::release::Release;
+use mainstay_net::serving::{Event, Service, Serving};
 use serde_json::{Value, json};
 
 use super::banner::Banner;
 use super::kubernetes;
 use super::ports::KubePort;
 use crate::cli::ServeConfig;
-use crate::limits::{RELEASE_RETRY, STARTUP_QUORUM_WAIT};
+use crate::limits::{RELEASE_RECORD_WAIT, RELEASE_RETRY};
 
 const KEY: &str = "/registry/mainstay-release";
 const FORMAT: u64 = 1;
@@ -72,14 +72,12 @@ impl Found {
 /// Gives all cores of a server the same release.
 pub(super) struct ReleaseChoice {
     flags: ServeConfig,
-    /// Whether the member's own data may decide without a quorum; see [`super::catch_up`].
-    has_own_data: bool,
     port: OnceLock<Result<KubePort, String>>,
 }
 
 impl ReleaseChoice {
-    pub(super) fn new(flags: &ServeConfig, has_own_data: bool) -> ReleaseChoice {
-        ReleaseChoice { flags: flags.clone(), has_own_data, port: OnceLock::new() }
+    pub(super) fn new(flags: &ServeConfig) -> ReleaseChoice {
+        ReleaseChoice { flags: flags.clone(), port: OnceLock::new() }
     }
 
     /// Waits until the release is known, and returns `port` with it. The core that creates the
@@ -88,7 +86,7 @@ impl ReleaseChoice {
         &self,
         port: KubePort,
         storage: Rc<dyn Storage>,
-        local: Option<&Store>,
+        local: Option<Local<'_>>,
         records: bool,
         shutdown: &Shutdown,
         banner: &Banner,
@@ -96,7 +94,7 @@ impl ReleaseChoice {
         let given = self.flags.api.emulated_version.given();
         let release = match given {
             Some(_) => Ok(given),
-            None => shutdown.unless_requested(self.find(&*storage, local)).await?.release(),
+            None => shutdown.unless_requested(find(&*storage, local)).await?.release(),
         };
         let port = self.port.get_or_init(|| {
             let release = release.map_err(|problem| {
@@ -120,26 +118,37 @@ impl ReleaseChoice {
                 shutdown.unless_requested(record(&*storage, release, given.is_some())).await;
             });
             // A store without a quorum or without space must still be served.
-            if timer::timeout(STARTUP_QUORUM_WAIT, &mut recording).await.is_none() {
+            if timer::timeout(RELEASE_RECORD_WAIT, &mut recording).await.is_none() {
                 spawn_local(recording);
             }
         }
         Some(port)
     }
 
-    async fn find(&self, storage: &dyn Storage, local: Option<&Store>) -> Found {
-        let mut confirmed = pin!(retry("read", || Found::read(storage)));
-        if let Some(found) = timer::timeout(STARTUP_QUORUM_WAIT, &mut confirmed).await {
-            return found;
-        }
-        if let Some(store) = local.filter(|_| self.has_own_data)
-            && let Some(local) = Found::read_local(store).await
-            && local.release() != Ok(None)
-        {
-            return local;
-        }
-        confirmed.await
+    /// The port that [`apply`](Self::apply) has returned.
+    pub(super) fn chosen(&self) -> Option<KubePort> {
+        self.port.get()?.clone().ok()
     }
+}
+
+/// The embedded store of a member that prepares.
+#[derive(Clone, Copy)]
+pub(super) struct Local<'a> {
+    pub(super) store: &'a Store,
+    pub(super) serving: &'a Serving,
+}
+
+/// Only a quorum can say that a cluster is new.
+async fn find(storage: &dyn Storage, local: Option<Local<'_>>) -> Found {
+    if let Some(Local { store, serving }) = local
+        && serving.wait_for(Service::Preparation).await
+    {
+        match Found::read_local(store).await {
+            Some(found) if found.release() != Ok(None) => return found,
+            _ => serving.apply(Event::DataIsIncomplete),
+        }
+    }
+    retry("read", || Found::read(storage)).await
 }
 
 /// Makes `release` the cluster's. Only the flag `replaces` a record.

@@ -98,7 +98,7 @@ pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
     let parts = parts(&flags.etcd_servers_overrides, &port)?;
     let config = CoreConfig {
         port,
-        release: Arc::new(ReleaseChoice::new(&serve, false)),
+        release: Arc::new(ReleaseChoice::new(&serve)),
         bounds: serve.store.bounds.of_kubernetes(),
         servers: flags.etcd_servers.clone(),
         caches: (0..=parts.len()).map(|_| Default::default()).collect(),

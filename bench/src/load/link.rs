@@ -118,7 +118,7 @@ impl Link {
         if self.generation.get() != failed_generation {
             return;
         }
-        if let Ok(connection) = connect(self.endpoint(), false, self.queue.get()).await {
+        if let Ok(connection) = connect(self.endpoint(), true, self.queue.get()).await {
             self.connections.replace(vec![connection]);
             self.generation.set(failed_generation + 1);
         }

@@ -342,6 +342,12 @@ impl Store {
         self.core().shared().space().full_peers()
     }
 
+    /// How far this member had come at its last heartbeat interval. Zeros on a single node.
+    #[doc(hidden)]
+    pub fn catch_up(&self) -> crate::catch_up::CatchUp {
+        self.core().shared().catch_up()
+    }
+
     /// Why this member makes no progress, if so.
     #[doc(hidden)]
     pub fn obstacle(&self) -> Option<crate::obstacle::Obstacle> {

@@ -2,6 +2,8 @@
 //! direction of a link can be cut separately. Data held back by a cut arrives late, unless TCP
 //! gives up first.
 
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 use super::MEMBERS_MAX;
@@ -131,6 +133,16 @@ impl Network {
     pub fn stall_after(&self, from: usize, to: usize, bytes: usize) {
         let Network::Proxies { proxy, .. } = self else { panic!("only proxies count bytes") };
         proxy.change(|links| links.stall_after(from, to, bytes));
+    }
+
+    /// Limits the bytes a second from `from` to `to`, and returns their count (proxies only). What waits
+    /// stays in the sockets' buffers.
+    #[doc(hidden)]
+    pub fn throttle(&self, from: usize, to: usize, rate: usize) -> Arc<AtomicUsize> {
+        let Network::Proxies { proxy, .. } = self else { panic!("only proxies throttle") };
+        let count = Arc::<AtomicUsize>::default();
+        proxy.change(|links| links.throttle((from, to), rate, count.clone()));
+        count
     }
 
     /// Connections between the two break (proxies only).

@@ -55,12 +55,14 @@ fn a_member_that_repairs_itself_serves_the_clusters_release() {
     cluster.start_member(2);
     wait_for("it waits or serves", || {
         let log = &cluster.log(2)[before..];
-        log.contains("waits for a quorum, to learn its release") || log.contains("ready to serve")
+        log.contains("It serves only probes and metrics") || log.contains("ready to serve")
     });
     assert!(cluster.log(2)[before..].contains("the data directory is damaged"));
     cluster.network().heal();
     let api = ApiServer::new(cluster.data(2));
-    wait_for("the member accepts connections", || api.try_connect().is_ok());
+    wait_for("the member serves", || {
+        api.try_connect().is_ok_and(|mut connection| connection.get("/version").status == 200)
+    });
     assert_eq!(served(cluster.data(2)), 35);
 }
 

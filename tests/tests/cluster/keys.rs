@@ -281,7 +281,7 @@ fn a_member_without_keys_catches_up_before_it_takes_the_clusters() {
 
 #[test]
 fn a_new_member_that_restarts_halfway_through_the_log_waits_for_a_leader() {
-    const WAITS: &str = "serves no client until it has caught up";
+    const WAITS: &str = "It serves only probes and metrics";
     let directory = Directory::new();
     let (mut cluster, _) = three_members_on(NetworkKind::Proxies, &directory);
     let other = stranger(&directory);

@@ -75,6 +75,7 @@ pub struct Responses {
     limits: Limits,
     /// The status OK has arrived.
     has_succeeded: bool,
+    warning: Option<String>,
 }
 
 impl Responses {
@@ -85,7 +86,15 @@ impl Responses {
             return Err(Error::Http(head.status));
         }
         let has_succeeded = has_succeeded(&head.headers)?;
-        Ok(Responses { body, frames: Frames::default(), limits, has_succeeded })
+        let warning = head.headers.get("mainstay-warning").and_then(|value| value.to_str().ok());
+        let warning = warning.map(str::to_owned);
+        Ok(Responses { body, frames: Frames::default(), limits, has_succeeded, warning })
+    }
+
+    /// What the server says about a response that may have old data. It is printable ASCII.
+    #[doc(hidden)]
+    pub fn warning(&self) -> Option<&str> {
+        self.warning.as_deref()
     }
 
     /// The next message; `None` at the end of a successful call. Cancelling loses nothing.

@@ -249,6 +249,11 @@ async fn handshake(
 pub(crate) struct ResponseStream<A>(Responses, PhantomData<A>);
 
 impl<A: Message + Default> ResponseStream<A> {
+    /// See [`Responses::warning`].
+    pub(super) fn warning(&self) -> Option<&str> {
+        self.0.warning()
+    }
+
     /// The next message; `None` at the end of a call that went well. Cancelling loses nothing.
     pub(crate) async fn next(&mut self) -> Result<Option<A>, CallError> {
         self.0.next().await?.map(decode).transpose()

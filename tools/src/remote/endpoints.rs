@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 
-use super::{Access, CallError, Client};
+use super::{Access, CallError, Client, UNAVAILABLE};
 use crate::failure::Failure;
 
 /// How long a member may take to connect, and then to read, before the next one is tried.
@@ -55,6 +55,7 @@ impl Client {
 async fn responding(url: &str, access: &Access) -> Result<Client, Failure> {
     let client = Client::connect_to_member(url, access).await?;
     match client.unary::<(), ()>("/etcdserverpb.Maintenance/Status", &()).await {
+        Err(error @ CallError::Refused { code: UNAVAILABLE, .. }) => Err(error.into()),
         Ok(()) | Err(CallError::Refused { .. }) => Ok(client),
         Err(error) => Err(error.into()),
     }

@@ -26,6 +26,7 @@ const INVALID_ARGUMENT: u32 = 3;
 const PERMISSION_DENIED: u32 = 7;
 pub(crate) const OUT_OF_RANGE: u32 = 11;
 const UNIMPLEMENTED: u32 = 12;
+const UNAVAILABLE: u32 = 14;
 
 /// How to reach a server. The flags are etcdctl's.
 #[derive(Args, Clone)]

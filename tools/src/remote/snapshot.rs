@@ -16,6 +16,9 @@ pub(super) async fn fetch(client: &Client, path: &Location, keys: &Keys) -> Resu
     let mut stream = client
         .stream::<_, SnapshotResponse>("/etcdserverpb.Maintenance/Snapshot", &SnapshotRequest {})
         .await?;
+    if let Some(warning) = stream.warning() {
+        eprintln!("warning: {}: {warning}", client.url());
+    }
     let mut progress = Progress::new("fetching the snapshot");
     let mut context = digest::Context::new(&digest::SHA256);
     let mut draft: Option<Draft> = None;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_net::serving::Serving;
 
 use super::Backups;
 use crate::EtcdServerOptions;
@@ -41,6 +42,6 @@ impl Schedule {
 
     /// Takes backups until shutdown, continuing the schedule of the newest file. Runs on one core.
     pub async fn run(&self, store: &Store, options: &EtcdServerOptions, shutdown: &Shutdown) {
-        self.backups().run(None, store, options, shutdown).await;
+        self.backups().run(None, store, options, &Serving::default(), shutdown).await;
     }
 }

@@ -105,7 +105,7 @@ async fn in_member_directory<T: Send + 'static>(
 ) -> io::Result<T> {
     // A new store knows its directory from its first WAL write on. Callers have a timeout.
     while store.member_directory().is_none() {
-        timer::sleep(limits::BACKUP_QUORUM_CHECK).await;
+        timer::sleep(limits::HISTORY_RETRY).await;
     }
     let directory = store.member_directory().ok_or(io::ErrorKind::NotFound)?;
     blocking(move || work(&directory)).await
@@ -135,7 +135,7 @@ pub(super) async fn update(
                 publish(&history);
                 return in_member_directory(store, lineage::remove).await.map(|()| history);
             }
-            Err(StoreError::DocumentChanged) => timer::sleep(limits::BACKUP_QUORUM_CHECK).await,
+            Err(StoreError::DocumentChanged) => timer::sleep(limits::HISTORY_RETRY).await,
             Err(error) => return Err(io::Error::other(error)),
         }
     }

@@ -22,6 +22,7 @@ use futures_util::future::select;
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_location::Folder;
+use mainstay_net::serving::Serving;
 
 pub use self::compat::Schedule;
 #[doc(hidden)]
@@ -60,10 +61,11 @@ impl Backups {
         link: Option<&BackupLink>,
         store: &Store,
         options: &EtcdServerOptions,
+        serving: &Serving,
         shutdown: &Shutdown,
     ) {
         metrics::of_server().backup_interval_seconds.set(self.interval.as_secs());
-        let task = task::Task { backups: self, link, store, options, shutdown };
+        let task = task::Task { backups: self, link, store, options, serving, shutdown };
         select(pin!(shutdown.requested()), pin!(task.run())).await;
     }
 }

@@ -13,6 +13,7 @@ use mainstay_engine::runtime::disk::{DiskJob, Urgency};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, memory, run_blocking, timer};
 use mainstay_location::Upload;
+use mainstay_net::serving::{Service, Serving};
 use time::OffsetDateTime;
 
 use super::retention::Retention;
@@ -26,6 +27,7 @@ pub(super) struct Task<'a> {
     pub(super) link: Option<&'a BackupLink>,
     pub(super) store: &'a Store,
     pub(super) options: &'a EtcdServerOptions,
+    pub(super) serving: &'a Serving,
     pub(super) shutdown: &'a Shutdown,
 }
 
@@ -44,8 +46,8 @@ struct Progress {
 
 impl Task<'_> {
     pub(super) async fn run(&self) {
-        while !snapshot_file::has_quorum(self.store).await {
-            timer::sleep(limits::BACKUP_QUORUM_CHECK).await;
+        if !self.serving.wait_for(Service::Background).await {
+            return;
         }
         let (mut progress, mut retry) = (self.begin(None), limits::BACKUP_FIRST_RETRY);
         loop {
@@ -108,7 +110,8 @@ impl Task<'_> {
 
     /// Lists the location, and takes a backup if one is due. Returns the time until the next step.
     async fn step(&self, progress: &mut Progress) -> io::Result<Duration> {
-        if !snapshot_file::has_quorum(self.store).await {
+        self.serving.admit(Service::Background).await.map_err(io::Error::other)?;
+        if self.store.read_barrier().await.is_err() {
             return Err(io::Error::other("no quorum confirms that this member is up to date"));
         }
         let location = self.backups.location.clone();

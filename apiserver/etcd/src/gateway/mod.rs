@@ -235,7 +235,7 @@ fn error_line(status: &Status) -> String {
 }
 
 /// An error response.
-fn refuse(status: &Status) -> Response<BoxedBody> {
+pub(super) fn refuse(status: &Status) -> Response<BoxedBody> {
     let body = BoxedBody::full(error_json(status).to_string());
     let mut response = respond(http_status(status.code), body);
     // grpc-gateway also puts the text in this header.

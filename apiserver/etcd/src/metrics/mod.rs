@@ -16,7 +16,7 @@ pub use compat::{Gauge, of_core, server};
 pub use mainstay_engine::runtime::counters::Counter;
 pub use mainstay_net::METRICS_CONTENT_TYPE as CONTENT_TYPE;
 pub use page::render;
-pub(crate) use page::render_cores;
+pub(crate) use page::{render_cores, render_serving};
 pub use registry::{CallGuard, CoreMetrics};
 pub(crate) use registry::{CoreHandle, Counted};
 pub use server::{ServerMetrics, of_server};

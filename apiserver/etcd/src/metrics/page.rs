@@ -5,6 +5,7 @@ use mainstay_engine::runtime::store::StoreStatus;
 use mainstay_net::grpc::Code;
 use mainstay_net::metrics::MetricType::{Counter, Gauge, Histogram};
 use mainstay_net::metrics::{Encoder, process};
+use mainstay_net::serving::State;
 
 use super::registry::{CoreMetrics, handling, sum};
 use super::server::{CHECKS, of_server};
@@ -247,6 +248,22 @@ pub(crate) fn render_cores(store: &mainstay_engine::Store) -> String {
     page.counter("mainstay_core_messages_total", help, store.core_messages());
     let help = "Transactions that froze their keys, because they span cores or are large.";
     page.counter("mainstay_coordinated_transactions_total", help, store.coordinated_transactions());
+    page.finish()
+}
+
+/// The member's state, and how far it has caught up.
+pub(crate) fn render_serving(current: State, store: &mainstay_engine::Store) -> String {
+    let mut page = Encoder::default();
+    page.family("mainstay_serving_state", Gauge, "1 for the state that this member is in.");
+    for state in State::ALL {
+        page.sample(&[("state", state.name())], u64::from(state == current));
+    }
+    let catch_up = store.catch_up();
+    let entries = catch_up.known_commit_index.saturating_sub(catch_up.applied_index);
+    let help = "Entries that this member knows to be committed and has not applied.";
+    page.gauge("mainstay_catch_up_remaining_entries", help, entries);
+    let help = "Bytes that this member has of the snapshot that it is receiving.";
+    page.gauge("mainstay_catch_up_snapshot_received_bytes", help, catch_up.snapshot_bytes);
     page.finish()
 }
 

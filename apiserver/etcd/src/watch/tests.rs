@@ -31,7 +31,14 @@ fn server(core: &Core) -> Rc<EtcdServer> {
         request_bytes: 1 << 20,
         auth: Arc::new(AuthOptions::new("simple", minute, 4, false, false).unwrap()),
     };
-    EtcdServer::on_core(core.store.clone(), options, Arc::default(), core.shutdown.clone(), 0)
+    EtcdServer::on_core(
+        core.store.clone(),
+        options,
+        Arc::default(),
+        core.shutdown.clone(),
+        Arc::default(),
+        0,
+    )
 }
 
 async fn call(server: &Rc<EtcdServer>, method: &str, message: Bytes) -> BoxedBody {

@@ -23,6 +23,7 @@ use mainstay_machinery::status::{ApiError, Origin};
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::request::latency::{self, Api};
 use mainstay_net::request::{self, Held, RequestState};
+use mainstay_net::serving::State;
 use mainstay_net::usage::{self, Cost, UNAUTHENTICATED};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 use mainstay_request::allocation::measure;
@@ -117,6 +118,11 @@ where
     let Some(work) = shutdown::begin(&kube, &call) else {
         return shutdown::rejection(&kube, &call);
     };
+    if kube.member.state() != State::Serving
+        && let Some(refusal) = Box::pin(super::serving::refusal(&kube, &call)).await
+    {
+        return refusal;
+    }
     let serving = kube.options.serving();
     let (attributes, cors_headers) =
         serving.cors().response_headers(&call.head.method, &call.head.headers);

@@ -4,6 +4,7 @@
 pub mod chain;
 pub mod deadline;
 mod memory;
+mod serving;
 mod shutdown;
 mod trace;
 mod usage;

@@ -1,10 +1,11 @@
 //! Request handling during graceful shutdown.
 
-use http::header::{CONNECTION, RETRY_AFTER};
-use http::{HeaderValue, StatusCode, Version};
+use http::header::RETRY_AFTER;
+use http::{HeaderValue, StatusCode};
 use mainstay_machinery::status::ApiError;
-use mainstay_net::GoAway;
+use mainstay_net::serving::redirect;
 
+use super::serving::is_probe;
 use crate::fairness::is_long_running;
 use crate::request_context::RequestContext;
 use crate::response;
@@ -12,13 +13,10 @@ use crate::response::HttpResponse;
 use crate::server::Kube;
 use crate::server::drain::InFlight;
 
-/// Health and metrics paths are served until the process exits.
-const EXEMPT: [&str; 4] = ["/readyz", "/livez", "/healthz", "/metrics"];
-
 /// Registers a request that shutdown waits for. Returns `None` if new requests are being rejected.
 pub(super) fn begin(kube: &Kube, call: &RequestContext) -> Option<Option<InFlight>> {
     if kube.shutdown.draining().is_requested() {
-        return EXEMPT.iter().any(|prefix| call.info.path.starts_with(prefix)).then_some(None);
+        return is_probe(call).then_some(None);
     }
     // Shutdown does not wait for long-running requests.
     Some((!is_long_running(&call.info)).then(|| kube.drain.request()))
@@ -36,9 +34,6 @@ pub(super) fn rejection(kube: &Kube, call: &RequestContext) -> HttpResponse {
         (response::error(&error, call.error_representation()), "1")
     };
     response.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static(seconds));
-    match call.head.version {
-        Version::HTTP_2 => drop(response.extensions_mut().insert(GoAway)),
-        _ => drop(response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"))),
-    }
+    redirect(&mut response, call.head.version);
     response
 }

@@ -12,6 +12,7 @@ use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
+use mainstay_net::serving::{Service, State};
 use mainstay_net::{BoxedBody, profile, usage};
 
 use super::health;
@@ -327,11 +328,15 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
         has_started(kube) || startup::wait(kube, HEALTH_BOOTSTRAP_WAIT, has_started).await;
     let is_stalled = kube.reader.storage.disk_is_stalled() && !call.info.path.starts_with("/livez");
     let runs = |name: &str| health::runs_check(&call.info.path, &call.query, name);
-    let state = health::HealthState {
-        stopping: kube.shutdown.is_announced(),
-        bootstrapped,
-        storage_works: !runs("etcd") || (!is_stalled && health::storage_works(&kube.reader).await),
+    let storage_works = match kube.member.state() {
+        _ if !runs("etcd") => true,
+        // A restart would not help a member to catch up.
+        State::CatchingUp | State::Behind if call.info.path.starts_with("/livez") => true,
+        state if !state.serves(Service::Readiness) && !state.is_final() => false,
+        _ => !is_stalled && health::storage_works(&kube.reader).await,
     };
+    let state =
+        health::HealthState { stopping: kube.shutdown.is_announced(), bootstrapped, storage_works };
     let mut checks = state.checks();
     checks.extend(kube.keys.get().map(|keys| Check::of_condition(keys)));
     if call.info.path.starts_with("/readyz") {

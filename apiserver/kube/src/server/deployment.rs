@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use mainstay_net::serving::Serving;
 use mainstay_net::trace::Tracer;
 
 use crate::authn::ExternalSigner;
@@ -30,4 +31,6 @@ pub struct DeploymentOptions {
     pub flags: Arc<BTreeMap<String, String>>,
     /// All cores of a server get clones of one value.
     pub shared: SharedCaches,
+    /// The state of the member, if the store is embedded.
+    pub serving: Arc<Serving>,
 }

@@ -1,4 +1,4 @@
-//! Ends the watches of a member that has no leader, so that their clients connect to another member
+//! Ends the watches of a member that has no leader or is behind, so that their clients connect to another member
 //! instead of believing that nothing changes.
 
 use std::rc::Rc;
@@ -8,6 +8,7 @@ use std::time::Duration;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::status::ApiError;
+use mainstay_net::serving::Service;
 
 use super::Kube;
 use crate::limits::LEADERLESS_ELECTIONS;
@@ -37,6 +38,7 @@ impl Kube {
 
     fn has_leader(&self) -> bool {
         self.store.as_ref().is_none_or(|store| !store.lacks_leader())
+            && self.member.serves(Service::Clients)
     }
 
     /// The signal at which a new watch ends, or its rejection.

@@ -12,6 +12,7 @@ pub mod driver;
 pub mod error;
 mod floods;
 mod frame;
+pub(crate) mod hold;
 mod hpack;
 mod output;
 mod pings;

@@ -15,10 +15,10 @@ use mainstay_net::pki::agreement::KeyHistory;
 use mainstay_net::pki::missing::StoredTrust;
 use mainstay_net::pki::repair::Repair;
 use mainstay_net::pki::{PkiError, Shared};
+use mainstay_net::serving::{Event, Service, Serving};
 use time::OffsetDateTime;
 
-use super::catch_up;
-use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_RETRY_MAX, STARTUP_QUORUM_WAIT};
+use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_RETRY_MAX};
 
 /// The documents, outside the key space, with the cluster's [`Shared`] keys and its [`KeyHistory`].
 const KEYS: &[u8] = b"pki/authority";
@@ -46,41 +46,25 @@ pub(super) struct Fetched {
 /// Writes the cluster's keys into `data_dir`. If the cluster has none, proposes those that are there
 /// and new ones for the rest.
 ///
-/// The member catches up first, because older entries of the log may have keys that were replaced. If
-/// it finds no leader and [`has_own_data`](catch_up), it goes by that data.
+/// Older entries of the log may have keys that were replaced, so each attempt waits for a state in which the
+/// member's data may be used. Returns `None` if the member stops.
 pub(super) async fn fetch(
     store: &Store,
     data_dir: &Path,
-    has_own_data: bool,
-) -> Result<Fetched, PkiError> {
+    serving: &Serving,
+) -> Result<Option<Fetched>, PkiError> {
     let mut proposal: Option<(Shared, StoredTrust)> = None;
-    let (mut pause, mut logged_error) = (AUTHORITY_RETRY_INITIAL, None);
-    let quorum_deadline_ms = timer::monotonic_ms() + STARTUP_QUORUM_WAIT.as_millis() as u64;
-    loop {
-        let confirmed = catch_up::confirm(store).await;
-        let is_current = confirmed.is_ok();
-        let is_late = timer::monotonic_ms() >= quorum_deadline_ms;
-        let uses_own_data = has_own_data && is_late && store.leader() == 0;
+    let mut pause = AUTHORITY_RETRY_INITIAL;
+    while serving.wait_for(Service::Preparation).await {
         let document = store.document(KEYS).await;
-        if (is_current || uses_own_data)
-            && let Some(cluster) = document.as_deref().and_then(Shared::decode)
-        {
+        if let Some(cluster) = document.as_deref().and_then(Shared::decode) {
             adopt(&cluster, data_dir)?;
             Repair::remove(data_dir)?;
             let won = proposal.filter(|(proposed, _)| *proposed == cluster);
-            return Ok(Fetched { proposed_for: won.map(|(_, stored)| stored) });
+            return Ok(Some(Fetched { proposed_for: won.map(|(_, stored)| stored) }));
         }
-        if let Err(error) = confirmed
-            && is_late
-            && logged_error.as_ref() != Some(&error)
-        {
-            tracing::warn!(
-                %error,
-                "this member serves no client until it has caught up and has the cluster's keys"
-            );
-            logged_error = Some(error);
-        }
-        if is_current {
+        serving.apply(Event::DataIsIncomplete);
+        if serving.is_current() {
             if proposal.is_none() {
                 let keys = Shared::read_or_make(data_dir, OffsetDateTime::now_utc())?;
                 proposal = Some((keys, startup::read_store(store).await));
@@ -97,6 +81,7 @@ pub(super) async fn fetch(
         timer::sleep(pause).await;
         pause = (2 * pause).min(AUTHORITY_RETRY_MAX);
     }
+    Ok(None)
 }
 
 /// Replaces this member's key files, and keeps a copy of them.

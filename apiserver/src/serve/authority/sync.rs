@@ -13,10 +13,10 @@ use mainstay_net::pki::missing::{KeysInUse, Missing, StoredTrust};
 use mainstay_net::pki::repair::{Repair, Report};
 use mainstay_net::pki::{PkiError, Shared};
 use mainstay_net::readiness::Condition;
+use mainstay_net::serving::{Service, Serving};
 
 use super::{HISTORY, KEYS, adopt, cluster_keys, history, startup};
 use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_SYNC_INTERVAL};
-use crate::serve::catch_up;
 
 const NOT_COMPARED: &str = "this member's keys have not been compared with the cluster's yet";
 
@@ -95,16 +95,12 @@ impl KeySync {
     }
 
     /// Runs until shutdown; on a single node, until one round has succeeded.
-    pub(in crate::serve) async fn run(mut self, shutdown: Shutdown) {
+    pub(in crate::serve) async fn run(mut self, serving: Arc<Serving>, shutdown: Shutdown) {
         let (mut pause, mut last_error) = (AUTHORITY_RETRY_INITIAL, None);
-        loop {
+        while serving.wait_for(Service::Background).await {
             match self.round().await {
                 Ok(()) if self.condition.is_none() => return,
                 Ok(()) => (pause, last_error) = (AUTHORITY_SYNC_INTERVAL, None),
-                // Readiness waits for the first round, so it follows an election closely.
-                Err(SyncError::Store(StoreError::NoLeader)) => {
-                    timer::timeout(AUTHORITY_SYNC_INTERVAL, self.election()).await;
-                }
                 Err(error) => {
                     pause = (2 * pause).min(AUTHORITY_SYNC_INTERVAL);
                     let text = Some(error.to_string());
@@ -117,12 +113,6 @@ impl KeySync {
             if timer::timeout(pause, shutdown.requested()).await.is_some() {
                 return;
             }
-        }
-    }
-
-    async fn election(&self) {
-        while self.store.leader() == 0 {
-            timer::sleep(AUTHORITY_RETRY_INITIAL).await;
         }
     }
 
@@ -175,7 +165,7 @@ impl KeySync {
             let action = theirs.as_ref().map(|theirs| history.decide(&mine, theirs, repair));
             // Only these two are right even if this member is behind.
             if !is_current && !matches!(action, Some(Action::Keep | Action::FollowStep)) {
-                catch_up::confirm(&store).await?;
+                store.read_barrier().await?;
                 is_current = true;
                 continue;
             }

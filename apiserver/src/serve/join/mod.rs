@@ -18,6 +18,7 @@ use mainstay_join::protocol::{self, Admission, Candidate};
 use mainstay_join::token::check_member;
 use mainstay_net::pki::PkiError;
 use mainstay_net::pki::members::MemberAuthority;
+use mainstay_net::serving::{Service, Serving};
 use port::JoinPort;
 use time::OffsetDateTime;
 
@@ -192,9 +193,9 @@ pub(super) fn issue_certificates(flags: &StoreConfig) -> Result<(), PkiError> {
 
 /// Returns once this member votes. It asks for that itself, and only when it serves, so a member that
 /// cannot start never counts towards the quorum. The leader refuses until it has caught up.
-pub(super) async fn become_voter(store: &Store, shutdown: &Shutdown) {
+pub(super) async fn become_voter(store: &Store, serving: &Serving, shutdown: &Shutdown) {
     let (id, mut last_error) = (store.member_id(), None);
-    while !shutdown.is_requested() && !votes(store).await {
+    while !votes(store).await && serving.wait_for(Service::Background).await {
         match store.change_members(MemberChange::Promote { id }).await {
             Ok(_) => tracing::info!("this member has caught up, and now votes"),
             Err(error) if last_error.as_ref() == Some(&error) => {}

@@ -1,16 +1,17 @@
 //! The join port, on which a member admits others. It is apart from the APIs, so that a token is of no
 //! use to those who reach only these.
 
+use std::fmt::Display;
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use http::{Request, Response, StatusCode};
+use mainstay_engine::Store;
 use mainstay_engine::cluster::{MemberChange, MemberInfo};
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::{Core, run_blocking, timer};
-use mainstay_engine::{Store, StoreError};
 use mainstay_etcd::membership;
 use mainstay_join::protocol::{self, Admission, Candidate, Settings};
 use mainstay_join::recorded::Flags;
@@ -20,6 +21,7 @@ use mainstay_machinery::release::Release;
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::listener::{self, ConnectionLimiter};
 use mainstay_net::pki::members::{self, MemberAuthority};
+use mainstay_net::serving::{Service, Serving};
 use mainstay_net::tls::{Acceptor, Files, Reloading, Rules};
 use mainstay_net::{Bounds, BoxedBody, RequestBody, Server, body};
 use serde_json::{Value, json};
@@ -39,6 +41,7 @@ pub(in crate::serve) struct JoinPort {
     defaults: Settings,
     access: Flags,
     peer_urls: Vec<String>,
+    serving: Arc<Serving>,
 }
 
 type Refusal = (StatusCode, String);
@@ -74,6 +77,7 @@ impl JoinPort {
             defaults: super::settings::defaults(kubernetes),
             access: super::settings::of_access(kubernetes),
             peer_urls: flags.cluster.initial_advertise_peer_urls.clone(),
+            serving: Arc::default(),
         }))
     }
 
@@ -83,8 +87,10 @@ impl JoinPort {
         core: &Core,
         listener: Listener,
         release: Option<Release>,
+        serving: Arc<Serving>,
     ) -> impl Future<Output = ()> + use<> {
         self.compared.extend(release.map(super::settings::of_release));
+        self.serving = serving;
         let port = Rc::new(self);
         let (server, store) =
             (Server::new(core.shutdown.clone(), Bounds::default()), core.store.clone());
@@ -163,6 +169,7 @@ impl JoinPort {
             return Err(invalid("a member needs a --name"));
         }
         admission::compare(&self.compared, &candidate.settings).map_err(invalid)?;
+        self.serving.admit(Service::Joins).await.map_err(unavailable)?;
         let (mut members, _) = names::members(store, candidate).await.map_err(unavailable)?;
         let known = admission::find(&members, candidate).map_err(invalid)?.cloned();
         members.retain(|member| Some(member) != known.as_ref());
@@ -230,7 +237,7 @@ fn invalid(reason: impl ToString) -> Refusal {
     (StatusCode::BAD_REQUEST, reason.to_string())
 }
 
-fn unavailable(error: StoreError) -> Refusal {
+fn unavailable(error: impl Display) -> Refusal {
     let advice = "Check `etcdctl member list`: start the members that are down, and remove those that are gone";
     (
         StatusCode::SERVICE_UNAVAILABLE,

@@ -1,14 +1,17 @@
 //! The settings on which members must agree, because a request would otherwise have different results
 //! at different members, and those that a new member or a rebuilt cluster takes over.
 
+use std::sync::Arc;
+
 use clap::Args as _;
 use mainstay_engine::request::{DeleteRange, KeyRange, Operation, Put, RangeRequest, Transaction};
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
-use mainstay_join::limits::{MEMBERS_CHECK, RETRY_INTERVAL};
+use mainstay_join::limits::MEMBERS_CHECK;
 use mainstay_join::protocol::{Settings, digest};
 use mainstay_join::recorded::{self, BACKUP, FILES, Flags, Record, SETS, VALUES};
 use mainstay_machinery::release::Release;
+use mainstay_net::serving::{Service, Serving};
 
 use crate::cli::{ServeConfig, StoreConfig};
 use crate::serve::ServeError;
@@ -114,25 +117,23 @@ pub(in crate::serve) fn chosen(flags: &ServeConfig) -> Record {
     record
 }
 
-/// Stores this member's encoded settings once there is a quorum, and deletes those of former members.
+/// Stores this member's encoded settings, and deletes those of former members.
 pub(in crate::serve) async fn record(store: &Store, encoded: &str) {
-    while store.read_barrier().await.is_err() {
-        timer::sleep(RETRY_INTERVAL).await;
-    }
     if let Err(error) = write_record(store, encoded).await {
         tracing::warn!(%error, "backups lack changes to this member's settings for now");
     }
 }
 
-/// Updates the records whenever the members change, so that no rebuild takes a removed one's. Never returns.
-pub(in crate::serve) async fn follow_members(store: Store, encoded: String) {
+/// Updates the records whenever the members change, so that no rebuild takes a removed one's.
+pub(in crate::serve) async fn follow_members(store: Store, serving: Arc<Serving>, encoded: String) {
     let mut recorded_for = None;
-    loop {
-        timer::sleep(MEMBERS_CHECK).await;
+    timer::sleep(MEMBERS_CHECK).await;
+    while serving.wait_for(Service::Background).await {
         let members = store.members(false).await.ok();
         if members != recorded_for && write_record(&store, &encoded).await.is_ok() {
             recorded_for = members;
         }
+        timer::sleep(MEMBERS_CHECK).await;
     }
 }
 

@@ -2,6 +2,7 @@
 
 use mainstay_raft::{Body, ExpectedDisk, Message, Role};
 
+use crate::catch_up::CatchUp;
 use crate::obstacle::Obstacle;
 use crate::replica::StoreController;
 use crate::shared::Shared;
@@ -24,12 +25,16 @@ pub(crate) struct ProgressMonitor {
     pub(super) is_stuck: bool,
     /// When it last received a part of a snapshot, or guessed an incarnation.
     rejoining_ms: u64,
+    /// The index of the snapshot that it last received a part of, and where that part ends.
+    snapshot: (u64, u64),
 }
 
 impl ProgressMonitor {
     pub(super) fn note(&mut self, message: &Message, clock_ms: u64) {
-        if matches!(message.body, Body::SnapshotPart(_)) {
+        if let Body::SnapshotPart(part) = &message.body {
             self.rejoining_ms = clock_ms;
+            self.snapshot =
+                (part.snapshot.index, part.offset.saturating_add(part.data.len() as u64));
         }
         if message.term > self.term && matches!(message.body, Body::Append { .. }) {
             (self.term, self.known_commit) = (message.term, 0);
@@ -68,6 +73,12 @@ impl StoreController {
         let (monitor, clock_ms) = (&mut self.cluster.progress, self.cluster.disk.clock_ms);
         let leads = node.role() == Role::Leader;
         let due = if leads { node.last_index() } else { monitor.known_commit.max(node.commit()) };
+        let (snapshot_index, snapshot_bytes) = monitor.snapshot;
+        shared.set_catch_up(CatchUp {
+            applied_index: applied,
+            known_commit_index: if leads { node.commit() } else { due },
+            snapshot_bytes: if snapshot_index > applied { snapshot_bytes } else { 0 },
+        });
         let is_rejoining = node.has_lost_entries()
             || node.membership().incarnation(node.id()) != node.incarnation();
         if applied > monitor.applied || (!is_rejoining && (applied >= due || node.leader() == 0)) {

@@ -105,8 +105,14 @@ fn serve_etcd(core: &Core) -> http::Uri {
         request_bytes: 1 << 20,
         auth: Arc::new(AuthOptions::new("simple", TIMEOUT, 4, false, false).unwrap()),
     };
-    let etcd =
-        EtcdServer::on_core(core.store.clone(), options, Arc::default(), core.shutdown.clone(), 0);
+    let etcd = EtcdServer::on_core(
+        core.store.clone(),
+        options,
+        Arc::default(),
+        core.shutdown.clone(),
+        Arc::default(),
+        0,
+    );
     let mut ports = ReservedPorts::default();
     let address = ports.check_free(([127, 0, 0, 1], 0).into()).unwrap();
     spawn_local(listener::serve(

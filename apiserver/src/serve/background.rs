@@ -1,0 +1,101 @@
+//! The tasks that core 0 runs for the whole server, grouped by the state that they need.
+
+use std::rc::Rc;
+
+use mainstay_engine::runtime::{Core, spawn_local};
+use mainstay_etcd::archive::Archiver;
+use mainstay_etcd::auto_compaction;
+use mainstay_etcd::backup::{self, Backups};
+use mainstay_join::recorded::Record;
+use mainstay_kube::Kube;
+use mainstay_net::serving::Service;
+
+use super::core_config::CoreConfig;
+use super::join::settings;
+use super::state::Monitor;
+use super::{closed_listener, corruption, credentials, memory};
+
+/// The tasks that change nothing in the cluster, and run in every state.
+pub(super) fn start_local(core: &Core, config: &CoreConfig) {
+    let flags = &config.plan.flags;
+    let monitor = Monitor {
+        serving: config.serving.clone(),
+        store: core.store.clone(),
+        data_dir: flags.data_dir.clone(),
+        election: config.options.election,
+    };
+    spawn_local(monitor.run(core.shutdown.clone()));
+    memory::start(
+        Some((core.store.clone(), flags.storage.quota_backend_bytes)),
+        config.shares_process,
+    );
+    if config.options.election.is_some() {
+        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        let alarms = config.options.alarms.clone();
+        spawn_local(async move { alarms.sync(&store, &shutdown).await });
+    }
+    if let Some(tracer) = config.tracer.clone() {
+        spawn_local(tracer.run());
+    }
+    spawn_local(backup::follow_history(core.store.clone()));
+}
+
+/// The tasks that renew certificates. They need the keys.
+pub(super) fn start_renewals(config: &CoreConfig, kube: Option<Rc<Kube>>) {
+    let plan = &config.plan;
+    let files = credentials::monitored(&plan.flags, plan.kubernetes.as_ref());
+    spawn_local(credentials::maintain(plan.started, plan.pki.clone(), files, kube));
+    if let Some(directory) = closed_listener::in_use(&plan.flags) {
+        spawn_local(closed_listener::renew(directory, plan.clone()));
+    }
+}
+
+/// The tasks that act on the store's data. They begin when the member first serves with a quorum.
+pub(super) async fn start_maintenance(core: &Core, config: &CoreConfig) {
+    if !config.serving.wait_for(Service::Background).await {
+        return;
+    }
+    corruption::start_periodic(&config.corruption, core, &config.options.alarms);
+    let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+    let alarms = config.options.alarms.clone();
+    spawn_local(async move { alarms.watch_quota(&store, &shutdown).await });
+    if let Some(retention) = config.retention {
+        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        spawn_local(async move { auto_compaction::run(retention, &store, &shutdown).await });
+    }
+}
+
+/// Records the settings, and starts scheduled backups and their WAL archive, as far as the flags ask for
+/// them. A backup may include the keys, so the member must be prepared.
+pub(super) fn start_backups(core: &Core, config: &CoreConfig) -> Option<Archiver> {
+    let (backups, recorded, flags) =
+        (config.backups.clone(), config.recorded_settings.clone(), &config.plan.flags);
+    let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+    let archiver = backups.as_ref().filter(|_| flags.archive.backup_archive).map(|backups| {
+        let store_dirs = flags.storage.wal_dir.iter().chain([&flags.data_dir]).cloned().collect();
+        Archiver::start(store.clone(), backups.location.clone(), store_dirs)
+    });
+    let (link, options) = (archiver.as_ref().map(Archiver::link), config.options.clone());
+    let serving = config.serving.clone();
+    spawn_local(async move {
+        if let Some(recorded) = &recorded {
+            if !serving.wait_for(Service::Background).await {
+                return;
+            }
+            settings::record(&store, &recorded.encode()).await;
+            spawn_local(settings::follow_members(
+                store.clone(),
+                serving.clone(),
+                recorded.encode(),
+            ));
+        }
+        if let Some(backups) = backups {
+            // Members that differ only in flags that are not restored share their backups.
+            let settings =
+                recorded.map(|it| Record { flags: it.flags, ..Record::default() }.encode());
+            let backups = Backups { settings: settings.unwrap_or_default(), ..backups };
+            backups.run(link.as_ref(), &store, &options, &serving, &shutdown).await;
+        }
+    });
+    archiver
+}
