@@ -14,6 +14,7 @@ use http::{Request, Response};
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core};
+use mainstay_etcd::archive::Archiver;
 use mainstay_etcd::{EtcdServer, backup, metrics};
 use mainstay_kube::Kube;
 use mainstay_kube::storage::embedded::Embedded;
@@ -49,13 +50,17 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     let rest = async {
         let starting = pin!(start(core, config));
         let waiting = pin!(announce_without_quorum(core, config, announce));
-        if select(starting, waiting).await.factor_first().0 {
-            Box::pin(serve_when_started(core, config, announce)).await;
+        match select(starting, waiting).await.factor_first().0 {
+            true => Box::pin(serve_when_started(core, config, announce)).await,
+            false => None,
         }
     };
-    join(join_all(listeners), rest).await;
+    let (_, archiver) = join(join_all(listeners), rest).await;
     if let Some(tracer) = config.tracer.as_ref().filter(|_| core.number == 0) {
         tracer.flush().await;
+    }
+    if let Some(archiver) = archiver {
+        archiver.finish().await;
     }
 }
 
@@ -121,15 +126,20 @@ fn is_to_vote(config: &CoreConfig) -> bool {
     joining.join.is_some() && !joining.join_as_replica
 }
 
-/// Opens the listeners that need a prepared member, announces readiness, and serves until shutdown.
-async fn serve_when_started(core: &Core, config: &CoreConfig, announce: impl Fn()) {
+/// Opens the listeners that need a prepared member, announces readiness, and serves them until shutdown.
+/// Returns core 0's archiver, which has to outlast all listeners.
+async fn serve_when_started(
+    core: &Core,
+    config: &CoreConfig,
+    announce: impl Fn(),
+) -> Option<Archiver> {
     let prepared = config.plan.prepared().expect("a member that serves is prepared");
-    let Some(mut listeners) = etcd_listeners(core, config, &prepared.late_ports) else { return };
+    let mut listeners = etcd_listeners(core, config, &prepared.late_ports)?;
     let port = config.release.as_ref().and_then(|release| release.chosen());
     let release = port.as_ref().map(|port| port.api.features.gates.release());
     let mut kube = None;
     if let Some(port) = port {
-        let Some((api, listener)) = kubernetes_listener(core, config, port) else { return };
+        let (api, listener) = kubernetes_listener(core, config, port)?;
         listeners.push(listener);
         kube = Some(api);
     }
@@ -137,10 +147,10 @@ async fn serve_when_started(core: &Core, config: &CoreConfig, announce: impl Fn(
         announce();
         runtime::watchdog::start();
         join_all(listeners).await;
-        return;
+        return None;
     }
     if let Some(port) = config.join_port.clone() {
-        let Some(listener) = listen(&core.shutdown, &config.banner, &port.endpoint) else { return };
+        let listener = listen(&core.shutdown, &config.banner, &port.endpoint)?;
         listeners.push(port.serve(core, listener, release, config.serving.clone()).boxed_local());
     }
     let archiver = background::start_backups(core, config);
@@ -162,9 +172,7 @@ async fn serve_when_started(core: &Core, config: &CoreConfig, announce: impl Fn(
     if let Some(kube) = kube {
         kube.finish().await;
     }
-    if let Some(archiver) = archiver {
-        archiver.finish().await;
-    }
+    archiver
 }
 
 /// Returns `None` if a port cannot be opened.
