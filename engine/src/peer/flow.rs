@@ -5,17 +5,23 @@
 //! all bytes that were sent before its ping. The window is what the peer has confirmed lately, so it doubles
 //! with each round trip until the link is full, and shrinks when the link slows down.
 //!
+//! "Lately" depends on the round trip of the empty link, which pings without data before them measure. Late
+//! pongs mean either a full link or a longer route. To tell which, the link is drained now and then.
+//!
 //! A connection has failed only if no pong comes. The other end repeats its last pong while any bytes arrive.
 
 use std::collections::VecDeque;
 
 use super::frame::Kind;
-use super::limits::{QUEUE_DELAY_US, SILENCE_US, WINDOW_BYTES_MIN};
+use super::limits::{FRAME_BYTES_MIN, QUEUE_DELAY_US, SILENCE_US, WINDOW_BYTES_MIN};
 use super::{Outbox, wire};
 
 /// Pings for each window of data. The window then moves before it is used up, and one pong cannot make a
 /// slow link look fast.
 const PINGS_PER_WINDOW: u64 = 4;
+
+/// Horizons between two drains. A drain leaves the link idle for one round trip, a twentieth of that time.
+const HORIZONS_PER_DRAIN: u64 = 10;
 
 /// A ping without a pong. Its number is the time when it was sent.
 #[derive(Debug, Clone, Copy)]
@@ -42,7 +48,12 @@ pub struct Flow {
     /// Twice the most bytes that were in flight without causing a delay. A distant peer may get as many at
     /// once after a pause.
     undelayed_bytes: u64,
-    shortest_round_trip_us: Option<u64>,
+    /// The round trip of the empty link, and when it was measured.
+    base_us: u64,
+    measured_us: u64,
+    last_round_trip_us: u64,
+    /// No data is sent until all pings are answered.
+    is_draining: bool,
     heard_us: u64,
     checked_us: u64,
 }
@@ -58,7 +69,10 @@ impl Flow {
             recent: VecDeque::new(),
             recent_bytes: 0,
             undelayed_bytes: 0,
-            shortest_round_trip_us: None,
+            base_us: 0,
+            measured_us: now_us,
+            last_round_trip_us: 0,
+            is_draining: false,
             heard_us: now_us,
             checked_us: now_us,
         }
@@ -68,6 +82,16 @@ impl Flow {
     pub fn fill(&mut self, outbox: &mut Outbox, batch: &mut Vec<u8>, now_us: u64) -> bool {
         let Some(version) = outbox.version() else { return false };
         if std::mem::take(&mut self.is_ping_due) {
+            self.ping(version, batch, now_us);
+        }
+        if self.is_draining && !self.pings.is_empty() {
+            outbox.fill_within(batch, 0);
+            self.sent += batch.len() as u64;
+            return outbox.data_bytes() > 0;
+        }
+        if std::mem::take(&mut self.is_draining) {
+            // Only urgent messages are unconfirmed, and they have had a round trip to leave.
+            self.confirmed = self.sent;
             self.ping(version, batch, now_us);
         }
         let window = self.window(now_us);
@@ -98,7 +122,7 @@ impl Flow {
 
     /// The longest round trip of a link whose buffers are not too full.
     fn horizon_us(&self) -> u64 {
-        2 * self.shortest_round_trip_us.unwrap_or(0) + QUEUE_DELAY_US
+        2 * self.base_us + QUEUE_DELAY_US
     }
 
     fn window(&mut self, now_us: u64) -> u64 {
@@ -114,9 +138,11 @@ impl Flow {
         self.heard(now_us);
         let ping = self.pings.pop_front_if(|ping| ping.sent_us == number)?;
         let round_trip_us = now_us.saturating_sub(ping.sent_us);
-        let shortest_us = self.shortest_round_trip_us.unwrap_or(u64::MAX).min(round_trip_us);
-        self.shortest_round_trip_us = Some(shortest_us);
-        if round_trip_us <= 2 * shortest_us {
+        self.last_round_trip_us = round_trip_us;
+        if ping.in_flight < FRAME_BYTES_MIN as u64 || round_trip_us < self.base_us {
+            (self.base_us, self.measured_us) = (round_trip_us, now_us);
+        }
+        if round_trip_us <= 2 * self.base_us {
             self.undelayed_bytes = self.undelayed_bytes.max(2 * ping.in_flight);
         } else if round_trip_us > self.horizon_us() {
             self.undelayed_bytes /= 2;
@@ -134,7 +160,10 @@ impl Flow {
 
     /// Makes a ping due, and returns whether the connection is alive. Call it once a second.
     pub fn tick(&mut self, now_us: u64) -> bool {
-        self.is_ping_due = true;
+        self.is_ping_due = !self.is_draining;
+        let horizon_us = self.horizon_us();
+        self.is_draining |= self.last_round_trip_us > horizon_us
+            && now_us >= self.measured_us + HORIZONS_PER_DRAIN * horizon_us;
         if now_us - std::mem::replace(&mut self.checked_us, now_us) > SILENCE_US / 2 {
             // This core was blocked and sent no pings, so the peer has missed none.
             self.heard(now_us);

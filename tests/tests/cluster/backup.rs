@@ -275,7 +275,13 @@ fn no_backup_is_scheduled_without_a_quorum() {
     wait_for("a backup", || cluster.log(0).contains("backup of revision"));
     cluster.kill(1);
     cluster.kill(2);
-    let refusals = || cluster.log(0).matches("no quorum confirms").count();
+    let refusals = || {
+        cluster
+            .log(0)
+            .lines()
+            .filter(|line| line.contains("failed") && line.contains("no quorum"))
+            .count()
+    };
     let earlier = refusals();
     wait_for("a backup fails", || refusals() > earlier);
     let before = files(backups.path()).len();

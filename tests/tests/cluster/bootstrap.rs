@@ -8,6 +8,7 @@ use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::migration::{text, tool};
 use mainstay_tests::process::{Directory, Mainstay};
 
+use crate::serving::wait_for_state;
 use crate::support::{copy_directory, get, put, start, try_put, wait_for, wait_for_voters};
 
 fn import(cluster: &Cluster, member: usize, file: &Path) {
@@ -166,6 +167,7 @@ fn empty_members_detect_their_cluster_and_never_form_a_second_one() {
     both_log(&cluster, &format!("waiting for {}, to learn", cluster.peer_url(2)));
     cluster.start_member(2);
     both_log(&cluster, "the cluster exists");
-    let identities = [0, 1].map(|member| cluster.wait_member_id(member));
-    assert!(try_put(cluster.client(0), "a", "1").is_err(), "{identities:?} have voted");
+    (0..2).for_each(|member| wait_for_state(&cluster, member, "waiting-for-quorum"));
+    wait_for_state(&cluster, 2, "no-quorum");
+    assert!(try_put(cluster.client(2), "a", "1").is_err(), "the empty members have voted");
 }

@@ -115,6 +115,19 @@ fn a_heartbeat_does_not_wait_for_the_backlog_and_the_link_stays_full() {
 }
 
 #[test]
+fn a_route_that_becomes_longer_under_load_is_filled_again() {
+    let mut link = Link::new(2_000, 1);
+    link.push_entry(40_000_000);
+    link.run_for(2000);
+    link.round_trip_ms = 400;
+    link.run_for(6000);
+    let before = link.flow.confirmed;
+    link.run_for(4000);
+    let bytes = link.flow.confirmed - before;
+    assert!(bytes > 7_000_000, "{bytes} bytes of the 8 MB that the link can carry");
+}
+
+#[test]
 fn a_connection_lives_while_any_bytes_arrive() {
     let mut link = Link::new(1, 1);
     link.push_entry(60_000);
