@@ -14,6 +14,10 @@ concurrency:
 
 jobs:
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [process-tests, debug-tests, lints]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # .ci/run expects root on Debian 12. The tests use io_uring, mounts and network namespaces.
@@ -28,9 +32,16 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - uses: actions/cache@v4
+      - uses: actions/cache/restore@v4
+        id: cache
         with:
           path: ~/.cache/mainstay-ci
-          key: crates-${{ hashFiles('Cargo.toml', 'Cargo.lock', 'tests/*/Cargo.lock', 'rust-toolchain.toml') }}
+          key: ${{ matrix.job }}-${{ hashFiles('Cargo.toml', 'Cargo.lock', 'tests/*/Cargo.lock', 'rust-toolchain.toml') }}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: .ci/run job ${{ matrix.job }}
+      # Also after a failed test, which must not keep the next run cold.
+      - uses: actions/cache/save@v4
+        if: ${{ !cancelled() && steps.cache.outputs.cache-hit != 'true' }}
+        with:
+          path: ~/.cache/mainstay-ci
+          key: ${{ steps.cache.outputs.cache-primary-key }}

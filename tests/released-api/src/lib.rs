@@ -37,6 +37,7 @@ use mainstay_net as net;
 use mainstay_podsecurity as podsecurity;
 use mainstay_proto as proto;
 use mainstay_raft as raft;
+use mainstay_request as request;
 use mainstay_resources as resources;
 use mainstay_runtime as runtime;
 use mainstay_simulation as simulation;

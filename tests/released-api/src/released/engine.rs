@@ -2782,3 +2782,26 @@ const _: () = { use engine::shared::Shared as T_;
     fn core_statuses<'this>(_0: &'this T_) -> &'this [engine::shared::CoreStatus] { T_::core_statuses(_0) }
     fn log_times(_0: &T_) -> runtime::counters::durations::DurationCounts { T_::log_times(_0) }
 };
+
+const _: () = { use engine::limits as T_;
+    const _: () = { use engine::limits::{BATCHED_BYTES, BLOCKING_THREADS, CEILING_RESERVE, CONFIRMATIONS, CONTROLS, CONTROL_BYTES, COORDINATED_REQUESTS, CORES, DAMAGED_ENTRIES, DEFERRED_REQUESTS, DELETE_KEY_BYTES, DELETE_OVERHEAD_BYTES, DISK_RESERVE_BYTES, ENTRY_BYTES, FORWARDED_REQUESTS, LEASES, LEASE_CHECKPOINT_SECONDS, LEASE_TTL_MAX, LEASE_TTL_MIN, LOG_APPENDS, LOG_BYTES_FOR_PEERS, LOG_FIRST_SEGMENT_BYTES, LOG_FRAMES_IN_FLIGHT, LOG_KEYS_AT_ONCE, LOG_PAYLOAD_BYTES, LOG_SEGMENT_BYTES, LOG_SEGMENT_REVISIONS, LOG_STAGED_BYTES, LOOKUPS_AT_ONCE, LOOKUPS_WAITING, MEMBER_CHANGES, PEER_WINDOW_BYTES, PENDING_BYTES, PENDING_RESPONSES, READS, RELAXED_BYTES, RELAXED_IN_FLIGHT, REQUEST_BYTES, RING_SLOTS, SENDS_AT_ONCE, SNAPSHOT_BYTES_PER_SECOND, SNAPSHOT_IDLE_MS, SNAPSHOT_LOG_BYTES, SNAPSHOT_QUIET_LOG_BYTES, SNAPSHOT_RETRY_MS, SNAPSHOT_SENDING_MS, SOCKETS_AT_ONCE, UNCOMMITTED_BYTES, UNCOMMITTED_REVISIONS, UNKNOWN_LEASE_REQUESTS, WATCH_LOG_BYTES, WATCH_RING_BYTES, WATCH_STEP_CHANGES}; };
+};
+
+const _: () = { use engine::runtime::Tuning as T_;
+    fn members_(value: &T_) { members!(value, [T_ { log: engine::runtime::disk::LogOptions, snapshots: engine::snapshot::policy::SnapshotPolicy }]) }
+};
+
+const _: () = { use engine::runtime::huge_pages as T_;
+    const _: () = { use engine::runtime::huge_pages::{}; };
+};
+
+const _: () = { use engine::snapshot::policy as T_;
+    const _: () = { use engine::snapshot::policy::{RetainedSnapshot, Retention, Situation, SnapshotPolicy}; };
+};
+
+const _: () = { use engine::snapshot::policy::SnapshotPolicy as T_;
+    fn is_due(_0: &T_, _1: &engine::snapshot::policy::Situation) -> bool { T_::is_due(_0, _1) }
+    fn members_(value: &T_) { members!(value, [T_ { log_bytes: u64, quiet_log_bytes: u64, idle_ms: u64, bytes_per_second: u64 }]) }
+    fn pause(_0: &T_, _1: u64, _2: Duration) -> Duration { T_::pause(_0, _1, _2) }
+    fn traits_() where T_: Clone + Copy + Debug + Default + Eq + PartialEq + Send + Sync {}
+};

@@ -2858,3 +2858,15 @@ const _: () = { use kube::webhook::WebhookClient as T_;
     fn read(_0: &machinery::object::Object) -> T_ { T_::read(_0) }
     fn traits_() where T_: Clone + Debug + Send + Sync {}
 };
+
+const _: () = { use mainstay_kube as T_;
+    const _: () = { use kube::{Kube, KubeOptions, admission, aggregation, allocator, audit, authn, authz, bootstrap, catalog, compaction, config_file, controllers, crd, detached, discovery, encoding, fairness, filters, handlers, informer, metadata, metrics, options, proxy, random, reader, registry, response, server, storage, watch, webhook, write_context}; };
+};
+
+const _: () = { use kube::discovery::openapi::CustomOpenApi as T_;
+    fn traits_() where T_: Debug + Default + Send + Sync {}
+};
+
+const _: () = { use kube::storage::memory::Memory as T_;
+    fn traits_() where T_: Default + Send + Sync {}
+};

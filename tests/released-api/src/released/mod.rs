@@ -23,6 +23,7 @@ mod net;
 mod podsecurity;
 mod proto;
 mod raft;
+mod request;
 mod resources;
 mod runtime;
 mod simulation;

@@ -184,3 +184,7 @@ const _: () = { use runtime::counters::durations::Durations as T_;
     fn record(_0: &T_, _1: u64) { T_::record(_0, _1) }
     fn traits_() where T_: Debug + Default + Send + Sync {}
 };
+
+const _: () = { use runtime::huge_pages as T_;
+    const _: () = { use runtime::huge_pages::{}; };
+};

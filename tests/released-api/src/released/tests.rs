@@ -1216,3 +1216,11 @@ const _: () = { use tests::tunnel::Tunnel as T_;
     fn start(_0: tests::tunnel::Protocol, _1: &Path) -> T_ { T_::start(_0, _1) }
     fn traits_() where T_: Send + Sync {}
 };
+
+const _: () = { use mainstay_tests as T_;
+    const _: () = { use tests::{api, cluster, collector, etcd, etcdctl, extension, fuzz, grpc, history, http, kms, kube, kubectl, kubelet, linearizability, migration, process, proxy, python, raw, signer, simulation, skip, tls, transcript, tunnel, users, watch_history, webhook}; };
+};
+
+const _: () = { use tests::users as T_;
+    const _: () = { use tests::users::{Anything, BAD_TOKEN, DENIED, FLAGS, NOBODY, as_user, auth, call, clients, failure, grant, key, log_in, permission, put, range, read, revocation, set_up, user, write}; };
+};

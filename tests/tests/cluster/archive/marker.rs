@@ -26,8 +26,8 @@ fn a_marker_lasts_as_long_as_the_backups_of_an_earlier_layout() {
 }
 
 #[test]
-fn the_last_release_refuses_latest_after_an_upgrade_and_can_be_rolled_back_to() {
-    let Some(released) = crate::upgrade::program("MAINSTAY_TEST_RELEASED_BINARY") else { return };
+fn a_release_of_layout_2_refuses_latest_after_an_upgrade_and_can_be_rolled_back_to() {
+    let Some(released) = crate::upgrade::program("MAINSTAY_TEST_LAYOUT_2_BINARY") else { return };
     for has_archive in [true, false] {
         let site = Site::new();
         let write_with = |program| {
@@ -107,7 +107,7 @@ fn write(site: &Site, program: &Path, has_archive: bool, keys: &[&str]) -> i64 {
 
 #[test]
 fn data_that_a_rollback_to_a_disk_snapshot_has_abandoned_is_not_the_latest() {
-    let Some(released) = crate::upgrade::program("MAINSTAY_TEST_RELEASED_BINARY") else { return };
+    let Some(released) = crate::upgrade::program("MAINSTAY_TEST_LAYOUT_2_BINARY") else { return };
     let latest = "--to-revision=latest";
     for has_archive in [true, false] {
         let site = Site::new();
@@ -142,8 +142,8 @@ fn data_that_a_rollback_to_a_disk_snapshot_has_abandoned_is_not_the_latest() {
 }
 
 #[test]
-fn settings_in_a_backup_of_the_last_release_come_with_a_warning() {
-    let Some(released) = crate::upgrade::program("MAINSTAY_TEST_RELEASED_BINARY") else { return };
+fn settings_in_a_backup_of_layout_2_come_with_a_warning() {
+    let Some(released) = crate::upgrade::program("MAINSTAY_TEST_LAYOUT_2_BINARY") else { return };
     let (site, data) = (Site::new(), Directory::new());
     write(&site, &released, false, &["/mainstay/settings/1"]);
     let report = tool(&["restore", text(&site.backups), "--data-dir", text(data.path())]);

@@ -27,6 +27,11 @@ const REFERENCE: Duration = Duration::from_millis(15);
 /// Five times the target of 50 ms, because a virtual CPU's pauses count as CPU time.
 const LONGEST_STALL: Duration = Duration::from_millis(250);
 
+/// The most by which a release build and a debug build may raise the bound. Without a cap, a server that
+/// has become slower in general would raise its own bound.
+const RELEASE_SLOWDOWN_MAX: f64 = 3.0;
+const DEBUG_SLOWDOWN_MAX: f64 = 30.0;
+
 fn number(name: &str) -> Option<u64> {
     std::env::var(format!("MAINSTAY_TEST_{name}")).ok().map(|text| text.parse().unwrap())
 }
@@ -41,9 +46,10 @@ fn slowdown_of(server: &Server) -> f64 {
         let created = admin.ask("POST", &format!("{MAPS}?dryRun=All"), "", Some(body));
         assert_eq!(created.status, 201);
     });
-    let slowdown = reference.div_duration_f64(REFERENCE).max(1.0);
     eprintln!("the reference request takes {reference:?}");
-    slowdown
+    let is_release = mainstay_tests::process::is_optimized();
+    let cap = if is_release { RELEASE_SLOWDOWN_MAX } else { DEBUG_SLOWDOWN_MAX };
+    reference.div_duration_f64(REFERENCE).clamp(1.0, cap)
 }
 
 /// One server, and the random choices of one test.
