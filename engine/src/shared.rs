@@ -411,8 +411,8 @@ impl Shared {
         *self.catch_up.lock().expect("no panic while held")
     }
 
-    pub(crate) fn set_catch_up(&self, catch_up: CatchUp) {
-        *self.catch_up.lock().expect("no panic while held") = catch_up;
+    pub(crate) fn update_catch_up(&self, update: impl FnOnce(&mut CatchUp)) {
+        update(&mut self.catch_up.lock().expect("no panic while held"));
     }
 
     /// Whether this member's disk is full, or one that it needs for a quorum.

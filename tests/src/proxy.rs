@@ -29,6 +29,8 @@ pub struct Links {
     limits: BTreeMap<(usize, usize), usize>,
     /// The bytes a second of each connection, and the count of all that they have carried.
     rates: BTreeMap<(usize, usize), (usize, Arc<AtomicUsize>)>,
+    /// Members that accept no connection, and can still dial.
+    undialable: BTreeSet<usize>,
     /// How often the connections between two members were broken.
     breaks: BTreeMap<(usize, usize), u64>,
 }
@@ -50,6 +52,10 @@ impl Links {
         self.rates.insert(link, (rate, count));
     }
 
+    pub(crate) fn refuse_dials(&mut self, to: usize) {
+        self.undialable.insert(to);
+    }
+
     pub fn break_connections(&mut self, one: usize, other: usize) {
         *self.breaks.entry(pair(one, other)).or_default() += 1;
     }
@@ -60,6 +66,7 @@ impl Links {
         self.delays.clear();
         self.limits.clear();
         self.rates.clear();
+        self.undialable.clear();
     }
 
     /// Whether a connection that has `carried` these bytes over a link may go on.
@@ -155,6 +162,9 @@ impl End {
 
     /// Connects a dialer to the member. Connections from unknown processes are dropped.
     async fn connect(self, stream: TcpStream, dialer: SocketAddr) -> Option<()> {
+        if self.links.borrow().undialable.contains(&self.member) {
+            return None;
+        }
         let processes = self.processes.lock().expect("no panic while held").clone();
         let socket = socket_of(dialer)?;
         let from = processes.iter().find(|(process, _)| owns(**process, socket));

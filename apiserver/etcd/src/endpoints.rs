@@ -122,12 +122,11 @@ impl EtcdServer {
     async fn read_with_quorum(&self) -> Result<(), String> {
         let state = self.serving.state();
         match self.store.obstacle() {
-            Some(obstacle) if state == State::Behind => {
-                Err(format!("{}; {obstacle}", self.serving.describe()))
+            Some(obstacle) if state != State::Behind => {
+                Err(format!("this member makes no progress: {obstacle}"))
             }
-            Some(obstacle) => Err(format!("this member makes no progress: {obstacle}")),
-            None if !state.serves(Service::Readiness) => Err(self.serving.describe()),
-            None => self.read(false).await,
+            _ if !state.serves(Service::Readiness) => Err(self.serving.describe()),
+            _ => self.read(false).await,
         }
     }
 

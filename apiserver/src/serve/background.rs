@@ -23,6 +23,7 @@ pub(super) fn start_local(core: &Core, config: &CoreConfig) {
         store: core.store.clone(),
         data_dir: flags.data_dir.clone(),
         election: config.options.election,
+        confirmed_index: 0.into(),
     };
     spawn_local(monitor.run(core.shutdown.clone()));
     memory::start(

@@ -28,7 +28,7 @@ use super::core_config::CoreConfig;
 use super::join::{become_voter, votes};
 use super::ports::{Endpoint, EtcdPort, KubePort, Serves};
 use super::release::Local;
-use super::{background, cluster, corruption, early_probes, hold, telemetry};
+use super::{background, cluster, corruption, early_probes, hold, notify, telemetry};
 
 /// A listener that serves until shutdown.
 type Listening = LocalBoxFuture<'static, ()>;
@@ -112,8 +112,13 @@ async fn prepare(core: &Core, config: &CoreConfig) -> Result<(), String> {
 async fn announce_without_quorum(core: &Core, config: &CoreConfig, announce: impl Fn()) -> bool {
     let is_waiting = |state| state == State::WaitingForQuorum;
     while is_waiting(config.serving.until(is_waiting).await) {
-        if config.plan.prepared().is_some() && (!is_to_vote(config) || votes(&core.store).await) {
-            announce();
+        if !is_to_vote(config) || votes(&core.store).await {
+            match config.plan.prepared() {
+                Some(_) => announce(),
+                // The banner names files that the member gets only from its cluster.
+                None if core.number == 0 && !config.shares_process => notify::notify(notify::READY),
+                None => {}
+            }
         }
         config.serving.until(|state| !is_waiting(state)).await;
     }

@@ -1,18 +1,24 @@
 //! Feeds the member's [`Serving`] state with what its store shows, and logs the state.
 
+use std::cell::Cell;
 use std::future::pending;
-use std::path::PathBuf;
+use std::io;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join;
+use futures_util::future::join3;
+use mainstay_engine::runtime::blocking;
 use mainstay_engine::runtime::disk::catching_up;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer::{self, monotonic_ms};
 use mainstay_engine::{Store, StoreError};
-use mainstay_net::serving::{Event, Leader, Serving, State};
+use mainstay_net::serving::{Event, Leader, Service, Serving, State};
 
 use crate::limits::{STATE_LOG_INTERVAL_MS, STATE_SAMPLE_INTERVAL, STATE_STARTUP_POLL};
+
+const UNREACHED: &str =
+    "the other members have a leader, which does not reach this one. Check this member's peer URL";
 
 /// The task on core 0.
 pub(super) struct Monitor {
@@ -21,13 +27,17 @@ pub(super) struct Monitor {
     pub(super) data_dir: PathBuf,
     /// `None` for a standalone member, whose data is always current.
     pub(super) election: Option<Duration>,
+    /// What the member had applied when it last became current.
+    pub(super) confirmed_index: Cell<u64>,
 }
 
 impl Monitor {
     pub(super) async fn run(self, shutdown: Shutdown) {
         let monitoring = async {
             match self.election {
-                Some(election) => _ = join(self.sample(), self.pass_barriers(election)).await,
+                Some(election) => {
+                    _ = join3(self.sample(), self.pass_barriers(election), self.keep_marker()).await
+                }
                 None => self.serving.apply(Event::BarrierPassed { took_ms: 0 }),
             }
             pending::<()>().await
@@ -39,15 +49,18 @@ impl Monitor {
     async fn sample(&self) {
         let mut log = Log { state: State::Serving, at_ms: 0 };
         loop {
+            let catch_up = self.store.catch_up();
             let leader = match self.store.leader() {
+                0 if catch_up.peer_has_leader => Leader::OfPeers,
                 0 => Leader::Unknown,
                 id if id == self.store.member_id() => Leader::ThisMember,
                 _ => Leader::Other,
             };
-            let catch_up = self.store.catch_up();
-            if self.serving.state() != State::Serving {
-                self.serving.set_progress(catch_up.to_string());
-            }
+            self.serving.set_progress(match (leader, self.store.obstacle()) {
+                (Leader::OfPeers, _) => UNREACHED.to_owned(),
+                (_, None) => catch_up.to_string(),
+                (_, Some(obstacle)) => format!("{catch_up}; {obstacle}"),
+            });
             self.serving.apply(Event::Sampled { leader, lacks_entries: catch_up.lacks_entries() });
             log.observe(&self.serving);
             timer::sleep(timer::until_tick(STATE_SAMPLE_INTERVAL)).await;
@@ -56,7 +69,6 @@ impl Monitor {
 
     /// One after the other until the member is current, and then one in each election timeout.
     async fn pass_barriers(&self, election: Duration) {
-        let mut is_marked = catching_up::is_pending(&self.data_dir);
         loop {
             let begun_ms = monotonic_ms();
             let passed = match self.store.leader() {
@@ -65,6 +77,9 @@ impl Monitor {
             };
             match passed {
                 Ok(()) => {
+                    if !self.serving.is_current() {
+                        self.confirmed_index.set(self.store.status().raft_applied_index);
+                    }
                     self.serving.apply(Event::BarrierPassed { took_ms: monotonic_ms() - begun_ms })
                 }
                 Err(StoreError::TimedOut) => self.serving.apply(Event::BarrierTimedOut),
@@ -74,13 +89,46 @@ impl Monitor {
                 Err(_) => timer::sleep(timer::until_tick(STATE_SAMPLE_INTERVAL)).await,
             }
             if passed.is_ok() && self.serving.is_current() {
-                if std::mem::take(&mut is_marked)
-                    && let Err(error) = catching_up::end(&self.data_dir)
-                {
-                    tracing::warn!(%error, "cannot remove member/catching-up from the data directory");
-                }
                 timer::sleep(timer::until_tick(election)).await;
             }
+        }
+    }
+
+    /// Keeps `member/catching-up` while the data that a restart would find is known to be incomplete.
+    async fn keep_marker(&self) {
+        let mut is_marked = catching_up::is_pending(&self.data_dir);
+        loop {
+            let change: fn(&Path) -> io::Result<()> = if is_marked {
+                self.wait_until_complete().await;
+                catching_up::end
+            } else {
+                self.wait_until_behind().await;
+                catching_up::begin
+            };
+            let data_dir = self.data_dir.clone();
+            if let Err(error) = blocking(move || change(&data_dir)).await {
+                tracing::warn!(%error, "cannot update member/catching-up in the data directory");
+            }
+            is_marked = !is_marked;
+        }
+    }
+
+    /// Until the member has caught up, and its WAL says so.
+    async fn wait_until_complete(&self) {
+        if !self.serving.wait_for(Service::Background).await {
+            pending::<()>().await;
+        }
+        let index = self.confirmed_index.get();
+        while self.store.is_clustered() && self.store.catch_up().recorded_commit_index < index {
+            timer::sleep(STATE_STARTUP_POLL).await;
+        }
+    }
+
+    async fn wait_until_behind(&self) {
+        while self.serving.until(|state| state == State::Behind).await != State::Behind
+            || !self.serving.is_known_to_be_behind()
+        {
+            timer::sleep(STATE_SAMPLE_INTERVAL).await;
         }
     }
 }

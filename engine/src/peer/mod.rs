@@ -34,7 +34,7 @@ pub use crate::compat::peer::*;
 
 /// The oldest and the newest version of the protocol that this program speaks.
 pub const LEAST_VERSION: u16 = 1;
-pub const NEWEST_VERSION: u16 = 4;
+pub const NEWEST_VERSION: u16 = 5;
 
 /// A program that speaks this version reads format 4 of the data directory.
 pub(crate) const DENSE_FORMAT_VERSION: u16 = 2;
@@ -44,6 +44,9 @@ pub(crate) const FOLLOWER_COMMIT_VERSION: u16 = 3;
 
 /// A leader that speaks this version tells a member which incarnation it lists.
 pub(crate) const INCARNATION_REPORT_VERSION: u16 = 4;
+
+/// From this version on, a pong says whether its sender has a leader.
+const LEADER_REPORT_VERSION: u16 = 5;
 
 /// From this version on, frames may be compressed.
 const COMPRESSION_VERSION: u16 = 3;

@@ -11,13 +11,16 @@ use super::frame::{FrameError, Kind, Reader, Received};
 use super::limits::PING_INTERVAL_US;
 use super::message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason};
 use super::wire::{self, WireError};
-use super::{LEAST_VERSION, NEWEST_VERSION};
+use super::{LEADER_REPORT_VERSION, LEAST_VERSION, NEWEST_VERSION};
 
 #[doc(hidden)]
 pub use crate::compat::peer_session::*;
 
 /// Removed members that are remembered, so that they can be refused as removed.
 const MAX_REMOVED_MEMBERS: usize = 1024;
+
+/// The flag in a pong's number. Pings are numbered by a clock that never gets there.
+const HAS_LEADER: u64 = 1 << 63;
 
 /// The current and removed members.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -133,6 +136,8 @@ pub struct Session {
     last_ping: Option<u64>,
     /// When [`confirm_progress`](Session::confirm_progress) first saw that number or last repeated it.
     last_pong: (Option<u64>, u64),
+    /// Whether the accepting member has a leader. A dialer learns that from the pongs.
+    acceptor_has_leader: bool,
 }
 
 impl Session {
@@ -178,6 +183,7 @@ impl Session {
             is_flagged: false,
             last_ping: None,
             last_pong: (None, 0),
+            acceptor_has_leader: false,
         }
     }
 
@@ -208,9 +214,25 @@ impl Session {
             if now_us < at_us + 2 * PING_INTERVAL_US {
                 return;
             }
-            self.output.extend(wire::ping(Kind::Pong, peer.version, number));
+            self.send_pong(peer.version, number);
         }
         self.last_pong = (Some(number), now_us);
+    }
+
+    fn send_pong(&mut self, version: u16, number: u64) {
+        let is_flagged = self.acceptor_has_leader && version >= LEADER_REPORT_VERSION;
+        let flag = if is_flagged { HAS_LEADER } else { 0 };
+        self.output.extend(wire::ping(Kind::Pong, version, number | flag));
+    }
+
+    /// Sets what an acceptor's next pongs say.
+    pub(crate) fn set_has_leader(&mut self, has_leader: bool) {
+        self.acceptor_has_leader = has_leader;
+    }
+
+    /// What a dialer's last pong has said.
+    pub(crate) fn peer_has_leader(&self) -> bool {
+        self.acceptor_has_leader
     }
 
     /// Whether a frame or message is incomplete.
@@ -362,11 +384,15 @@ impl Session {
         match (received.kind, self.side) {
             (Kind::Ping, _) => {
                 let number = wire::decode_ping(received)?;
-                self.output.extend(wire::ping(Kind::Pong, peer.version, number));
+                self.send_pong(peer.version, number);
                 self.last_ping = Some(number);
                 Ok(None)
             }
-            (Kind::Pong, _) => Ok(Some(Event::Pong(wire::decode_ping(received)?))),
+            (Kind::Pong, _) => {
+                let number = wire::decode_ping(received)?;
+                self.acceptor_has_leader = number & HAS_LEADER != 0;
+                Ok(Some(Event::Pong(number & !HAS_LEADER)))
+            }
             (Kind::JoinQuestion, Side::Acceptor) => {
                 Ok(Some(Event::JoinQuestion(wire::decode_join_request(received)?)))
             }

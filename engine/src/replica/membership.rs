@@ -90,14 +90,17 @@ impl StoreController {
 
     /// The attributes of a member in the entries that are not applied, oldest first.
     fn unapplied_attributes(&self, id: u64) -> impl Iterator<Item = MemberInfo> {
-        let wanted = MemberInfo::document_name(id);
+        let contents = self.unapplied_documents(MemberInfo::document_name(id));
+        contents.filter_map(|content| MemberInfo::decode(&content))
+    }
+
+    /// The contents of a document in those entries.
+    pub(crate) fn unapplied_documents(&self, wanted: Bytes) -> impl Iterator<Item = Bytes> {
         let tail = self.is_clustered().then(|| self.sequencer.tail().readable());
         let entries = tail.into_iter().flatten().filter(|entry| entry.kind == EntryKind::Normal);
         entries.filter_map(|entry| RawBatch::of(entry).ok()).filter_map(move |batch| {
             batch.controls().find_map(|control| match control {
-                Control::Document { name, content } if *name == wanted => {
-                    MemberInfo::decode(content)
-                }
+                Control::Document { name, content } if *name == wanted => Some(content.clone()),
                 _ => None,
             })
         })

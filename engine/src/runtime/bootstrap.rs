@@ -117,7 +117,10 @@ impl ClusterConfig {
         had_peers: bool,
     ) -> Result<(), StartError> {
         let members = controller.members();
-        bootstrap::check_owner(identity.member_id, &members, &self.options)?;
+        // Until a new member has replayed its own addition, its name and URL may be a predecessor's.
+        let is_listed = members.iter().any(|member| member.id == identity.member_id);
+        let known = if is_listed { &members } else { &identity.members };
+        bootstrap::check_owner(identity.member_id, known, &self.options)?;
         if ImportedLog::awaits_first_election(identity, controller.sequencer().node().term()) {
             return self.check_first_start(identity);
         }

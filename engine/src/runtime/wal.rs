@@ -316,6 +316,7 @@ impl WalHandle {
             if let Some(hard_state) = first.hard_state {
                 self.hard_state.set(hard_state);
                 self.hard_state_after.set(self.durable_index.get().min(hard_state.commit));
+                self.shared.update_catch_up(|own| own.recorded_commit_index = hard_state.commit);
             }
         }
         if let Some(last) = last_index {

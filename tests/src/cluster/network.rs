@@ -145,6 +145,13 @@ impl Network {
         count
     }
 
+    /// New connections to a member fail, and its own do not (proxies only).
+    #[doc(hidden)]
+    pub fn refuse_dials(&self, to: usize) {
+        let Network::Proxies { proxy, .. } = self else { panic!("only proxies refuse dials") };
+        proxy.change(|links| links.refuse_dials(to));
+    }
+
     /// Connections between the two break (proxies only).
     pub fn break_connections(&self, one: usize, other: usize) {
         let Network::Proxies { proxy, .. } = self else { panic!("only proxies break connections") };

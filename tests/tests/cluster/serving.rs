@@ -18,7 +18,7 @@ use mainstay_tests::process::Directory;
 use serde_json::json;
 
 use crate::slow_links::write_megabytes;
-use crate::support::{put, wait_for};
+use crate::support::{put, wait_for, wait_for_voters};
 
 const UNAVAILABLE: u32 = 14;
 const CATCHING_UP: &str = "this member is catching up with its cluster";
@@ -152,6 +152,11 @@ fn a_returning_member_serves_only_probes_until_it_has_caught_up() {
     assert_serves_only_probes(&cluster, 2, INCOMPLETE);
     assert_kubernetes_serves_only_probes(&cluster, 2, INCOMPLETE);
 
+    // Nor does a restart.
+    cluster.kill(2);
+    cluster.start_member(2);
+    wait_for_state(&cluster, 2, "waiting-for-quorum");
+
     let mut held = dial(&address);
     cluster.network().heal();
     let (first, warning) = wait_for("a read", || read_locally(&address));
@@ -209,6 +214,105 @@ fn a_running_member_that_falls_behind_sends_its_clients_elsewhere() {
     cluster.network().heal();
     wait_for_state(&cluster, followers[0], "serving");
     put(cluster.client(followers[0]), "a", "1");
+}
+
+/// As when its name still resolves to its last address.
+#[test]
+fn a_returning_member_that_the_others_cannot_dial_is_behind() {
+    let _exclusive = one_at_a_time();
+    let mut cluster = three_members(false);
+    cluster.stop(2);
+    cluster.network().refuse_dials(2);
+    cluster.start_member(2);
+    wait_for_state(&cluster, 2, "behind");
+    std::thread::sleep(Duration::from_secs(4));
+    assert_serves_only_probes(&cluster, 2, "which does not reach this one");
+}
+
+#[test]
+fn a_restart_without_a_quorum_does_not_undo_authentication() {
+    let _exclusive = one_at_a_time();
+    let mut cluster = three_members(false);
+    let address = cluster.client(0).to_owned();
+    put(&address, "a", "1");
+    // The WAL's commit index follows within half a second. It is to have the key, and not what follows.
+    std::thread::sleep(Duration::from_millis(1100));
+    for (path, body) in [
+        ("user/add", r#"{"name": "root", "options": {"no_password": true}}"#),
+        ("role/add", r#"{"name": "root"}"#),
+        ("user/grant", r#"{"user": "root", "role": "root"}"#),
+        ("enable", "{}"),
+    ] {
+        assert_eq!(http::post(&address, &format!("/v3/auth/{path}"), body).status, 200);
+    }
+    (0..3).for_each(|member| cluster.kill(member));
+    cluster.start_member(0);
+    wait_for("the member gives up on a quorum", || {
+        cluster.log(0).contains(OLD) || cluster.log(0).contains(INCOMPLETE)
+    });
+    assert_eq!(read_locally(&address), None);
+}
+
+#[test]
+fn a_new_member_that_is_killed_never_serves_less_than_it_had() {
+    let _exclusive = one_at_a_time();
+    let mut cluster = three_members(false);
+    let revision = write_megabytes(cluster.client(0), 10);
+    let new = cluster.add_learner(0);
+    wait_for("its marker comes and goes", || {
+        read_locally(cluster.client(new)).is_some()
+            && !cluster.data(new).join("member/catching-up").exists()
+    });
+    (0..=new).rev().for_each(|member| cluster.kill(member));
+    cluster.join_member(new);
+    assert_eq!(wait_for("a read", || read_locally(cluster.client(new))).0, revision);
+}
+
+#[test]
+fn a_second_replacement_restarts_while_it_replays_its_predecessor() {
+    let _exclusive = one_at_a_time();
+    let mut cluster = three_members(false);
+    for is_second in [false, true] {
+        let id = cluster.status(2).unwrap().header.unwrap().member_id;
+        cluster.stop(2);
+        std::fs::remove_dir_all(cluster.data(2)).unwrap();
+        write_megabytes(cluster.client(0), if is_second { 10 } else { 1 });
+        let requests = [
+            ("remove", json!({"ID": id.to_string()})),
+            ("add", json!({"peerURLs": [cluster.peer_url(2)]})),
+        ];
+        for (path, body) in requests {
+            let (path, body) = (format!("/v3/cluster/member/{path}"), body.to_string());
+            wait_for(&path, || http::post(cluster.client(0), &path, &body).status == 200);
+        }
+        if is_second {
+            // The predecessor was added after 1 MB, and removed after 11.
+            (0..2).for_each(|from| cluster.network().stall_after(from, 2, 9_000_000));
+            cluster.join_member(2);
+            wait_for_state(&cluster, 2, "behind");
+            cluster.stop(2);
+            cluster.network().heal();
+        }
+        cluster.join_member(2);
+        cluster.wait_member_healthy(2);
+        wait_for_voters(&cluster, 0..3, 3);
+    }
+}
+
+#[test]
+fn kubernetes_is_live_while_a_member_that_started_alone_catches_up() {
+    let _exclusive = one_at_a_time();
+    let mut cluster = three_members(true);
+    cluster.stop(2);
+    write_megabytes(cluster.client(0), 10);
+    cluster.network().isolate(2, 3);
+    cluster.start_member(2);
+    wait_for_state(&cluster, 2, "no-quorum");
+    cluster.network().heal();
+    throttle_all_links_to(&cluster, 2);
+    wait_for_state(&cluster, 2, "behind");
+    let api = ApiServer::at(cluster.kubernetes(2).unwrap(), cluster.data(2));
+    assert_eq!(api.connect_as("prober", &[]).get("/livez").status, 200);
 }
 
 #[test]

@@ -119,9 +119,9 @@ where
         return shutdown::rejection(&kube, &call);
     };
     if kube.member.state() != State::Serving
-        && let Some(refusal) = Box::pin(super::serving::refusal(&kube, &call)).await
+        && let Some(response) = Box::pin(super::serving::intercept(&kube, &call)).await
     {
-        return refusal;
+        return response;
     }
     let serving = kube.options.serving();
     let (attributes, cors_headers) =

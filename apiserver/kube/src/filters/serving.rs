@@ -14,8 +14,12 @@ pub(super) fn is_probe(call: &RequestContext) -> bool {
     matches!(root, "readyz" | "livez" | "healthz" | "metrics")
 }
 
-/// Returns the refusal, if the request is not to be served.
-pub(super) async fn refusal(kube: &Kube, call: &RequestContext) -> Option<HttpResponse> {
+/// Returns the response, if the state decides it.
+pub(super) async fn intercept(kube: &Kube, call: &RequestContext) -> Option<HttpResponse> {
+    // A restart would not help such a member. It may not know the roles that allow the probe either.
+    if call.info.path == "/livez" && !kube.member.serves(Service::Clients) {
+        return Some(response::text(StatusCode::OK, "ok"));
+    }
     if is_probe(call) {
         return None;
     }

@@ -12,7 +12,7 @@ use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
-use mainstay_net::serving::{Service, State};
+use mainstay_net::serving::Service;
 use mainstay_net::{BoxedBody, profile, usage};
 
 use super::health;
@@ -330,8 +330,6 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
     let runs = |name: &str| health::runs_check(&call.info.path, &call.query, name);
     let storage_works = match kube.member.state() {
         _ if !runs("etcd") => true,
-        // A restart would not help a member to catch up.
-        State::CatchingUp | State::Behind if call.info.path.starts_with("/livez") => true,
         state if !state.serves(Service::Readiness) && !state.is_final() => false,
         _ => !is_stalled && health::storage_works(&kube.reader).await,
     };

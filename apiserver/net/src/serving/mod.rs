@@ -78,6 +78,11 @@ impl Serving {
         self.lock().transitions.is_current()
     }
 
+    /// See [`Transitions::is_known_to_be_behind`].
+    pub fn is_known_to_be_behind(&self) -> bool {
+        self.lock().transitions.is_known_to_be_behind()
+    }
+
     pub fn apply(&self, event: Event) {
         let mut inner = self.lock();
         inner.transitions.apply(event, timer::monotonic_ms());

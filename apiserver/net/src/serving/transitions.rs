@@ -4,8 +4,8 @@
 //!
 //! * Only a read barrier makes a member current. It stays so until a barrier times out, or until it has
 //!   had no leader for [`LEADERLESS_ELECTIONS`].
-//! * A member that follows a leader, or that knows of entries which it lacks, is behind, however long
-//!   that lasts. It is never taken to be without a quorum.
+//! * A member that has a leader, whose peers have one, or that knows of entries which it lacks, is behind,
+//!   however long that lasts. It is never taken to be without a quorum.
 //! * Without a quorum a member serves only if its data is complete: it has been current before.
 
 use super::State;
@@ -14,12 +14,17 @@ use super::State;
 /// restart of all members takes up to two.
 const LEADERLESS_ELECTIONS: u64 = 3;
 
+/// The least such time, in which a member that has just started also reaches its peers.
+const LEADERLESS_MS_MIN: u64 = 3_000;
+
 /// Who leads, as far as the member knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Leader {
     Unknown,
     ThisMember,
     Other,
+    /// The member has none, but a peer that it reaches has.
+    OfPeers,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -110,6 +115,11 @@ impl Transitions {
         }
     }
 
+    /// Whether the member has been catching up for long, and knows of entries that it lacks.
+    pub fn is_known_to_be_behind(&self) -> bool {
+        self.standing == Standing::Behind && self.lacks_entries
+    }
+
     /// Whether the member's data is known to be current.
     pub fn is_current(&self) -> bool {
         self.standing == Standing::Current
@@ -146,10 +156,13 @@ impl Transitions {
                 self.enter(Standing::Unconfirmed, now_ms);
             }
         }
-        let elections = now_ms.saturating_sub(self.changed_ms) / self.election_ms.max(1);
+        let waited_ms = now_ms.saturating_sub(self.changed_ms);
+        let is_long = waited_ms >= LEADERLESS_MS_MIN.max(LEADERLESS_ELECTIONS * self.election_ms);
         match (leader, self.standing) {
-            (Leader::Unknown, _) if elections >= LEADERLESS_ELECTIONS => self.isolate(now_ms),
-            (Leader::ThisMember | Leader::Other, Standing::Unconfirmed) if elections >= 1 => {
+            (Leader::Unknown, _) if is_long => self.isolate(now_ms),
+            (Leader::Unknown, _) => {}
+            (Leader::OfPeers, Standing::Current) if is_long => self.enter(Standing::Behind, now_ms),
+            (_, Standing::Unconfirmed) if waited_ms >= self.election_ms => {
                 self.enter(Standing::Behind, now_ms)
             }
             _ => {}
@@ -292,6 +305,14 @@ mod tests {
             (24, NO_LEADER, State::NoQuorum),
         ];
         assert_states(serving(), &steps);
+    }
+
+    #[test]
+    fn a_member_whose_peers_have_a_leader_is_behind() {
+        let unreached = Sampled { leader: Leader::OfPeers, lacks_entries: false };
+        let steps = [(0, unreached, State::CatchingUp), (60, unreached, State::Behind)];
+        assert_states(checked(true), &steps);
+        assert_states(serving(), &[(1, unreached, State::Serving), (4, unreached, State::Behind)]);
     }
 
     #[test]

@@ -2,7 +2,6 @@
 
 use mainstay_raft::{Body, ExpectedDisk, Message, Role};
 
-use crate::catch_up::CatchUp;
 use crate::obstacle::Obstacle;
 use crate::replica::StoreController;
 use crate::shared::Shared;
@@ -74,10 +73,10 @@ impl StoreController {
         let leads = node.role() == Role::Leader;
         let due = if leads { node.last_index() } else { monitor.known_commit.max(node.commit()) };
         let (snapshot_index, snapshot_bytes) = monitor.snapshot;
-        shared.set_catch_up(CatchUp {
-            applied_index: applied,
-            known_commit_index: if leads { node.commit() } else { due },
-            snapshot_bytes: if snapshot_index > applied { snapshot_bytes } else { 0 },
+        shared.update_catch_up(|own| {
+            own.applied_index = applied;
+            own.known_commit_index = if leads { node.commit() } else { due };
+            own.snapshot_bytes = if snapshot_index > applied { snapshot_bytes } else { 0 };
         });
         let is_rejoining = node.has_lost_entries()
             || node.membership().incarnation(node.id()) != node.incarnation();

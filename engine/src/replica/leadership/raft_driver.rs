@@ -11,6 +11,7 @@ use super::disk_reports::DiskReports;
 use super::progress::ProgressMonitor;
 use super::stopping::Stopping;
 use super::transfer::Transfer;
+use crate::auth_version::AUTH_DOCUMENT;
 use crate::cluster::MemberInfo;
 use crate::message::{LeadershipEpoch, Message, Response};
 use crate::peer::{PeerMessage, request_number};
@@ -77,6 +78,8 @@ pub(crate) struct ClusterState {
     commit: u64,
     /// The commit index last written to the log.
     persisted_commit: u64,
+    /// A read index has been applied since the start.
+    has_confirmed_read: bool,
     /// The membership or a member's attributes have changed.
     pub(crate) members_changed: bool,
     /// A snapshot is about to replace the state.
@@ -144,6 +147,7 @@ impl ClusterState {
             raft_pending: true,
             commit,
             persisted_commit: commit,
+            has_confirmed_read: false,
             members_changed: true,
             installing: false,
             install: None,
@@ -180,6 +184,11 @@ impl StoreController {
         }
         self.publish_auth_version(shared);
         self.publish_roles(shared);
+        shared.update_catch_up(|own| {
+            own.recorded_commit_index = self.cluster.persisted_commit;
+            own.has_unconfirmed_auth_change =
+                self.unapplied_documents(AUTH_DOCUMENT.into()).next().is_some();
+        });
     }
 
     pub(crate) fn publish_roles(&self, shared: &Shared) {
@@ -301,7 +310,13 @@ impl StoreController {
     /// input.
     fn advance(&mut self, shared: &Shared, outbox: &mut Outbox<'_>) -> bool {
         let applied = self.sequencer.tail().applied_index();
-        self.cluster.reading.applied(applied, outbox);
+        if self.cluster.reading.applied(applied, outbox)
+            && !std::mem::replace(&mut self.cluster.has_confirmed_read, true)
+        {
+            // The member has caught up, which it should still know after a crash.
+            self.persist_commit_index(outbox.out);
+            shared.update_catch_up(|own| own.has_unconfirmed_auth_change = false);
+        }
         self.cluster.forwarding.applied(shared.newest_commit(), outbox);
         let node = self.sequencer.node_mut();
         self.cluster.raft_pending |= self.cluster.reading.retry(node, outbox);

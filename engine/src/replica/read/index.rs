@@ -101,13 +101,15 @@ impl ReadIndexRequests {
         self.again.extend(self.pending.remove(&context));
     }
 
-    /// Everything up to `index` is applied.
-    pub(crate) fn applied(&mut self, index: u64, outbox: &mut Outbox<'_>) {
+    /// Everything up to `index` is applied. Returns whether that confirms a round.
+    pub(crate) fn applied(&mut self, index: u64, outbox: &mut Outbox<'_>) -> bool {
+        let waiting = self.confirmed.len();
         while let Some(first) = self.confirmed.first_entry()
             && *first.key() <= index
         {
             first.remove().into_iter().for_each(|requester| reply(requester, Ok(()), outbox));
         }
+        self.confirmed.len() < waiting
     }
 
     /// Retries failed requests if there is a leader. Returns whether Raft got input.

@@ -1,5 +1,5 @@
 //! `member/catching-up`: an empty file that exists from a member's start with an empty log until it has
-//! caught up.
+//! caught up, and again whenever it knows that it is far behind.
 //!
 //! Such a member replays the cluster's history. Meanwhile its data can lack most keys, and can have values
 //! that were replaced before it joined. Every function takes the data directory, and blocks.
@@ -13,7 +13,7 @@ fn marker(data_dir: &Path) -> PathBuf {
     data_dir.join("member").join("catching-up")
 }
 
-/// Marks a member whose log is empty. Call it before the member can receive entries.
+/// Marks a member. If its log is empty, call it before the member can receive entries.
 pub fn begin(data_dir: &Path) -> io::Result<()> {
     fs::replace(&marker(data_dir), b"")
 }

@@ -143,6 +143,7 @@ impl Inner {
         let receive_messages = pin!(async {
             loop {
                 let mut messages = Vec::new();
+                session.set_has_leader(self.has_leader.get());
                 let decoded = self.decode(link, session, &mut messages);
                 // Also before an error: the link no longer fails the requests that these respond to.
                 if !messages.is_empty() {

@@ -42,6 +42,8 @@ pub(super) struct Link {
     standby_url: RefCell<Option<PeerUrl>>,
     /// When its standby thread last sent a message.
     standby_ms: Cell<u64>,
+    /// The last pong of the open connection has said that the peer has a leader.
+    has_leader: Cell<bool>,
 }
 
 impl Link {
@@ -57,6 +59,7 @@ impl Link {
             counters,
             standby_url: RefCell::default(),
             standby_ms: Cell::new(0),
+            has_leader: Cell::new(false),
         })
     }
 
@@ -67,6 +70,10 @@ impl Link {
     /// Records that the peer is blocked, which is why it sends no pongs.
     pub(super) fn note_standby(&self) {
         self.standby_ms.set(monotonic_ms());
+    }
+
+    pub(super) fn has_leader(&self) -> bool {
+        self.has_leader.get()
     }
 
     pub(super) fn id(&self) -> u64 {
@@ -213,6 +220,7 @@ impl Inner {
     /// Records a disconnect and fails the pending requests.
     fn lost(self: &Rc<Self>, link: &Link) {
         link.counters.disconnected();
+        link.has_leader.set(false);
         let lost = link.outbox.borrow_mut().disconnect();
         self.bounce(link.id, lost, &StoreError::LeaderChanged);
     }
@@ -312,6 +320,7 @@ async fn listen(
     loop {
         match session.next_event(&roster) {
             Ok(Some(Event::Pong(number))) => {
+                link.has_leader.set(session.peer_has_leader());
                 if let Some(round_trip_us) = flow.borrow_mut().pong(number, monotonic_us()) {
                     link.counters.round_trip(round_trip_us);
                     link.wake.raise();

@@ -83,6 +83,8 @@ struct Inner {
     /// The number of connections that have not completed the handshake.
     pending_handshakes: Cell<usize>,
     is_stopped: Cell<bool>,
+    /// What this member's pongs say.
+    has_leader: Cell<bool>,
     standby: Arc<standby::Standby>,
 }
 
@@ -111,6 +113,7 @@ impl Peers {
             is_bouncing: Cell::new(false),
             pending_handshakes: Cell::new(0),
             is_stopped: Cell::new(false),
+            has_leader: Cell::new(false),
             standby: Arc::default(),
         });
         for listener in listeners {

@@ -18,6 +18,12 @@ pub trait Transport {
     fn version_of(&self, _id: u64) -> Option<u16> {
         None
     }
+    /// Tells the peers whether this member has a leader, and returns whether one of them has. That works
+    /// even if no peer can dial this member.
+    #[doc(hidden)]
+    fn exchange_leader_reports(&self, _has_leader: bool) -> bool {
+        false
+    }
     /// Sets the messages that are repeated every `heartbeat` while a server's task holds this core.
     #[doc(hidden)]
     fn prepare_standby(&self, _messages: Vec<mainstay_raft::Message>, _heartbeat: Duration) {}
@@ -44,6 +50,11 @@ impl Transport for Peers {
 
     fn version_of(&self, id: u64) -> Option<u16> {
         self.0.link(id)?.version()
+    }
+
+    fn exchange_leader_reports(&self, has_leader: bool) -> bool {
+        self.0.has_leader.set(has_leader);
+        self.0.links.borrow().values().any(|link| link.has_leader())
     }
 
     fn prepare_standby(&self, messages: Vec<mainstay_raft::Message>, heartbeat: Duration) {
