@@ -27,17 +27,20 @@ text { font: 12px system-ui, sans-serif; fill: #66707a }
 .grid { stroke: #e4e1d9 }
 .area { stroke-width: 1.5; fill-opacity: .3 }
 .c0 { fill: #7c8796; stroke: #7c8796 } .c1 { fill: #0b7a75; stroke: #0b7a75 }
+.line { fill: none; stroke-width: 2.4; stroke-linejoin: round }
+.band { fill-opacity: .16; stroke: none }
+.dot { fill: #fff; stroke-width: 2.2 }
 """
 CHART_WIDTH, CHART_HEIGHT, TITLE_HEIGHT, LEGEND_HEIGHT = 450, 290, 64, 36
 
 
-def histogram(page: str, load: str) -> tuple[str, str]:
-    """A load's pace, and the elements of its histogram, which has the operations of all runs."""
+def percentiles(page: str, load: str) -> tuple[str, str]:
+    """A load's pace, and the elements of its chart of latency by percentile."""
     text = (REPORTS / f"{page}.html").read_text(encoding="utf-8")
     headings = rf"<h2>{re.escape(load)}</h2>(.*?)<h3>Latency, ([^<]*)</h3>"
-    found = re.search(rf'{headings}.*?aria-label="Latency histogram">(.*?)</svg>', text, re.DOTALL)
+    found = re.search(rf'{headings}.*?aria-label="Latency, [^"]*">(.*?)</svg>', text, re.DOTALL)
     if found is None:
-        raise SystemExit(f"docs/reports/{page}.html has no histogram of '{load}'")
+        raise SystemExit(f"docs/reports/{page}.html has no percentiles of '{load}'")
     rate = re.search(r"([\d,]+) requests a second offered", found[1])
     return f"{rate[1]} a second" if rate else found[2], found[3]
 
@@ -80,7 +83,7 @@ def image() -> str:
         parts.append(f'<text class="title" x="{left + 22}" y="26">{name}</text>')
     for row, charts in enumerate(ROWS):
         for column, (title, page, load) in enumerate(charts):
-            pace, elements = histogram(page, load)
+            pace, elements = percentiles(page, load)
             left, top = CHART_WIDTH * column, LEGEND_HEIGHT + row_height * row + TITLE_HEIGHT
             parts.append(f'<g transform="translate({left} {top})">')
             parts.append(f'<text class="title" x="58" y="-36">{title}, {pace}</text>')
