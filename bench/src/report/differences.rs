@@ -151,7 +151,10 @@ fn judge(ratio: Ratio, more_is_better: bool) -> (Judgement, &'static str) {
 }
 
 fn interval_text(ratio: Ratio) -> String {
-    ratio.interval.map(|ends| ends.map(ratio_text).join(" – ")).unwrap_or_default()
+    // One that allows both a large gain and a large loss says nothing.
+    let says_something = |[low, high]: &[f64; 2]| *low > 0.1 || *high < 10.0;
+    let ends = ratio.interval.filter(says_something).map(|ends| ends.map(ratio_text));
+    ends.map(|ends| ends.join(" – ")).unwrap_or_default()
 }
 
 /// A ratio with its interval, coloured as better, worse or within the noise.
@@ -165,7 +168,7 @@ pub(crate) fn cell(ratio: Option<Ratio>, more_is_better: bool) -> Cell {
 pub(crate) fn legend() -> String {
     format!(
         "Below each ratio is its 99 % confidence interval, if there are {ROUNDS_TO_JUDGE} rounds or \
-         more. Green is better and red is worse. Grey is within the noise, or has too few rounds to \
+         more, unless it reaches from a tenth to ten times. Green is better and red is worse. Grey is within the noise, or has too few rounds to \
          tell."
     )
 }
@@ -231,5 +234,12 @@ mod tests {
             let ratio = Ratio::of(values, &[9.5, 10.0, 10.5]).unwrap();
             assert_eq!(judge(ratio, more_is_better).0, expected, "{values:?}");
         }
+    }
+
+    #[test]
+    fn an_interval_that_allows_anything_is_not_printed() {
+        let text = |low, high| interval_text(Ratio { estimate: 1.0, interval: Some([low, high]) });
+        assert_eq!(text(0.001, 900.0), "");
+        assert!(text(0.001, 0.9).contains(" – ") && text(0.5, 2.0).contains(" – "));
     }
 }
