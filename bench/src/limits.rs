@@ -137,6 +137,19 @@ pub(crate) const LATE_SEND_GRACE: Duration = Duration::from_secs(1);
 pub(crate) const SATURATED: f64 = 0.9;
 /// Other processes may use this many cores before a warning.
 pub(crate) const OTHER_CORES_MAX: f64 = 0.25;
+/// Bytes that running servers may read from disk before a warning: file system metadata stays below.
+pub(crate) const SERVER_READ_BYTES_MAX: u64 = 4 * 1024 * 1024;
+/// Their major faults before a warning. A program has a few when it first runs rare code.
+pub(crate) const MAJOR_FAULTS_MAX: u64 = 100;
+/// The sleep of the timer probe, which can miss this much of a pause. A shorter one would add load.
+pub(crate) const TIMER_PERIOD: Duration = Duration::from_millis(5);
+/// Its lateness before a warning: well above the few time slices that it waits on a busy machine.
+pub(crate) const TIMER_LATENESS_MAX: Duration = Duration::from_millis(50);
+/// Series of one server's `/metrics` that a result keeps. A short run changes a few thousand of
+/// kube-apiserver's.
+pub(crate) const SAVED_SERIES_MAX: usize = 20_000;
+/// Logins for one request. A token can be replaced between its sending and its refusal.
+pub(crate) const LOGINS_MAX: usize = 2;
 /// Retries after `Retry-After`, as in client-go.
 pub(crate) const RETRIES_MAX: u32 = 10;
 /// Objects per page of a list, as kubectl and informers request them.

@@ -1,4 +1,4 @@
-//! Process statistics from `/proc`: CPU time, memory and bytes written.
+//! Process statistics from `/proc`: CPU time, memory, and bytes read and written.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -48,6 +48,19 @@ pub fn sample_all(pids: &[u32]) -> io::Result<Sample> {
         sum.written_bytes += one.written_bytes;
     }
     Ok(sum)
+}
+
+/// What a process has fetched from storage since its start.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(crate) struct Reads {
+    pub(crate) bytes: u64,
+    pub(crate) major_faults: u64,
+}
+
+/// `None` if the process has exited or belongs to another user.
+pub(crate) fn reads(pid: u32) -> Option<Reads> {
+    let read = |name: &str| std::fs::read_to_string(format!("/proc/{pid}/{name}")).ok();
+    parse_reads(&read("stat")?, &read("io")?)
 }
 
 /// Fails if one of these child processes has exited. It is left for its owner to reap.
@@ -132,10 +145,17 @@ fn parse_machine(stat: &str, ticks_per_second: u64) -> Option<Duration> {
     Some(Duration::from_nanos(ticks * 1_000_000_000 / ticks_per_second))
 }
 
+/// A field of `stat`, counted from the end of the command name, which may hold spaces and brackets.
+fn stat_field(stat: &str, position: usize) -> Option<u64> {
+    stat[stat.rfind(')')? + 1..].split_whitespace().nth(position)?.parse().ok()
+}
+
+fn parse_reads(stat: &str, io: &str) -> Option<Reads> {
+    Some(Reads { bytes: labelled(io, "read_bytes:")?, major_faults: stat_field(stat, 9)? })
+}
+
 fn parse_cpu(stat: &str, ticks_per_second: u64) -> Option<Duration> {
-    // The command name may hold spaces and brackets: fields count from the last bracket.
-    let fields: Vec<&str> = stat[stat.rfind(')')? + 1..].split_whitespace().collect();
-    let ticks = fields.get(11)?.parse::<u64>().ok()? + fields.get(12)?.parse::<u64>().ok()?;
+    let ticks = stat_field(stat, 11)? + stat_field(stat, 12)?;
     Some(Duration::from_nanos(ticks * 1_000_000_000 / ticks_per_second))
 }
 
@@ -156,7 +176,7 @@ mod tests {
     fn files_of_proc_are_read() {
         let stat = "12 (a b) c) S 1 12 12 0 -1 4194560 100 0 1 0 250 50 0 0 20 0 3 0 5 6 7";
         let status = "Name:\tx\nVmHWM:\t   2048 kB\nVmRSS:\t   1024 kB\n";
-        let io = "rchar: 1\nwrite_bytes: 4096\ncancelled_write_bytes: 0\n";
+        let io = "rchar: 1\nread_bytes: 512\nwrite_bytes: 4096\ncancelled_write_bytes: 0\n";
         let expected = Sample {
             cpu: Duration::from_secs(3),
             resident_bytes: 1 << 20,
@@ -164,6 +184,7 @@ mod tests {
             written_bytes: 4096,
         };
         assert_eq!(parse(stat, status, io, 100), Some(expected));
+        assert_eq!(parse_reads(stat, io), Some(Reads { bytes: 512, major_faults: 1 }));
         assert_eq!(parse("12 (x", status, io, 100), None);
         assert_eq!(parse(stat, "", io, 100), None);
     }

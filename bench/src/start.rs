@@ -18,7 +18,8 @@ use crate::kube::objects;
 use crate::load::run::{self, Observer, Plan};
 use crate::load::runtime::block_on;
 use crate::proc;
-use crate::report::output;
+use crate::report::{html, output};
+use crate::result::host::{HostMeter, HostRecord};
 
 /// The pause before memory is sampled: controllers start once the server is ready.
 const SETTLING: Duration = Duration::from_secs(1);
@@ -36,8 +37,8 @@ pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
     println!("{}", info.version);
     let mut document =
         json!({"facts": facts, "peer": info, "leases": options.leases, "starts": []});
-    let mut measure = |kind: &str, server: &ApiServer| -> Result<Start, String> {
-        let start = Start::of(server)?;
+    let mut measure = |kind: &str, host: HostMeter, server: &ApiServer| -> Result<Start, String> {
+        let start = Start::of(server, host)?;
         let mut entry = json!(start);
         (entry["kind"], entry["logs"]) = (json!(kind), json!(server.logs()));
         document["starts"].as_array_mut().expect("it is a list").push(entry);
@@ -48,7 +49,8 @@ pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
         "until /readyz says ok, and resident a second later: median (range) of {} starts",
         options.rounds
     );
-    let starts = (0..options.rounds).progress().map(|_| measure("empty", &fresh()?));
+    let starts =
+        (0..options.rounds).progress().map(|_| measure("empty", HostMeter::begin(&[]), &fresh()?));
     report("an empty directory", &starts.collect::<Result<Vec<_>, _>>()?);
     if options.leases == 0 {
         return output::write_json(&options.json, &document).map(|()| ExitCode::SUCCESS);
@@ -60,8 +62,9 @@ pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
     let mut kinds = [(libc::SIGKILL, "kill", Vec::new()), (libc::SIGTERM, "stop", Vec::new())];
     for _ in (0..options.rounds).progress() {
         for (signal, how, starts) in &mut kinds {
+            let host = HostMeter::begin(&[]);
             api_server = api_server.restart(&peer, *signal)?;
-            starts.push(measure(how, &api_server)?);
+            starts.push(measure(how, host, &api_server)?);
             check_count(&plan, &api_server, &leases)?;
         }
     }
@@ -75,16 +78,20 @@ pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
 struct Start {
     ready_ms: f64,
     resident_mb: f64,
+    host: HostRecord,
 }
 
 impl Start {
-    fn of(api_server: &ApiServer) -> Result<Self, String> {
+    fn of(api_server: &ApiServer, mut host: HostMeter) -> Result<Self, String> {
+        host.sample(&api_server.processes());
+        let host = host.end();
         std::thread::sleep(SETTLING);
         let sample = proc::sample_all(&api_server.processes())
             .map_err(|error| format!("the server ended: {error}"))?;
         Ok(Self {
             ready_ms: api_server.ready_after().as_secs_f64() * 1e3,
             resident_mb: sample.resident_bytes as f64 / 1e6,
+            host,
         })
     }
 }
@@ -100,6 +107,10 @@ fn report(what: &str, starts: &[Start]) {
         column(|start| start.ready_ms, "ms"),
         column(|start| start.resident_mb, "MB")
     );
+    for (number, start) in starts.iter().enumerate() {
+        let warnings = start.host.warnings_of(&format!("start {}", number + 1));
+        html::text_alarms(&warnings).for_each(|line| println!("  {line}"));
+    }
 }
 
 /// Fails unless the server has all the Leases of `plan`.

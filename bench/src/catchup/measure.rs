@@ -20,6 +20,8 @@ use crate::load::worker::key_shape;
 use crate::report::members::Members;
 use crate::result::endpoints::ByEndpoint;
 use crate::result::figures::Latencies;
+use crate::result::host::HostMeter;
+use crate::result::metrics::FirstMetrics;
 use crate::{interrupt, limits};
 
 /// Client latency during one phase.
@@ -95,6 +97,8 @@ pub(crate) fn measure_cluster(
     load.endpoints = fleet.endpoints()?;
     let load = Job::on(&load, fleet.processes());
 
+    let first_metrics = FirstMetrics::scrape(fleet.addresses());
+    let mut host = HostMeter::begin(&fleet.processes());
     let phase = Phase::default();
     let mut watcher = PhaseObserver::new(&phase);
     let joined = std::thread::scope(|scope| {
@@ -109,6 +113,8 @@ pub(crate) fn measure_cluster(
         joined.map(|joined| (joined, finished))
     });
     let (joined, finished) = joined.map_err(|error| format!("{}: {error}", peer.name))?;
+    host.sample(&fleet.processes());
+    let host = host.end();
     // Counting beside the load would add to its latency.
     for member in fleet.endpoints()? {
         check_key_count(&member, &fill.prefix, fill.key_space)
@@ -117,6 +123,8 @@ pub(crate) fn measure_cluster(
     let members = Members {
         by_endpoint: watcher.by_endpoint,
         logs: fleet.logs(),
+        metrics: first_metrics.changes(),
+        host,
         return_gaps_ms: Vec::new(),
     };
     fleet.stop();
@@ -162,8 +170,7 @@ fn join(fleet: &mut Fleet, options: &CatchUpArgs, phase: &Phase) -> Result<Joine
     let caught_up = wait(fleet, member, added + options.patience)?;
     phase.now.store(AFTER, Ordering::Relaxed);
     let server = fleet.server(member).ok_or("the new member does not run")?;
-    let (flushes, sample) = (server.flushes(), crate::proc::sample(server.process()));
-    let written = sample.map_err(|error| error.to_string())?.written_bytes;
+    let (flushes, written) = (server.disk().map(|disk| disk.flushes()), server.written_bytes()?);
     std::thread::sleep(options.beside);
     Ok(Joined { added, caught_up, written_bytes: written as f64, flushes })
 }

@@ -115,6 +115,7 @@ pub(super) fn text_with(
     lines.extend(
         members::lines(&report.peers, clusters).map(|(name, line)| format!("{name} at {line}")),
     );
+    lines.extend(html::text_alarms(&members::warnings(&report.peers, clusters)));
     lines.extend(record.iter().flat_map(|record| record.lines()));
     lines.join("\n") + "\n"
 }
@@ -133,6 +134,7 @@ pub(super) fn page_with(
 ) -> String {
     let mut out = html::head("When a member joins", &report.facts, &report.peers);
     html::conditions(&mut out, record);
+    html::alarms(&mut out, &members::warnings(&report.peers, clusters));
     html::heading(&mut out, &title(report));
     let method = format!(
         "{} writes a second are offered all the time, in turn on the first members; latency counts \

@@ -7,6 +7,7 @@ use crate::load::grpc::Endpoint;
 use crate::load::tls::TlsSettings;
 use crate::proc;
 use crate::result::cost::CostSource;
+use crate::result::identity::Settings;
 use clap::Args;
 use http::HeaderMap;
 use std::path::PathBuf;
@@ -38,18 +39,28 @@ impl EtcdConnection {
     pub(crate) const FLAGS: [&str; 6] =
         ["cacert", "cert", "key", "insecure_skip_tls_verify", "user", "password"];
 
-    /// Parses the URLs, and logs in if a user is given. As for etcdctl, an address without a scheme
-    /// uses TLS if any TLS flag is set.
+    /// As for etcdctl, an address without a scheme uses TLS if any TLS flag is set.
+    fn uses_tls(&self, url: &str) -> bool {
+        let implies_tls =
+            self.cacert.is_some() || self.cert.is_some() || self.insecure_skip_tls_verify;
+        url.starts_with("https://") || (implies_tls && !url.contains("://"))
+    }
+
+    /// The parameters of a load that TLS and a login add. Both cost the server time.
+    pub(crate) fn settings(&self, urls: &[String]) -> Settings {
+        let all =
+            [("tls", urls.iter().any(|url| self.uses_tls(url))), ("login", self.user.is_some())];
+        let used = all.into_iter().filter(|(_, is_used)| *is_used);
+        used.map(|(name, _)| (name.to_owned(), true.into())).collect()
+    }
+
+    /// Parses the URLs, and logs in if a user is given.
     pub(crate) fn endpoints(
         &self,
         urls: &[String],
         given: &Given,
     ) -> Result<Vec<Endpoint>, String> {
-        let implies_tls =
-            self.cacert.is_some() || self.cert.is_some() || self.insecure_skip_tls_verify;
-        let uses_tls =
-            |url: &str| url.starts_with("https://") || (implies_tls && !url.contains("://"));
-        let all_plain = !urls.iter().any(|url| uses_tls(url));
+        let all_plain = !urls.iter().any(|url| self.uses_tls(url));
         given.refuse(all_plain, &Self::FLAGS[..4], "with http:// endpoints")?;
         given.refuse(
             self.insecure_skip_tls_verify,
@@ -59,7 +70,7 @@ impl EtcdConnection {
         let mut endpoints = Vec::new();
         for url in urls {
             let endpoint = Endpoint::parse(url.strip_prefix("https://").unwrap_or(url))?;
-            endpoints.push(match uses_tls(url) {
+            endpoints.push(match self.uses_tls(url) {
                 true => endpoint.with_tls(self.tls()?.build(&endpoint)?),
                 false => endpoint,
             });
@@ -99,7 +110,7 @@ pub(crate) fn cost_source(
 ) -> Result<CostSource, String> {
     if !pids.is_empty() {
         proc::sample_all(pids).map_err(|error| format!("--server-pids: {error}"))?;
-        return Ok(CostSource::Processes(pids.to_vec()));
+        return Ok(CostSource::Processes(pids.to_vec(), Vec::new()));
     }
     let parse = |url: &String| {
         let url = url.trim_end_matches("/metrics");

@@ -44,6 +44,9 @@ pub(crate) struct EtcdArgs {
         default_value = "http://127.0.0.1:2379"
     )]
     pub(crate) endpoints: Vec<String>,
+    /// Send all requests to the member that is the leader when the run begins.
+    #[arg(long)]
+    target_leader: bool,
     /// The workload.
     #[arg(long, value_enum, default_value = "put")]
     pub(crate) workload: WorkloadName,
@@ -224,6 +227,7 @@ impl EtcdArgs {
             distinct_keys: is_watch && self.distinct_keys,
             prev_kv: is_watch && self.prev_kv,
             old_revisions: self.old_revisions.filter(|_| is_watch),
+            target_leader: self.target_leader,
         };
         check_variation(&job)?;
         let ignored = vec![

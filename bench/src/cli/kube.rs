@@ -4,7 +4,7 @@ use super::loads::Ignored;
 use super::run::RunArgs;
 use super::{Given, parse_duration};
 use crate::kube::mix::Mix;
-use crate::kube::resource_load::ResourceLoad;
+use crate::kube::resource_load::{ResourceLoad, WRITE_THROUGHPUT};
 use crate::kube::scope::Scope;
 use crate::limits;
 use crate::load::job::{Driver, Job};
@@ -31,7 +31,7 @@ pub(crate) struct KubeArgs {
     /// load on any resource.
     ///
     /// Writes: lease, lease-watched, kubelets, nodes, node-status, configmap, events, event-repeats,
-    /// pods, pod-delete, watch. Reads: get, list, list-gzip, list-node, list-label, list-metadata, list-stream,
+    /// pods, pod-delete, watch, write-throughput. Reads: get, list, list-gzip, list-node, list-label, list-metadata, list-stream,
     /// page, table. lease, lease-watched, get and list also exist with the suffix -protobuf.
     /// Everyday requests: pod-create, pod-status, apply-deployment, apply-custom, pods-by-label,
     /// pods-table, pods-metadata, pods-protobuf, pods-json, pod-watch, pod-events, lease-rebuilt.
@@ -62,7 +62,8 @@ pub(crate) struct KubeArgs {
     /// Run once at each of these offered rates, to find where latency turns up.
     #[arg(long, value_delimiter = ',', conflicts_with_all = ["rate", "hdr_log", "percentiles", "start_at"])]
     pub(crate) rates: Vec<f64>,
-    /// Number of objects of each kind (nodes, Leases, pods, ConfigMaps).
+    /// Number of objects of each kind (nodes, Leases, pods, ConfigMaps). write-throughput has 10,000
+    /// unless this is given.
     #[arg(long, default_value_t = 1_000)]
     pub(crate) objects: u64,
     /// Timeout of each request.
@@ -94,7 +95,9 @@ impl KubeArgs {
             load.http1 = true;
             load.mix.name += "-http1";
         }
-        let plan = self.plan_of(load.mix.clone())?;
+        let has_own_count = self.mix == WRITE_THROUGHPUT.0 && !given.has("objects");
+        let objects = if has_own_count { WRITE_THROUGHPUT.1 } else { self.objects };
+        let plan = Self { objects, ..self.clone() }.plan_of(load.mix.clone())?;
         let mut job =
             Job { driver: Driver::Kube(Arc::new(load), Scope::default()), ..Job::of(&plan) };
         let file = std::path::Path::new(&self.mix);

@@ -61,14 +61,19 @@ impl LoadArgs {
         let Load { mut jobs, ignored } = self.load(given)?;
         given.refuse(true, &ignored, &format!("on the workload {}", jobs[0].name))?;
         let (endpoints, target) = match self {
-            Self::Etcd(args) => (args.connection.endpoints(&args.endpoints, given)?, None),
+            Self::Etcd(args) => {
+                for job in &mut jobs {
+                    job.inputs.extend(args.connection.settings(&args.endpoints));
+                }
+                (args.connection.endpoints(&args.endpoints, given)?, None)
+            }
             Self::Kube(args) => {
                 let mut target = config::read_context(&args.kubeconfig, args.context.as_deref())?;
                 target.certificates = args.cert_dir.clone().unwrap_or(target.certificates);
                 (vec![target.at(&target.endpoint)], Some(target))
             }
         };
-        if endpoints.len() > jobs[0].plan.connections {
+        if endpoints.len() > jobs[0].plan.connections && !jobs[0].variation.target_leader {
             return Err("--endpoints has more servers than there are --connections".to_owned());
         }
         for job in &mut jobs {

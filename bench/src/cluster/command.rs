@@ -30,6 +30,7 @@ use crate::load::runtime::block_on;
 use crate::report::output;
 use crate::result::cost::CostSource;
 use crate::result::identity::{Origin, Settings};
+use crate::result::metrics::FirstMetrics;
 use crate::result::summary::printable;
 use crate::{interrupt, limits, sys};
 use serde_json::json;
@@ -88,7 +89,11 @@ fn settings(options: &ClusterOptions) -> Settings {
         ("identity", json!(format!("{:?}", options.identity).to_lowercase())),
         ("seed", json!(options.seed)),
     ];
-    settings.map(|(name, value)| (name.to_owned(), value)).into()
+    let mut settings = Settings::from(settings.map(|(name, value)| (name.to_owned(), value)));
+    if has_endpoints {
+        settings.extend(options.running.etcd.settings(&options.running.endpoints));
+    }
+    settings
 }
 
 fn prepare_only(options: &ClusterOptions, given: &Given) -> Result<ExitCode, String> {
@@ -156,7 +161,10 @@ fn on_running_server(
     let peer = PeerInfo { name, version, command: String::new() };
     let address = Address { members, target, costs };
     search(options, peer, save, |size| {
-        simulate(options, size, address.clone(), FaultInjector::new(address.costs.clone()).0)
+        let first_metrics = FirstMetrics::of(&address.costs, &address.members);
+        let injector = FaultInjector::new(address.costs.clone()).0;
+        let (measurement, notes) = simulate(options, size, address.clone(), injector)?;
+        Ok((Measurement { metrics: first_metrics.changes(), ..measurement }, notes))
     })
 }
 
@@ -181,15 +189,16 @@ fn on_started_servers(
         let on_new_server = |size| {
             let mut servers = Subject::start_on(testbed, &peer, is_kubernetes, "cluster")?;
             let (members, target) = servers.address()?;
-            let address =
-                Address { members, target, costs: CostSource::Processes(servers.processes()) };
+            let address = Address { members, target, costs: servers.cost_source() };
+            let first_metrics = FirstMetrics::scrape(servers.metrics_endpoints());
             let (injector, supervisor) = FaultInjector::new(address.costs.clone());
             let (measurement, notes) = std::thread::scope(|scope| {
                 let simulation = scope.spawn(|| simulate(options, size, address, injector));
                 supervisor.run(&mut servers, options.scenario);
                 simulation.join().unwrap_or_else(|_| Err("the simulation panicked".to_owned()))
             })?;
-            Ok((Measurement { logs: servers.logs(), ..measurement }, notes))
+            let (logs, metrics) = (servers.logs(), first_metrics.changes());
+            Ok((Measurement { logs, metrics, ..measurement }, notes))
         };
         report.conditions = Some(testbed.record());
         let result =
@@ -415,7 +424,7 @@ async fn measure<B: Backend>(
     let started = Instant::now();
     // A running server may have other clients, and never be idle.
     let to_settle = match injector.cost_source() {
-        CostSource::Processes(processes) if !options.peer.is_empty() => processes,
+        CostSource::Processes(processes, _) if !options.peer.is_empty() => processes,
         _ => Vec::new(),
     };
     let set_up = Box::pin(simulation.set_up(running.no_prepare, &to_settle, size.deadline)).await;

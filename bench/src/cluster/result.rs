@@ -15,6 +15,7 @@ use crate::result::endpoints::ByEndpoint;
 use crate::result::figures::Latencies;
 use crate::result::histogram::SavedHistogram;
 use crate::result::identity::{Origin, Settings};
+use crate::result::metrics::ServerMetrics;
 use crate::result::saved::TimePoint;
 use crate::result::summary::grouped;
 use serde::{Deserialize, Serialize};
@@ -173,6 +174,8 @@ pub(crate) struct Measurement {
     #[serde(default)]
     pub(crate) compacted: Option<bool>,
     pub(crate) costs: Costs,
+    #[serde(default, skip_serializing_if = "ServerMetrics::is_empty")]
+    pub(crate) metrics: ServerMetrics,
     /// How late the load generator started its operations.
     pub(crate) loader_lag_p99_us: f64,
     /// How late it read kube-proxy's connections; 0 if there were none.

@@ -82,7 +82,7 @@ impl FaultInjector {
         let (request, response) = oneshot::channel();
         drop(self.requests.send(request));
         let processes = response.await.map_err(|_| "no server was started".to_owned())??;
-        self.costs.replace(CostSource::Processes(processes.clone()));
+        self.costs.borrow_mut().set_processes(&processes);
         Ok(processes)
     }
 }

@@ -2,6 +2,7 @@
 //! individually. Dropping it ends all processes and removes their directories.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
@@ -10,12 +11,14 @@ use super::peer::{MemberConfig, Peer};
 use super::server::{DATA, Logs, ScratchDirectory, Server, free_ports};
 use super::testbed::Testbed;
 use crate::conditions::delay::Switch;
+use crate::conditions::disk::DiskCounters;
 use crate::conditions::network::Proxy;
 use crate::limits;
 use crate::load::grpc::{CallError, Channel, Endpoint, frame};
 use crate::load::runtime::within;
 use crate::load::wire;
 use crate::proc::check_running;
+use crate::result::cost::CostSource;
 
 /// gRPC's retryable status code.
 const UNAVAILABLE: u32 = 14;
@@ -292,13 +295,27 @@ impl Fleet {
         self.running().map(|(_, server)| server.process()).collect()
     }
 
+    /// The members' disks, if those count all that the servers write. An audit log lies beside them.
+    pub(crate) fn disks(&self) -> Vec<Arc<DiskCounters>> {
+        let disks: Option<_> = self.running().map(|(_, server)| server.disk().cloned()).collect();
+        disks.filter(|_| !self.testbed.conditions.production).unwrap_or_default()
+    }
+
+    pub(crate) fn cost_source(&self) -> CostSource {
+        CostSource::Processes(self.processes(), self.disks())
+    }
+
+    /// The client endpoints of the members that run, in their order.
+    pub(crate) fn addresses(&self) -> Vec<Endpoint> {
+        self.running().map(|(_, server)| server.endpoint().clone()).collect()
+    }
+
     /// The client endpoints, leader first, so that a single connection goes to the leader.
     ///
     /// # Errors
     /// The members do not agree on a leader.
     pub fn endpoints(&self) -> Result<Vec<Endpoint>, String> {
-        let mut endpoints: Vec<Endpoint> =
-            self.running().map(|(_, server)| server.endpoint().clone()).collect();
+        let mut endpoints = self.addresses();
         if endpoints.len() > 1 {
             endpoints.rotate_left(self.leader()?);
         }

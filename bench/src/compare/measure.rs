@@ -16,10 +16,11 @@ use crate::load::recorder::{KEYS_MISSING, Metrics};
 use crate::load::run::{self, Kind, Observer, Plan};
 use crate::load::runtime::block_on;
 use crate::proc::{self, Sample};
-use crate::result::cost::CostSource;
 use crate::result::figures::Figures;
+use crate::result::metrics::FirstMetrics;
 use crate::result::roles::ByRole;
 use crate::result::saved::{Collector, RunResult};
+use crate::result::warnings::LEADER_CHANGED;
 
 /// What to measure.
 #[derive(Clone, Debug)]
@@ -73,12 +74,16 @@ pub(crate) fn measure_job(
     let (idle_cpu_percent, idle) = idle(&subject, request.idle).map_err(with_log)?;
     let term = subject.term();
     subject.aim(&mut job.plan)?;
+    if job.variation.target_leader {
+        job.plan.endpoints.truncate(1);
+    }
+    let first_metrics = FirstMetrics::scrape(subject.metrics_endpoints());
 
     let mut sampler = Sampler::new(&subject);
     let finished = run::run_job(&job, &mut sampler).map_err(|error| with_log(error.to_string()))?;
     let (begin, end) = sampler.samples(&peer.name)?;
     let Sampler { collector, busiest_thread, peer_bytes, .. } = sampler;
-    let logs = subject.logs();
+    let (logs, metrics) = (subject.logs(), first_metrics.changes());
     let (ready_after, had_election) = (subject.ready_after(), subject.term() != term);
     // The data is not needed again, and the others take seconds to shut down. An instrumented
     // Mainstay writes its profile when it exits.
@@ -92,11 +97,14 @@ pub(crate) fn measure_job(
     let busiest_thread_share = busiest_thread.as_secs_f64() / server_cpu.as_secs_f64().max(1e-9);
     let mut result = collector.finish(&job, &finished, &peer.name);
     result.details.warnings.extend(unsettled);
-    result.details.logs = logs;
+    (result.details.logs, result.details.metrics) = (logs, metrics);
     if had_election {
-        let warning = "there was an election during the run, so latency is not split by role";
+        let warning = match job.variation.target_leader {
+            true => LEADER_CHANGED,
+            false => "there was an election during the run, so latency is not split by role",
+        };
         result.details.warnings.push(warning.to_owned());
-    } else if testbed.members > 1 {
+    } else if job.plan.endpoints.len() > 1 {
         result.details.by_role =
             Some(ByRole::of(&result.details.by_endpoint, job.plan.endpoints[0].authority()));
     }
@@ -118,7 +126,11 @@ pub(crate) fn measure_job(
         cpu_us_per_operation: server_cpu.as_secs_f64() * 1e6 / operations,
         cpu_cores: server_cpu.as_secs_f64() / window_seconds,
         other_cores: result.details.costs.other_cores.unwrap_or_default(),
-        written_bytes_per_operation: (end.written_bytes - begin.written_bytes) as f64 / operations,
+        written_bytes_per_operation: result
+            .details
+            .costs
+            .written_bytes_per_operation
+            .unwrap_or_default(),
         figures: result.figures.clone(),
     };
     Ok(Measured { run, result, busiest_thread_share: busiest_thread_share.min(1.0) })
@@ -164,7 +176,7 @@ struct Sampler<'a> {
 impl<'a> Sampler<'a> {
     fn new(subject: &'a Subject) -> Self {
         let processes = subject.processes();
-        let collector = Collector::new(CostSource::Processes(processes.clone()));
+        let collector = Collector::new(subject.cost_source());
         let (threads, busiest_thread) = (BTreeMap::new(), Duration::ZERO);
         Self {
             processes,

@@ -6,6 +6,7 @@ use std::io::{Read, Seek, SeekFrom};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
@@ -13,11 +14,11 @@ use bytes::BytesMut;
 
 use super::peer::Peer;
 use crate::conditions::delay::Delay;
-use crate::conditions::disk::{DelayedDisk, DiskLimits};
+use crate::conditions::disk::{DelayedDisk, DiskCounters, DiskLimits};
 use crate::conditions::user::User;
 use crate::load::grpc::{Channel, Endpoint, Method};
 use crate::load::template::{self, KeyShape};
-use crate::{interrupt, limits, sys};
+use crate::{interrupt, limits, proc, sys};
 
 /// The data directory's name beneath a scratch directory.
 pub const DATA: &str = "data";
@@ -178,9 +179,19 @@ impl Server {
         self.started.elapsed()
     }
 
-    /// The flushes that its disk has counted, if it has a delayed one.
-    pub(crate) fn flushes(&self) -> Option<u64> {
-        Some(self.directory.as_ref()?.disk.as_ref()?.flushes())
+    /// The counters of its disk, if it has a delayed one.
+    pub(crate) fn disk(&self) -> Option<&Arc<DiskCounters>> {
+        Some(self.directory.as_ref()?.disk.as_ref()?.counters())
+    }
+
+    /// What it has sent to storage, if it has not been restarted.
+    pub(crate) fn written_bytes(&self) -> Result<u64, String> {
+        match self.disk() {
+            Some(disk) => Ok(disk.written_bytes()),
+            None => proc::sample(self.process())
+                .map(|sample| sample.written_bytes)
+                .map_err(|error| format!("a server ended: {error}")),
+        }
     }
 
     /// Its client endpoint.

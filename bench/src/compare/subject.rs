@@ -8,6 +8,7 @@ use crate::kube::api_server::ApiServer;
 use crate::kube::config::Target;
 use crate::load::grpc::Endpoint;
 use crate::load::run::Plan;
+use crate::result::cost::CostSource;
 use std::path::Path;
 use std::time::Duration;
 
@@ -80,6 +81,19 @@ impl Subject {
             Self::Store(fleet) => fleet.processes(),
             Self::Api(server) => server.processes(),
         }
+    }
+
+    pub(crate) fn cost_source(&self) -> CostSource {
+        CostSource::Processes(self.processes(), self.store().disks())
+    }
+
+    /// Where the store's members and the API servers have their `/metrics`.
+    pub(crate) fn metrics_endpoints(&self) -> Vec<Endpoint> {
+        let mut endpoints = self.store().addresses();
+        if let Self::Api(server) = self {
+            endpoints.extend(server.endpoints().iter().map(|member| server.target().at(member)));
+        }
+        endpoints
     }
 
     pub(crate) fn logs(&self) -> Logs {

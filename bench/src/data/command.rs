@@ -1,11 +1,11 @@
 //! The `mainstay-bench data` command.
 
-use crate::report::output;
+use crate::report::{html, output};
 use serde_json::{Value, json};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use super::measure;
+use super::measure::{self, Observations};
 use super::report::{self, Report};
 use crate::cli::{self, data::DataArgs, etcd::EtcdArgs};
 use crate::compare::command::{check_peers, locate_peers, peer_info};
@@ -32,17 +32,18 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
         filled: Vec::new(),
         rewritten: Vec::new(),
     };
-    let mut document = json!(report);
-    let mut save = |list: &str, mut entry: Value, log: String| {
-        entry["logs"] = json!({"m0": log});
+    let (mut document, mut warnings) = (json!(report), Vec::new());
+    let mut save = |list: &str, name: &str, mut entry: Value, Observations { log, host }| {
+        warnings.extend(host.warnings_of(&format!("{name}, {list}")));
+        (entry["logs"], entry["host"]) = (json!({"m0": log}), json!(host));
         document[list].as_array_mut().expect("the report has this list").push(entry);
         output::checkpoint(&options.json, &document)
     };
     for peer in &peers {
         eprintln!("{}: writing {} keys, restarting twice", peer.name, fill.key_space);
-        let (filled, log) = measure::fill_with_log(peer, &fill, options.settle, &options.dir)?;
+        let (filled, seen) = measure::observed_fill(peer, &fill, options.settle, &options.dir)?;
         interrupt::check()?;
-        save("filled", json!(filled), log)?;
+        save("filled", &peer.name, json!(filled), seen)?;
         report.filled.push(filled);
     }
     for peer in peers.iter().filter(|_| rewrite.is_some()) {
@@ -53,13 +54,14 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
             plan.key_space,
             options.rewrite.as_secs()
         );
-        let (rewritten, log) = measure::rewrite_with_log(peer, plan, &options.dir)?;
+        let (rewritten, seen) = measure::observed_rewrite(peer, plan, &options.dir)?;
         interrupt::check()?;
-        save("rewritten", json!(rewritten), log)?;
+        save("rewritten", &peer.name, json!(rewritten), seen)?;
         report.rewritten.push(rewritten);
     }
     print!("{}", report::text(&report));
-    output::write(&options.output, || report::page(&report))?;
+    html::text_alarms(&warnings).for_each(|line| println!("{line}"));
+    output::write(&options.output, || report::page_with(&report, &warnings))?;
     output::write_json(&options.json, &document)?;
     Ok(ExitCode::SUCCESS)
 }

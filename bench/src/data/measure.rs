@@ -13,6 +13,7 @@ use crate::load::job::Job;
 use crate::load::recorder::Metrics;
 use crate::load::run::{self, Observer, Plan};
 use crate::proc::{self, Sample};
+use crate::result::host::{HostMeter, HostRecord};
 
 /// A server's memory and disk use at one moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
@@ -81,35 +82,44 @@ pub struct Rewritten {
     pub points: Vec<Point>,
 }
 
+/// What is recorded of a server beside its figures.
+pub(super) struct Observations {
+    pub(super) log: String,
+    pub(super) host: HostRecord,
+}
+
 /// Fills a fresh server with `plan`'s keys and restarts it.
 ///
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
 pub fn fill(peer: &Peer, plan: &Plan, settle: Duration, parent: &Path) -> Result<Filled, String> {
-    Ok(fill_with_log(peer, plan, settle, parent)?.0)
+    Ok(observed_fill(peer, plan, settle, parent)?.0)
 }
 
-pub(super) fn fill_with_log(
+pub(super) fn observed_fill(
     peer: &Peer,
     plan: &Plan,
     settle: Duration,
     parent: &Path,
-) -> Result<(Filled, String), String> {
+) -> Result<(Filled, Observations), String> {
     let directory = ScratchDirectory::create(parent, "filled")?;
     let server = Server::start(peer, directory)?;
     let mut plan = plan.clone();
     plan.endpoints = vec![server.endpoint().clone()];
     let before = sample(&server)?;
     proc::reset_resident_peak(server.process());
-    let started = Instant::now();
+    let (mut host, started) = (HostMeter::begin(&[server.process()]), Instant::now());
     load(peer, &plan, &server, &mut ())?;
     let (fill_seconds, filled) = (started.elapsed().as_secs_f64(), sample(&server)?);
     std::thread::sleep(settle);
     let (quiet, settled) = (sample(&server)?, moment(&server)?);
 
+    host.sample(&[]);
     let (server, after_stop) = restart(peer, &plan, server, libc::SIGTERM)?;
+    host.sample(&[server.process()]);
     let (server, after_kill) = restart(peer, &plan, server, libc::SIGKILL)?;
-    let log = server.log();
+    host.sample(&[server.process()]);
+    let observations = Observations { host: host.end(), log: server.log() };
     server.stop();
     let keys = plan.key_space as f64;
     let key_bytes = crate::load::worker::key_shape(&plan).length();
@@ -124,7 +134,7 @@ pub(super) fn fill_with_log(
         after_stop,
         after_kill,
     };
-    Ok((filled, log))
+    Ok((filled, observations))
 }
 
 fn restart(
@@ -153,22 +163,23 @@ fn restart(
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
 pub fn rewrite(peer: &Peer, plan: &Plan, parent: &Path) -> Result<Rewritten, String> {
-    Ok(rewrite_with_log(peer, plan, parent)?.0)
+    Ok(observed_rewrite(peer, plan, parent)?.0)
 }
 
-pub(super) fn rewrite_with_log(
+pub(super) fn observed_rewrite(
     peer: &Peer,
     plan: &Plan,
     parent: &Path,
-) -> Result<(Rewritten, String), String> {
+) -> Result<(Rewritten, Observations), String> {
     let directory = ScratchDirectory::create(parent, "rewritten")?;
     let server = Server::start(peer, directory)?;
     let mut plan = plan.clone();
     plan.endpoints = vec![server.endpoint().clone()];
     let mut memory = Memory { process: server.process(), operations: 0.0, points: Vec::new() };
+    let host = HostMeter::begin(&[server.process()]);
     load(peer, &plan, &server, &mut memory)?;
+    let observations = Observations { host: host.end(), log: server.log() };
     let disk_bytes = moment(&server)?.disk_bytes;
-    let log = server.log();
     server.stop();
     let rewritten = Rewritten {
         peer: peer.name.clone(),
@@ -176,7 +187,7 @@ pub(super) fn rewrite_with_log(
         disk_bytes,
         points: memory.points,
     };
-    Ok((rewritten, log))
+    Ok((rewritten, observations))
 }
 
 fn load(

@@ -104,7 +104,12 @@ fn rewritten_title(report: &Report) -> String {
 /// The page.
 #[must_use]
 pub fn page(report: &Report) -> String {
+    page_with(report, &[])
+}
+
+pub(super) fn page_with(report: &Report, warnings: &[String]) -> String {
     let mut out = html::head("Servers with data, side by side", &report.facts, &report.peers);
+    html::alarms(&mut out, warnings);
     let columns = html::server_columns(&report.peers);
     html::heading(&mut out, &filled_title(report));
     html::table(&mut out, &columns, rows(&ROWS, &report.filled));

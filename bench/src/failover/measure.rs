@@ -11,6 +11,8 @@ use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
 use crate::compare::testbed::Testbed;
 use crate::report::members::Members;
+use crate::result::host::HostMeter;
+use crate::result::metrics::FirstMetrics;
 use crate::{interrupt, limits};
 
 /// The effect of one kill.
@@ -51,6 +53,8 @@ pub(crate) fn measure_cluster(
     let mut fleet = Fleet::start_on(testbed, peer, "failover", options.members)?;
     fleet.impose_conditions(&peer.name)?;
     let slow = testbed.conditions.slow_member(options.members);
+    let first_metrics = FirstMetrics::scrape(fleet.addresses());
+    let mut host = HostMeter::begin(&fleet.processes());
     let prober = Prober::start(fleet.endpoints()?, options.every, options.request_timeout)?;
     let mut outcome = Outcome {
         peer: peer.name.clone(),
@@ -70,6 +74,7 @@ pub(crate) fn measure_cluster(
             if number == 0 || slow.is_some() {
                 undisturbed.extend(times_ms(&record.extend(&fleet, options.settle)?.1));
             }
+            host.sample(&fleet.processes());
             kill(&mut fleet, &mut record, options, slow)
         };
         let (kill, return_gap_ms) = cycle().map_err(|error| {
@@ -87,7 +92,14 @@ pub(crate) fn measure_cluster(
         outcome.kills.push(kill);
         return_gaps_ms.push(return_gap_ms);
     }
-    let members = Members { by_endpoint: prober.finish()?, logs: fleet.logs(), return_gaps_ms };
+    host.sample(&fleet.processes());
+    let members = Members {
+        host: host.end(),
+        by_endpoint: prober.finish()?,
+        logs: fleet.logs(),
+        metrics: first_metrics.changes(),
+        return_gaps_ms,
+    };
     fleet.stop();
     undisturbed.sort_by(f64::total_cmp);
     outcome.undisturbed_ms = undisturbed.get(undisturbed.len() / 2).copied().unwrap_or_default();

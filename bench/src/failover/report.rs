@@ -117,6 +117,7 @@ pub(super) fn text_with(
     lines.extend(
         members::lines(&report.peers, clusters).map(|(name, line)| format!("{name} at {line}")),
     );
+    lines.extend(html::text_alarms(&members::warnings(&report.peers, clusters)));
     lines.extend(record.iter().flat_map(|record| record.lines()));
     lines.join("\n") + "\n"
 }
@@ -136,6 +137,7 @@ pub(super) fn page_with(
     let headline = format!("When {} dies", victim_name(victim));
     let mut out = html::head(&headline, &report.facts, &report.peers);
     html::conditions(&mut out, record);
+    html::alarms(&mut out, &members::warnings(&report.peers, clusters));
     html::heading(&mut out, &title(report, victim));
     let method = format!(
         "A write is tried every {} ms, in turn on all members that can be reached, whatever became \

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde::Deserialize;
 
-use super::resource_load::{EVERYDAY, POD_DELETE};
+use super::resource_load::named_loads;
 
 /// What a client may do next.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd)]
@@ -173,9 +173,8 @@ impl Mix {
     }
 
     fn read(path: &Path) -> Result<Self, String> {
-        let everyday =
-            Vec::from_iter(EVERYDAY.into_iter().chain([POD_DELETE]).map(|(name, _)| name));
-        let known = [&Self::BUILT_IN[..], &everyday].concat().join(", ");
+        let loads = Vec::from_iter(named_loads().map(|(name, _)| name));
+        let known = [&Self::BUILT_IN[..], &loads].concat().join(", ");
         let failed = |reason: &dyn std::fmt::Display| {
             format!(
                 "{} is neither a built-in mix ({known}) nor a file of one: {reason}",

@@ -1,6 +1,7 @@
 //! The `mainstay-bench etcd` and `kube` commands: run a load on a running server with a progress
 //! bar, print the summary, write the output files, and remove what the load wrote.
 
+use super::etcd_client::find_leader;
 use super::grpc::Endpoint;
 use super::job::{Held, Job};
 use super::recorder::Metrics;
@@ -13,10 +14,12 @@ use crate::report::{self, output};
 use crate::result::cost::CostSource;
 use crate::result::figures::Parameters;
 use crate::result::hdr_log::HdrLog;
+use crate::result::metrics::FirstMetrics;
 use crate::result::percentiles::distribution;
 use crate::result::perfdash;
 use crate::result::saved::{Collector, RunResult};
 use crate::result::summary::{grouped, summary_with};
+use crate::result::warnings::LEADER_CHANGED;
 use crate::{claim, interrupt, proc};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::fs::File;
@@ -33,6 +36,10 @@ pub(crate) fn run_jobs(
 ) -> Result<ExitCode, String> {
     let costs = cost_source(&options.server_pids, &options.metrics_urls, &jobs[0].plan.endpoints)?;
     check_outputs(options)?;
+    if jobs[0].variation.target_leader {
+        let (leader, _) = find_leader(&jobs[0].plan.endpoints)?;
+        jobs.iter_mut().for_each(|job| job.plan.endpoints = vec![leader.clone()]);
+    }
     jobs[0].start_at = options.start_at;
     let (first, others) = jobs.split_first_mut().expect("there is a job");
     let held = block_on(Box::pin(first.claim(options.keep_data, has_fixed_prefix)))?;
@@ -96,7 +103,10 @@ pub(crate) fn run_job(
         Err(error) => Err(format!("cannot write {}: {error}", path.display())),
     };
     let log = options.hdr_log.as_deref().map(create).transpose()?;
+    let first_metrics = FirstMetrics::of(&costs, &job.plan.endpoints);
     let (plan, collector) = (&job.plan, Collector::new(costs));
+    let leader = || job.variation.target_leader.then(|| find_leader(&plan.endpoints));
+    let first_leader = leader();
     let mut observer = RunObserver { job, bar: bar(plan, options.quiet), log, collector };
     let finished = run::run_job(job, &mut observer).map_err(|error| error.to_string())?;
     observer.bar.finish_and_clear();
@@ -104,6 +114,10 @@ pub(crate) fn run_job(
     let mut result = observer.collector.finish(job, &finished, label);
     result.details.machine = Some(MachineInfo::collect(Path::new(".")));
     result.details.warnings.extend(warnings);
+    if first_leader.is_some_and(|first| first.is_err() || leader() != Some(first)) {
+        result.details.warnings.push(LEADER_CHANGED.to_owned());
+    }
+    result.details.metrics = first_metrics.changes();
     print!("{}", summary_with(&result.figures, &result.details));
     result.details.server_version = super::scrape::version(&plan.endpoints);
     let comments: String =

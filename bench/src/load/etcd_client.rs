@@ -121,6 +121,26 @@ pub(crate) fn check_key_count(member: &Endpoint, prefix: &str, written: u64) -> 
     }
 }
 
+/// The first of `endpoints` that is the leader, and its term.
+pub(crate) fn find_leader(endpoints: &[Endpoint]) -> Result<(Endpoint, u64), String> {
+    let mut others = Vec::new();
+    for endpoint in endpoints {
+        let client = EtcdClient::new(std::slice::from_ref(endpoint), limits::SERVER_PROBE_TIMEOUT);
+        let term = async {
+            let status = client.call(STATUS, &[]).await?;
+            let member = wire::number(wire::message(&status, 1)?.unwrap_or_default(), 2)?;
+            let (leader, term) = (wire::number(&status, 4)?, wire::number(&status, 6)?);
+            Ok::<_, CallError>((member == leader).then_some(term))
+        };
+        match block_on(async { term.await.map_err(|error| error.to_string()) }) {
+            Ok(Some(term)) => return Ok((endpoint.clone(), term)),
+            Ok(None) => others.push(format!("{} is a follower", endpoint.authority())),
+            Err(error) => others.push(format!("{}: {error}", endpoint.authority())),
+        }
+    }
+    Err(format!("no endpoint is the leader: {}", others.join("; ")))
+}
+
 impl EtcdClient {
     pub(crate) fn new(endpoints: &[Endpoint], timeout: Duration) -> Self {
         assert!(!endpoints.is_empty(), "a client has an endpoint");
@@ -276,7 +296,7 @@ pub(crate) fn number_message(value: u64) -> Vec<u8> {
     message
 }
 
-/// Logs in, and again before the token expires.
+/// Logs in, and again before the token expires or after it is refused.
 pub(crate) fn log_in(
     endpoints: &[Endpoint],
     user: &str,

@@ -90,6 +90,12 @@ impl CallError {
     pub fn breaks_connection(&self) -> bool {
         matches!(self, Self::Connect { .. } | Self::Transport(_))
     }
+
+    fn refuses_token(&self) -> bool {
+        const REFUSALS: [&str; 2] =
+            ["etcdserver: invalid auth token", "etcdserver: revision of auth store is old"];
+        matches!(self, Self::Status { message, .. } if REFUSALS.contains(&message.as_str()))
+    }
 }
 
 impl From<WireError> for CallError {
@@ -263,7 +269,22 @@ impl Channel {
         self.call(uri(self.link.endpoint(), path)?, frame).await
     }
 
+    /// Like etcd's client, logs in again and repeats the call if its token is refused.
     async fn call(&self, uri: Uri, frame: Bytes) -> Result<Bytes, CallError> {
+        if let Some(credential) = &self.link.endpoint().credential {
+            for _ in 0..limits::LOGINS_MAX {
+                let generation = credential.generation();
+                match self.send(uri.clone(), frame.clone()).await {
+                    Err(error) if error.refuses_token() => {}
+                    response => return response,
+                }
+                Box::pin(credential.renew(generation)).await;
+            }
+        }
+        self.send(uri, frame).await
+    }
+
+    async fn send(&self, uri: Uri, frame: Bytes) -> Result<Bytes, CallError> {
         let (response, _) =
             mainstay_grpc::start(self.link.ready().await?, self.head(uri), frame, true)?;
         Ok(Responses::receive(response, LIMITS).await?.single().await?)

@@ -55,6 +55,7 @@ pub(crate) struct Variation {
     pub(crate) distinct_keys: bool,
     pub(crate) prev_kv: bool,
     pub(crate) old_revisions: Option<u64>,
+    pub(crate) target_leader: bool,
 }
 
 /// Everything that defines one run.

@@ -1,4 +1,4 @@
-//! Reads a server's CPU time and memory from its `/metrics` page.
+//! Reads a server's `/metrics` page, and its CPU time and memory from that.
 
 use super::grpc::Endpoint;
 use crate::limits;
@@ -56,6 +56,12 @@ fn scrape(endpoint: &Endpoint) -> Result<ProcessMetrics, String> {
     result.map_err(|error| format!("{}/metrics: {error}", endpoint.authority()))
 }
 
+/// The whole page of `endpoint`.
+pub(crate) fn metrics_page(endpoint: &Endpoint) -> Result<String, String> {
+    let response = fetch(endpoint, "/metrics").map_err(|error| error.to_string())?;
+    body(&response).map(str::to_owned)
+}
+
 /// HTTP/1.0, because etcd serves only gRPC over cleartext HTTP/2, and because it rules out chunks.
 fn fetch(endpoint: &Endpoint, path: &str) -> Result<String, Box<dyn Error>> {
     let (authority, base) = (endpoint.authority(), endpoint.base_path());
@@ -90,14 +96,18 @@ fn exchange(mut stream: impl Read + Write, request: &[u8]) -> Result<String, Box
     }
 }
 
-fn parse(response: &str) -> Result<ProcessMetrics, String> {
+fn body(response: &str) -> Result<&str, String> {
     match response.split(' ').nth(1).and_then(|status| status.parse::<u16>().ok()) {
-        Some(200) => {}
-        Some(status) => return Err(format!("HTTP {status}")),
-        None => return Err("no HTTP response".to_owned()),
+        Some(200) => Ok(response.split_once("\r\n\r\n").unwrap_or_default().1),
+        Some(status) => Err(format!("HTTP {status}")),
+        None => Err("no HTTP response".to_owned()),
     }
+}
+
+fn parse(response: &str) -> Result<ProcessMetrics, String> {
+    let page = body(response)?;
     let value = |name: &str| {
-        let mut lines = response.lines().filter_map(|line| line.strip_prefix(name));
+        let mut lines = page.lines().filter_map(|line| line.strip_prefix(name));
         let text = lines.find_map(|rest| rest.strip_prefix(' ')?.split(' ').next());
         text.and_then(|text| text.parse::<f64>().ok()).ok_or(format!("no {name}"))
     };

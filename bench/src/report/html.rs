@@ -205,6 +205,11 @@ pub(crate) fn alarms(out: &mut String, texts: &[String]) {
     }
 }
 
+/// The same as [`alarms`], as lines for a terminal.
+pub(crate) fn text_alarms(texts: &[String]) -> impl Iterator<Item = String> {
+    texts.iter().map(|text| format!("warning: {}", crate::result::summary::printable(text)))
+}
+
 pub(crate) fn cards(out: &mut String, cards: &[Card]) {
     grid(out, "wide", cards);
 }

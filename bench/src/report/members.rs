@@ -3,12 +3,16 @@
 use crate::compare::comparison::PeerInfo;
 use crate::compare::server::Logs;
 use crate::result::endpoints::ByEndpoint;
+use crate::result::host::HostRecord;
+use crate::result::metrics::ServerMetrics;
 use serde_json::{Value, json};
 
 /// The members of one cluster.
 pub(crate) struct Members {
     pub(crate) by_endpoint: ByEndpoint,
     pub(crate) logs: Logs,
+    pub(crate) metrics: ServerMetrics,
+    pub(crate) host: HostRecord,
     /// For each kill, the longest time without an acknowledged write after the member's restart.
     pub(crate) return_gaps_ms: Vec<f64>,
 }
@@ -23,12 +27,19 @@ pub(crate) fn lines<'a>(
     })
 }
 
+/// The warnings about the host, each with the name of its server.
+pub(crate) fn warnings(peers: &[PeerInfo], clusters: &[Members]) -> Vec<String> {
+    let named = peers.iter().zip(clusters);
+    named.flat_map(|(peer, members)| members.host.warnings_of(&peer.name)).collect()
+}
+
 /// Adds each cluster's members to its entry of `outcomes`.
 pub(crate) fn add_to(document: &mut Value, clusters: &[Members]) {
     for (number, members) in clusters.iter().enumerate() {
         let outcome = &mut document["outcomes"][number];
         (outcome["by_endpoint"], outcome["logs"]) =
             (json!(members.by_endpoint), json!(members.logs));
+        (outcome["metrics"], outcome["host"]) = (json!(members.metrics), json!(members.host));
         for (kill, gap) in members.return_gaps_ms.iter().enumerate() {
             outcome["kills"][kill]["return_gap_ms"] = json!(gap);
         }

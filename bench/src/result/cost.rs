@@ -1,21 +1,46 @@
-//! CPU time and memory of the servers and of the load generator during a measuring window.
+//! CPU time, memory and disk traffic of the servers and of the load generator during a measuring window.
 
+use super::host::{HostMeter, HostRecord};
 use crate::conditions::delay;
+use crate::conditions::disk::DiskCounters;
 use crate::load::grpc::Endpoint;
 use crate::load::scrape::{Scrape, scrape_all};
 use crate::proc;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 /// Where the servers' cost is read.
 #[derive(Clone, Debug)]
 pub(crate) enum CostSource {
-    /// `/proc` of processes on this machine.
-    Processes(Vec<u32>),
+    /// `/proc` of processes on this machine, and the disks that get all their writes, if known.
+    Processes(Vec<u32>, Vec<Arc<DiskCounters>>),
     /// The `/metrics` pages of these endpoints.
     Metrics(Vec<Endpoint>),
+}
+
+impl CostSource {
+    /// Names the local processes that run after a planned fault.
+    pub(crate) fn set_processes(&mut self, running: &[u32]) {
+        if let Self::Processes(pids, _) = self {
+            running.clone_into(pids);
+        }
+    }
+
+    fn processes(&self) -> &[u32] {
+        match self {
+            Self::Processes(pids, _) => pids,
+            Self::Metrics(_) => &[],
+        }
+    }
+
+    /// `/proc` counts a page each time that it becomes dirty, so the devices are preferred.
+    fn device_bytes(&self) -> Option<u64> {
+        let Self::Processes(_, disks) = self else { return None };
+        disks.iter().map(|disk| disk.written_bytes()).reduce(u64::saturating_add)
+    }
 }
 
 /// What all server processes together spent in a window.
@@ -39,6 +64,9 @@ pub(crate) struct Costs {
     pub(crate) server_unknown: Option<String>,
     /// What the servers sent to storage; known if they run on this machine.
     pub(crate) written_bytes_per_operation: Option<f64>,
+    /// `device` or `/proc`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) written_bytes_source: Option<String>,
     pub(crate) loader_cores: f64,
     pub(crate) loader_resident_peak_bytes: f64,
     /// Cores used to delay the network and the disks.
@@ -47,6 +75,7 @@ pub(crate) struct Costs {
     pub(crate) other_cores: Option<f64>,
     /// Cores that the load generator may use.
     pub(crate) machine_cores: usize,
+    pub(crate) host: HostRecord,
 }
 
 type Scraped = Result<Vec<Scrape>, String>;
@@ -62,6 +91,8 @@ pub(crate) struct CostMeter {
     /// The first and the latest sample of each process.
     processes: BTreeMap<u32, [proc::Sample; 2]>,
     first_scrape: Option<JoinHandle<Scraped>>,
+    first_device_bytes: Option<u64>,
+    host: HostMeter,
 }
 
 /// A window that has ended.
@@ -75,17 +106,26 @@ pub(crate) struct EndedWindow {
     /// A process that should have lasted until the end.
     exited: Option<u32>,
     written_bytes: u64,
+    written_bytes_source: &'static str,
+    host: HostRecord,
     scrapes: Option<JoinHandle<Result<(Duration, u64), String>>>,
 }
 
 impl CostMeter {
     pub(crate) fn begin(source: CostSource) -> Self {
-        let mut processes = BTreeMap::new();
-        if let CostSource::Processes(pids) = &source {
-            let sample = |pid: &u32| Some((*pid, [proc::sample(*pid).ok()?; 2]));
-            processes.extend(pids.iter().filter_map(sample));
-        }
+        Self::observed(source, |_, _| {})
+    }
+
+    /// The same, where `observe` gets the due time and the lateness of each wake-up of the timer probe.
+    pub(crate) fn observed(
+        source: CostSource,
+        observe: impl Fn(Instant, Duration) + Send + 'static,
+    ) -> Self {
+        let sample = |pid: &u32| Some((*pid, [proc::sample(*pid).ok()?; 2]));
+        let processes = source.processes().iter().filter_map(sample).collect();
         Self {
+            host: HostMeter::observed(source.processes(), observe),
+            first_device_bytes: source.device_bytes(),
             first_scrape: spawn_scrape(&source, scrape_all),
             source,
             began: Instant::now(),
@@ -98,6 +138,7 @@ impl CostMeter {
 
     /// Samples the local processes, before a fault ends some. Returns their resident memory.
     pub(crate) fn sample(&mut self) -> u64 {
+        self.host.sample(self.source.processes());
         let mut resident = 0;
         for (pid, [_, latest]) in &mut self.processes {
             if let Ok(sample) = proc::sample(*pid) {
@@ -115,7 +156,7 @@ impl CostMeter {
 
     /// Names the processes that run after a planned fault. Those that it ended keep their cost.
     pub(crate) fn set_processes(&mut self, pids: &[u32]) {
-        self.source = CostSource::Processes(pids.to_vec());
+        self.source.set_processes(pids);
         for pid in pids {
             self.processes.entry(*pid).or_default();
         }
@@ -128,19 +169,21 @@ impl CostMeter {
             last.written_bytes.saturating_sub(first.written_bytes)
         };
         let delays = delay::cpu_time().saturating_sub(self.delays);
+        let (written_bytes, written_bytes_source) =
+            match self.source.device_bytes().zip(self.first_device_bytes) {
+                Some((last, first)) => (last.saturating_sub(first), "device"),
+                None => (self.processes.values().map(written).sum(), "/proc"),
+            };
         EndedWindow {
             seconds: self.began.elapsed().as_secs_f64().max(1e-9),
             own: proc::own_cpu_time().saturating_sub(self.own + delays),
             delays,
             machine: proc::machine_busy_time().unwrap_or_default().saturating_sub(self.machine),
             local: (cpu, resident),
-            exited: match &self.source {
-                CostSource::Processes(pids) => {
-                    pids.iter().copied().find(|pid| proc::sample(*pid).is_err())
-                }
-                CostSource::Metrics(_) => None,
-            },
-            written_bytes: self.processes.values().map(written).sum(),
+            exited: self.source.processes().iter().copied().find(|pid| proc::sample(*pid).is_err()),
+            written_bytes,
+            written_bytes_source,
+            host: self.host.end(),
             // In a short window, the last scrape would otherwise overtake the first.
             scrapes: self.first_scrape.and_then(|first| {
                 spawn_scrape(&self.source, |endpoints| {
@@ -187,6 +230,8 @@ impl EndedWindow {
             server_unknown: spent.err(),
             written_bytes_per_operation: other
                 .map(|_| self.written_bytes as f64 / operations.max(1) as f64),
+            written_bytes_source: other.map(|_| self.written_bytes_source.to_owned()),
+            host: self.host,
             loader_cores: self.own.as_secs_f64() / self.seconds,
             loader_resident_peak_bytes: own.resident_peak_bytes as f64,
             conditions_cores: self.delays.as_secs_f64() / self.seconds,
@@ -225,7 +270,8 @@ impl Costs {
             server.cpu_us_per_operation = server.cpu_cores * 1e6 / operations_per_second.max(1e-9);
         }
         // Each divided all of the bytes by its own operations.
-        self.written_bytes_per_operation = None;
+        (self.written_bytes_per_operation, self.written_bytes_source) = (None, None);
+        self.host.merge(&other.host);
         self.loader_cores = self.loader_cores.max(other.loader_cores);
         self.loader_resident_peak_bytes =
             self.loader_resident_peak_bytes.max(other.loader_resident_peak_bytes);
@@ -239,12 +285,13 @@ impl Costs {
         ))
     }
 
-    /// Warnings about a machine that the servers had to share.
+    /// Warnings about the host, and about a machine that the servers had to share.
     pub(crate) fn warnings(&self) -> Vec<String> {
+        let mut warnings = self.host.warnings();
         let (Some(server), Some(_)) = (&self.server, self.other_cores) else {
-            return Vec::new();
+            return warnings;
         };
-        let mut warnings = Vec::from_iter(self.other_processes_warning());
+        warnings.extend(self.other_processes_warning());
         let busy = server.cpu_cores + self.loader_cores + self.conditions_cores;
         let busy = busy / self.machine_cores as f64;
         if busy > crate::limits::SATURATED && self.conditions_cores > crate::limits::OTHER_CORES_MAX

@@ -6,6 +6,7 @@ use super::endpoints::ByEndpoint;
 use super::figures::{Figures, Latencies, Part};
 use super::histogram::SavedHistogram;
 use super::identity::{Origin, Settings};
+use super::metrics::ServerMetrics;
 use super::roles::ByRole;
 use super::warnings::warnings;
 use crate::compare::machine::MachineInfo;
@@ -62,6 +63,8 @@ pub(crate) struct Details {
     /// Known if the benchmark started the server.
     #[serde(skip_serializing_if = "Logs::is_empty")]
     pub(crate) logs: Logs,
+    #[serde(skip_serializing_if = "ServerMetrics::is_empty")]
+    pub(crate) metrics: ServerMetrics,
     /// The parameters beyond `asked` that do not have their default.
     pub(crate) settings: Settings,
     pub(crate) by_endpoint: ByEndpoint,

@@ -7,6 +7,10 @@ use crate::limits;
 /// A closed-loop request slower than this, and than a tenth of the window, was a stall.
 pub(super) const STALL_US: f64 = 500_000.0;
 
+/// For a load with `--target-leader`.
+pub(crate) const LEADER_CHANGED: &str =
+    "there was an election during the run, so a part of the load may have gone to a follower";
+
 fn loader_cores(figures: &Figures) -> f64 {
     figures.loader_cpu_us_per_operation * figures.operations_per_second / 1e6
 }

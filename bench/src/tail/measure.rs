@@ -1,13 +1,14 @@
 //! Takes one new cluster through the phases.
 
 use super::phase::{self, Phase, Work};
-use super::probes::{Meter, Probes, StopGuard};
+use super::probes::{Probes, StopGuard};
 use super::trace::{PhaseDetails, Span, Trace};
 use crate::cli::compare::CompareArgs;
 use crate::compare::comparison::Unit;
 use crate::compare::fleet::Fleet;
 use crate::compare::measure::has_writes;
 use crate::compare::peer::Peer;
+use crate::compare::server::Server;
 use crate::compare::settle::settle;
 use crate::compare::testbed::{Testbed, probed_directory};
 use crate::load::etcd_client::{EtcdClient, check_key_count};
@@ -19,6 +20,7 @@ use crate::result::cost::EndedWindow;
 use crate::result::endpoints::ByEndpoint;
 use crate::result::figures::Figures;
 use crate::result::histogram::SavedHistogram;
+use crate::result::metrics::FirstMetrics;
 use crate::result::saved::{Details, RunResult};
 use crate::result::warnings::warnings;
 use crate::{interrupt, limits, proc};
@@ -85,10 +87,12 @@ impl Scenario {
             let uses_keys = !matches!(&job.driver, Driver::EtcdMix(mix) if !mix.uses_keys());
             if job.plan.kind.measures_events()
                 || job.compact_every.is_some()
+                || job.variation.target_leader
                 || (uses_keys && !job.plan.prepare)
             {
                 return Err(
-                    "--scenario takes neither the workload watch, --compact-every nor --no-prepare"
+                    "--scenario takes neither the workload watch, --compact-every, --target-leader nor \
+                     --no-prepare"
                         .to_owned(),
                 );
             }
@@ -105,7 +109,8 @@ impl Scenario {
         Ok(Self { phases, fill_keys: options.fill_keys, length: options.duration })
     }
 
-    /// Fills `results` with the phases that end, also if a later one fails. The last has the logs.
+    /// Fills `results` with the phases that end, also if a later one fails. The last has the logs
+    /// and the metrics.
     pub(crate) fn measure(
         &self,
         testbed: &Testbed,
@@ -119,13 +124,14 @@ impl Scenario {
             File::create_new(&path).map_err(|error| format!("{}: {error}", path.display()))?;
         let mut fleet = Fleet::start_on(testbed, peer, "tail", testbed.members)?;
         fleet.impose_conditions(&peer.name)?;
+        let first_metrics = FirstMetrics::scrape(fleet.addresses());
         let outcome = self.before_and_after_filling(&mut fleet, job, &file, results);
         for RunResult { figures, details } in results.iter_mut() {
             details.label.clone_from(&peer.name);
             details.floor_us = testbed.record().floor.latency_us(has_writes(figures));
         }
         if let Some(last) = results.last_mut() {
-            last.details.logs = fleet.logs();
+            (last.details.logs, last.details.metrics) = (fleet.logs(), first_metrics.changes());
             last.details.warnings.extend(
                 outcome
                     .as_ref()
@@ -171,7 +177,7 @@ impl Scenario {
         results: &mut Vec<RunResult>,
     ) -> Result<(), String> {
         let mut unsettled = block_on(settle(&fleet.processes()))?;
-        let probes = &Probes::new(Trace::new(self.length));
+        let probes = &Probes::new(fleet.cost_source(), Trace::new(self.length));
         let mut job = Job { listener: Some(probes.trace.clone()), fails_over: true, ..job.clone() };
         job.plan.endpoints = fleet.endpoints()?;
         let mut endless = job.clone();
@@ -183,7 +189,6 @@ impl Scenario {
             let load =
                 scope.spawn(move || run::run_job(&endless, &mut LoadControl { began, probes }));
             let disk = scope.spawn(|| probes.watch_disk(probed));
-            scope.spawn(|| probes.watch_timer());
             scope.spawn(|| probes.watch_costs());
             let warmed_up = warmed_up.recv().map_err(|_| "the load did not begin".to_owned());
             let outcome =
@@ -212,7 +217,7 @@ impl Scenario {
         ended: &mut Vec<Ended>,
     ) -> Result<(), String> {
         let mut start = probes.trace.mark();
-        *probes.meter() = Meter::new(fleet.processes());
+        let _warm_up = probes.next_window(fleet.cost_source());
         let loader_cpu = || proc::own_threads_cpu_time(run::THREAD_PREFIX);
         for &phase in phases {
             let (began_at, cpu_before, end) =
@@ -232,8 +237,7 @@ impl Scenario {
             let excused_until = phase.restarts().then(|| Instant::now() + RECOVERY);
             wait_until(fleet, excused_until.map_or(end, |until| end.max(until + RECOVERY)))?;
             let next = probes.trace.mark();
-            let window =
-                std::mem::replace(&mut *probes.meter(), Meter::new(fleet.processes())).costs.end();
+            let window = probes.next_window(fleet.cost_source());
             let loader_cpu = loader_cpu().saturating_sub(cpu_before);
             ended.push(Ended {
                 phase,
@@ -271,9 +275,9 @@ fn wait_until(fleet: &Fleet, end: Instant) -> Result<(), String> {
 
 /// What the members wrote for their start, the load's keys and the warm-up.
 fn written_so_far(fleet: &Fleet) -> Result<String, String> {
-    let sample =
-        proc::sample_all(&fleet.processes()).map_err(|error| format!("a member ended: {error}"))?;
-    Ok(format!("{} written before", Unit::Bytes.format(sample.written_bytes as f64)))
+    let members = (0..fleet.size()).filter_map(|member| fleet.server(member));
+    let bytes: Result<u64, _> = members.map(Server::written_bytes).sum();
+    Ok(format!("{} written before", Unit::Bytes.format(bytes? as f64)))
 }
 
 /// Restarts a member with SIGTERM, as an upgrade does, and waits until it serves reads.
@@ -314,6 +318,7 @@ impl Ended {
             warnings: [
                 warnings(&figures),
                 by_endpoint.warnings(),
+                costs.host.warnings(),
                 Vec::from_iter(costs.other_processes_warning()),
             ]
             .concat(),

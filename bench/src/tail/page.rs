@@ -150,6 +150,14 @@ pub(crate) fn sections(out: &mut String, runs: &[SavedRun]) {
             .reduce(|one, other| if other.other_cores > one.other_cores { other } else { one });
         let warning = busiest.and_then(|costs| costs.other_processes_warning());
         html::alarms(out, warning.map(|text| format!("In the worst phase, {text}.")).as_slice());
+        let disturbed = runs.iter().filter(|run| run.details.costs.host.disturbed);
+        let disturbed = distinct(disturbed.map(|run| run.name())).join("; ");
+        if !disturbed.is_empty() {
+            html::alarms(
+                out,
+                &[format!("The host disturbed these phases, as their warnings say: {disturbed}.")],
+            );
+        }
         html::paragraph(
             out,
             "A request counts for the phase in which it was due. Counts are sums over the rounds, and \

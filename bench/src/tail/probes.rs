@@ -2,7 +2,7 @@
 //! probe also sees was not inside a server.
 
 use super::trace::{Trace, raise};
-use crate::result::cost::{CostMeter, CostSource};
+use crate::result::cost::{CostMeter, CostSource, EndedWindow};
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -10,8 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// A probe can miss this much of a pause. Shorter periods would add load of their own.
-const TIMER_PERIOD: Duration = Duration::from_millis(5);
+/// The probe can miss this much of a pause. A shorter period would add load of its own.
 const DISK_PERIOD: Duration = Duration::from_millis(25);
 const COST_PERIOD: Duration = Duration::from_millis(100);
 
@@ -28,11 +27,13 @@ pub(super) struct Meter {
 }
 
 impl Meter {
-    pub(super) fn new(processes: Vec<u32>) -> Self {
-        Self {
-            costs: CostMeter::begin(CostSource::Processes(processes)),
-            sampled_at: Instant::now(),
-        }
+    /// Its timer probe records in `trace`.
+    fn new(source: CostSource, trace: Arc<Trace>) -> Self {
+        let observe = move |due, late: Duration| {
+            let late_us = late.as_secs_f64() * 1e6;
+            trace.observe(due, |slice| raise(&mut slice.sample.timer_probe_us, late_us));
+        };
+        Self { costs: CostMeter::observed(source, observe), sampled_at: Instant::now() }
     }
 }
 
@@ -46,12 +47,10 @@ impl Drop for StopGuard<'_> {
 }
 
 impl Probes {
-    pub(super) fn new(trace: Trace) -> Self {
-        Self {
-            trace: Arc::new(trace),
-            meter: Mutex::new(Meter::new(Vec::new())),
-            is_stopped: AtomicBool::new(false),
-        }
+    pub(super) fn new(source: CostSource, trace: Trace) -> Self {
+        let trace = Arc::new(trace);
+        let meter = Mutex::new(Meter::new(source, trace.clone()));
+        Self { trace, meter, is_stopped: AtomicBool::new(false) }
     }
 
     pub(super) fn is_stopped(&self) -> bool {
@@ -62,17 +61,10 @@ impl Probes {
         self.meter.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records how late a sleeping thread of ordinary priority wakes up.
-    pub(super) fn watch_timer(&self) {
-        let mut due = Instant::now();
-        while !self.is_stopped() {
-            std::thread::sleep(due.saturating_duration_since(Instant::now()));
-            let late = due.elapsed();
-            self.trace.observe(due, |slice| {
-                raise(&mut slice.sample.timer_probe_us, late.as_secs_f64() * 1e6)
-            });
-            due += late + TIMER_PERIOD;
-        }
+    /// Ends the measurement of a phase, and begins that of the next.
+    pub(super) fn next_window(&self, source: CostSource) -> EndedWindow {
+        let next = Meter::new(source, self.trace.clone());
+        std::mem::replace(&mut *self.meter(), next).costs.end()
     }
 
     /// Records how long a durable write of one block takes.

@@ -8,6 +8,7 @@ mod etcd;
 mod faults;
 mod figures;
 mod gate;
+mod host;
 mod kubernetes;
 mod mock;
 mod pages;

@@ -7,9 +7,10 @@ use std::io::{self, Read, Write};
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, mpsc};
 
+use super::DiskCounters;
 use super::kernel::{self, Mount};
 use super::throttle::Throttle;
 use crate::conditions::delay::{self, CpuMeter, Delay};
@@ -41,7 +42,7 @@ pub(super) struct Device {
     pub(super) size: u64,
     pub(super) flush: Delay,
     pub(super) throttle: Throttle,
-    pub(super) flushes: Arc<AtomicU64>,
+    pub(super) counters: Arc<DiskCounters>,
 }
 
 /// Mounts the file on the file `path`. A thread serves it until it is unmounted and closed.
@@ -120,7 +121,11 @@ impl Device {
         let range = || (u64::from_ne_bytes(field(body, 8)), u32::from_ne_bytes(field(body, 16)));
         // The limits begin together with the delay.
         if matches!(operation, READ | WRITE) && !self.flush.current().is_zero() {
-            std::thread::sleep(self.throttle.admit(range().1, std::time::Instant::now()));
+            let ((offset, length), now) = (range(), std::time::Instant::now());
+            std::thread::sleep(match operation {
+                READ => self.throttle.read(length, now),
+                _ => self.throttle.write(offset, length, now),
+            });
         }
         match operation {
             INIT => {
@@ -148,12 +153,14 @@ impl Device {
             WRITE => {
                 let (offset, length) = range();
                 blocks.write_all_at(&body[WRITE_HEADER_BYTES..], offset)?;
+                self.counters.written_bytes.fetch_add(length.into(), Ordering::Relaxed);
                 put(out, &[length, 0]);
             }
             // The blocks are never synced, so the disk beneath adds nothing to the delay.
             FSYNC => {
                 std::thread::sleep(self.flush.current());
-                self.flushes.fetch_add(1, Ordering::Relaxed);
+                self.throttle.end_sequence();
+                self.counters.flushes.fetch_add(1, Ordering::Relaxed);
             }
             RELEASE => {}
             _ => return Err(io::Error::from_raw_os_error(libc::ENOSYS)),

@@ -27,7 +27,24 @@ pub(crate) use throttle::DiskLimits;
 #[derive(Debug)]
 pub(crate) struct DelayedDisk {
     _mount: kernel::Mount,
-    flushes: Arc<AtomicU64>,
+    counters: Arc<DiskCounters>,
+}
+
+/// What has reached a disk since it was mounted.
+#[derive(Debug, Default)]
+pub(crate) struct DiskCounters {
+    flushes: AtomicU64,
+    written_bytes: AtomicU64,
+}
+
+impl DiskCounters {
+    pub(crate) fn flushes(&self) -> u64 {
+        self.flushes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn written_bytes(&self) -> u64 {
+        self.written_bytes.load(Ordering::Relaxed)
+    }
 }
 
 /// Prepares this thread for delayed disks. Only it, and the threads and processes that it starts
@@ -49,10 +66,10 @@ impl DelayedDisk {
         let failed = |step: &'static str| {
             move |error| format!("the delayed disk at {}: cannot {step}: {error}", path.display())
         };
-        let (image, flushes) = (path.with_extension("image"), Arc::new(AtomicU64::new(0)));
+        let (image, counters) = (path.with_extension("image"), Arc::<DiskCounters>::default());
         let (blocks, size) = make_blocks(&image).map_err(failed("store its blocks"))?;
         let throttle = throttle::Throttle::new(limits, std::time::Instant::now());
-        let device = fuse::Device { size, throttle, flush, flushes: flushes.clone() };
+        let device = fuse::Device { size, throttle, flush, counters: counters.clone() };
         let served = fuse::serve(&image, blocks, device).map_err(failed("use /dev/fuse"))?;
         let (_attached, device) = kernel::attach_loop_device(&image)
             .map_err(failed("attach a loop device (/dev/loop-control)"))?;
@@ -67,13 +84,13 @@ impl DelayedDisk {
             Ok(mount)
         };
         let mount = mount().map_err(failed("mount it"))?;
-        flushes.store(0, Ordering::Relaxed);
-        Ok(Self { _mount: mount, flushes })
+        counters.flushes.store(0, Ordering::Relaxed);
+        counters.written_bytes.store(0, Ordering::Relaxed);
+        Ok(Self { _mount: mount, counters })
     }
 
-    /// The flushes since it was mounted.
-    pub(crate) fn flushes(&self) -> u64 {
-        self.flushes.load(Ordering::Relaxed)
+    pub(crate) fn counters(&self) -> &Arc<DiskCounters> {
+        &self.counters
     }
 }
 
@@ -142,28 +159,30 @@ mod tests {
             let file = options.open(path.join(name)).unwrap();
             rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, 4 * 4096).unwrap();
             file.sync_all().unwrap();
-            let (before, began) = (disk.flushes(), Instant::now());
+            let (before, began) = (disk.counters.flushes(), Instant::now());
             // Into allocated blocks, past the end, and over written ones.
             for number in (0..8).chain(0..4) {
                 file.write_all_at(block, number * 4096).unwrap();
                 sync(&file).unwrap();
             }
-            assert_eq!(disk.flushes() - before, 12, "{name}");
+            assert_eq!(disk.counters.flushes() - before, 12, "{name}");
             assert!(began.elapsed() >= latency * 12, "{name}");
             assert_eq!(fs::read(path.join(name)).unwrap(), [7; 8 * 4096], "{name}");
         }
         let (file, began) = (File::create_new(path.join("large")).unwrap(), Instant::now());
+        let before = disk.counters.written_bytes();
         file.write_all_at(&vec![7; 10 << 20], 0).and_then(|()| file.sync_data()).unwrap();
         assert!(began.elapsed() >= Duration::from_millis(480), "10 MiB at 20 MiB/s");
+        assert_eq!((disk.counters.written_bytes() - before) >> 20, 10);
         drop(file);
         let mounts = fs::read_to_string("/proc/self/mounts").unwrap();
         assert!(!mounts.contains("test-disk"), "other threads and processes see no mount");
         // The thread that serves the image holds the other reference.
-        let flushes = disk.flushes.clone();
+        let counters = disk.counters.clone();
         drop(disk);
         assert_eq!(fs::read_dir(&path).unwrap().count(), 0);
         let deadline = Instant::now() + Duration::from_secs(60);
-        while Arc::strong_count(&flushes) > 1 {
+        while Arc::strong_count(&counters) > 1 {
             assert!(Instant::now() < deadline, "the loop device was not released");
             std::thread::sleep(Duration::from_millis(10));
         }

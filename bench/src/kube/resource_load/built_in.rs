@@ -27,9 +27,17 @@ pub(crate) const EVERYDAY: [(&str, [&str; 2]); 12] = [
     ("lease-rebuilt", [include_str!("built_in/lease-rebuilt.yaml"), ""]),
 ];
 
-/// Each deletion needs a creation, which is half of the operations.
-pub(crate) const POD_DELETE: (&str, [&str; 2]) =
-    ("pod-delete", [include_str!("built_in/pod-delete.yaml"), ""]);
+/// The load of Kubernetes' write-throughput test, and the number of its pods.
+pub(crate) const WRITE_THROUGHPUT: (&str, u64) = ("write-throughput", 10_000);
+
+/// All built-in load files by name.
+pub(crate) fn named_loads() -> impl Iterator<Item = (&'static str, [&'static str; 2])> {
+    EVERYDAY.into_iter().chain([
+        // Each deletion needs a creation, which is half of the operations.
+        ("pod-delete", [include_str!("built_in/pod-delete.yaml"), ""]),
+        (WRITE_THROUGHPUT.0, [include_str!("built_in/write-throughput.yaml"), ""]),
+    ])
+}
 
 /// The load file of an action of a mix. It has one set of objects and one operation.
 fn file_of(action: Action, is_protobuf: bool) -> String {
@@ -115,7 +123,7 @@ mod tests {
 
     #[test]
     fn built_in_loads_are_valid() {
-        for (name, _) in EVERYDAY.into_iter().chain([POD_DELETE]) {
+        for (name, _) in named_loads() {
             assert_eq!(ResourceLoad::find(name).unwrap().unwrap().mix.name, format!("kube-{name}"));
         }
         for name in Mix::BUILT_IN {

@@ -1,6 +1,6 @@
 //! Reads and validates a load file.
 
-use super::built_in::{EVERYDAY, POD_DELETE};
+use super::built_in::named_loads;
 use super::load::{
     Accept, Naming, ObjectSet, Operation, Pick, Request, ResourceLoad, Retained, Verb, Watched,
 };
@@ -68,12 +68,10 @@ enum PatchType {
 }
 
 impl ResourceLoad {
-    /// The everyday load of this name, or the one in this `.yaml` or `.yml` file. `None` if `name`
+    /// The built-in load of this name, or the one in this `.yaml` or `.yml` file. `None` if `name`
     /// is neither.
     pub(crate) fn find(name: &str) -> Result<Option<Self>, String> {
-        if let Some((_, parts)) =
-            EVERYDAY.iter().chain([&POD_DELETE]).find(|(known, _)| *known == name)
-        {
+        if let Some((_, parts)) = named_loads().find(|(known, _)| *known == name) {
             return Self::parse(&format!("kube-{name}"), &parts.concat()).map(Some);
         }
         let is_yaml = |end: &str| ["yaml", "yml"].iter().any(|yaml| end.eq_ignore_ascii_case(yaml));

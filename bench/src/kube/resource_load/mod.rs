@@ -12,5 +12,5 @@ mod setup;
 mod template;
 mod worker;
 
-pub(crate) use built_in::{EVERYDAY, POD_DELETE};
+pub(crate) use built_in::{EVERYDAY, WRITE_THROUGHPUT, named_loads};
 pub(crate) use load::ResourceLoad;
