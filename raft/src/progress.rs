@@ -11,7 +11,7 @@ use crate::types::{Peer, PeerState, Snapshot};
 /// The size limit of the first appends after a probe, and the number of such appends in flight. The size
 /// doubles with each acknowledgement. So a slow connection that often breaks still delivers whole
 /// messages, and a peer that cannot store entries is sent few.
-const FIRST_MESSAGE_BYTES: usize = 128 << 10;
+pub(crate) const FIRST_MESSAGE_BYTES: usize = 128 << 10;
 const FULL_MESSAGES_IN_FLIGHT: usize = 8;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,7 +55,7 @@ pub(crate) struct Progress {
     /// Last index and size of each unacknowledged message.
     in_flight: VecDeque<(u64, usize)>,
     in_flight_bytes: usize,
-    /// The size limit of the next append, unless the options have a lower one.
+    /// The size limit of the next append or snapshot part, unless the options have a lower one.
     pub(crate) message_bytes: usize,
     /// The greatest commit index sent to the peer.
     pub(crate) commit_sent: u64,

@@ -7,7 +7,8 @@
 //! install it; no entries are accepted meanwhile.
 //!
 //! A part without a response may only be slow. So the sender repeats no data after a timeout, but sends
-//! an empty part behind it, and repeats the data if the response to that shows no progress.
+//! an empty part behind it, and repeats the data if the response to that shows no progress. Parts are
+//! small at first and after such a loss, so that a connection which often breaks still delivers some.
 //!
 //! A snapshot whose last entry is in the receiver's log is needed only if an earlier entry is
 //! damaged. The entries after it then stay, because they may have been acknowledged.
@@ -21,7 +22,7 @@ use crate::error::StepError;
 use crate::membership::History;
 use crate::messages::Body;
 use crate::node::Node;
-use crate::progress::State;
+use crate::progress::{FIRST_MESSAGE_BYTES, State};
 use crate::types::{Install, Snapshot, SnapshotPart, SnapshotWanted};
 
 /// A snapshot that this member is receiving.
@@ -67,7 +68,7 @@ impl Node {
             to: peer,
             snapshot: transfer.snapshot.clone(),
             offset: transfer.received,
-            max_bytes: self.options.snapshot_part_bytes,
+            max_bytes: self.options.snapshot_part_bytes.min(progress.message_bytes),
         });
     }
 
@@ -162,6 +163,11 @@ impl Node {
         let was_probing = std::mem::take(&mut transfer.is_probing);
         if received == transfer.received && !was_probing {
             return;
+        }
+        if received == transfer.received {
+            progress.message_bytes = FIRST_MESSAGE_BYTES;
+        } else if progress.message_bytes < self.options.snapshot_part_bytes {
+            progress.message_bytes *= 2;
         }
         transfer.received = received;
         transfer.tick = now;

@@ -106,6 +106,45 @@ fn entries_compacted_during_a_read_are_dropped() {
     assert_eq!(cluster.node(1).ready().snapshots_wanted[0].to, 3);
 }
 
+/// A connection that broke before it had carried a full part never delivered the snapshot.
+#[test]
+fn snapshot_parts_grow_and_are_small_again_after_a_loss() {
+    let options = Options { cache_bytes: 0, snapshot_part_bytes: 1 << 20, ..plain() };
+    let election_ticks = options.election_ticks;
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], options);
+    cluster.node(1).campaign();
+    cluster.settle();
+    propose(&mut cluster, 3);
+    let leader = cluster.node(1);
+    let respond = |leader: &mut mainstay_raft::Node, from, body| {
+        let response = mainstay_raft::Message { from, to: 1, term: 1, incarnation: 0, body };
+        leader.step(from, response).expect("sensible");
+    };
+    let ready = leader.ready();
+    leader.written(ready.write);
+    let entries = leader.ready();
+    respond(leader, 2, Body::AppendResponse { verified: 4, durable: 4 });
+    assert!(entries.snapshots_wanted.is_empty() && leader.compact(2));
+    leader.entries_read(ready.entries);
+    let mut sizes = Vec::new();
+    for is_lost in [false, false, false, false, true, false] {
+        let wanted = leader.ready().snapshots_wanted.remove(0);
+        sizes.push(wanted.max_bytes >> 10);
+        leader.snapshot_part(3, (2, 2), wanted.offset, vec![0; wanted.max_bytes].into(), false);
+        let Some(Body::SnapshotPart(part)) = leader.ready().messages.pop().map(|sent| sent.body)
+        else {
+            panic!("no part was sent");
+        };
+        let mut received = wanted.offset + wanted.max_bytes as u64;
+        if is_lost {
+            received = wanted.offset;
+            (0..election_ticks).for_each(|_| leader.tick());
+        }
+        respond(leader, 3, Body::SnapshotResponse { snapshot: part.snapshot, received });
+    }
+    assert_eq!(sizes, [128, 256, 512, 1024, 1024, 128]);
+}
+
 /// A single write costs three messages per peer: append, acknowledgement and commit notification.
 #[test]
 fn one_write_takes_three_messages_for_each_peer() {
