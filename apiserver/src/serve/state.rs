@@ -125,9 +125,8 @@ impl Monitor {
     }
 
     async fn wait_until_behind(&self) {
-        while self.serving.until(|state| state == State::Behind).await != State::Behind
-            || !self.serving.is_known_to_be_behind()
-        {
+        while !self.serving.is_known_to_be_behind() {
+            self.serving.until(|state| state != State::Serving).await;
             timer::sleep(STATE_SAMPLE_INTERVAL).await;
         }
     }

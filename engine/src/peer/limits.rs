@@ -22,6 +22,9 @@ pub(super) const QUEUE_DELAY_US: u64 = 50_000;
 /// The interval of pings on an idle connection. After two of them, a late ping's predecessor is answered again.
 pub(crate) const PING_INTERVAL_US: u64 = 1_000_000;
 
+/// How long a pong's report of a leader holds. A peer that has lost its power takes nothing back.
+pub(crate) const LEADER_REPORT_US: u64 = 5 * PING_INTERVAL_US / 2;
+
 /// The time without a pong after which a connection is closed, as in etcd.
 pub(super) const SILENCE_US: u64 = 5_000_000;
 

@@ -221,12 +221,35 @@ fn a_running_member_that_falls_behind_sends_its_clients_elsewhere() {
 fn a_returning_member_that_the_others_cannot_dial_is_behind() {
     let _exclusive = one_at_a_time();
     let mut cluster = three_members(false);
+    wait_for("its data is complete", || !cluster.data(2).join("member/catching-up").exists());
     cluster.stop(2);
     cluster.network().refuse_dials(2);
     cluster.start_member(2);
     wait_for_state(&cluster, 2, "behind");
     std::thread::sleep(Duration::from_secs(4));
     assert_serves_only_probes(&cluster, 2, "which does not reach this one");
+
+    // It has missed an unknown number of entries, and remembers that.
+    (0..2).for_each(|member| cluster.kill(member));
+    wait_for_state(&cluster, 2, "waiting-for-quorum");
+    cluster.stop(2);
+    cluster.start_member(2);
+    wait_for_state(&cluster, 2, "waiting-for-quorum");
+}
+
+/// As after a loss of power, no connection is closed.
+#[test]
+fn the_survivor_of_silent_peers_keeps_serving_its_data() {
+    let _exclusive = one_at_a_time();
+    let cluster = three_members(false);
+    put(cluster.client(0), "a", "1");
+    // The peers' pongs are to report the leader.
+    std::thread::sleep(Duration::from_secs(2));
+    (1..3).for_each(|member| cluster.pause(member));
+    wait_for("the reads have a warning", || {
+        read_locally(cluster.client(0)).expect("the survivor serves").1.is_some()
+    });
+    (1..3).for_each(|member| cluster.resume(member));
 }
 
 #[test]

@@ -2,11 +2,12 @@
 //!
 //! The rules:
 //!
-//! * Only a read barrier makes a member current. It stays so until a barrier times out, or until it has
-//!   had no leader for [`LEADERLESS_ELECTIONS`].
+//! * Only a read barrier makes a member current. It stays so until a barrier times out or is overdue, or
+//!   until it has had no leader for [`LEADERLESS_ELECTIONS`].
 //! * A member that has a leader, whose peers have one, or that knows of entries which it lacks, is behind,
 //!   however long that lasts. It is never taken to be without a quorum.
-//! * Without a quorum a member serves only if its data is complete: it has been current before.
+//! * Without a quorum a member serves only if its data is complete: it has been current before, and
+//!   has not learned since that the cluster went on without it.
 
 use super::State;
 
@@ -16,6 +17,14 @@ const LEADERLESS_ELECTIONS: u64 = 3;
 
 /// The least such time, in which a member that has just started also reaches its peers.
 const LEADERLESS_MS_MIN: u64 = 3_000;
+
+/// How much longer a current member waits before it believes that its peers have a leader. When a quorum
+/// is lost, they notice it later than this member may, and their reports take time to change or expire.
+const REPORT_DELAY_MS: u64 = 3_000;
+
+/// With [`LEADERLESS_ELECTIONS`], the time after a passed barrier by which the next has passed or timed
+/// out. On a connection that keeps breaking, barriers fail early instead.
+const BARRIER_TIMEOUT_MS: u64 = 5_000;
 
 /// Who leads, as far as the member knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -74,10 +83,18 @@ pub struct Transitions {
     phase: Phase,
     standing: Standing,
     has_complete_data: bool,
+    /// The cluster has gone on without this member. Only a barrier clears it.
+    is_stale: bool,
     leader: Leader,
+    has_had_leader: bool,
     lacks_entries: bool,
     /// When the leader or the standing last changed.
     changed_ms: u64,
+    sampled_ms: u64,
+    /// When the last barrier passed.
+    passed_ms: u64,
+    /// For how long there has been a leader to catch up with, in sum.
+    catching_up_ms: u64,
     /// The last barrier has passed, but slowly.
     has_passed_slowly: bool,
 }
@@ -90,9 +107,14 @@ impl Transitions {
             phase: Phase::Checking,
             standing: Standing::Unconfirmed,
             has_complete_data,
+            is_stale: false,
             leader: Leader::Unknown,
+            has_had_leader: false,
             lacks_entries: false,
             changed_ms: now_ms,
+            sampled_ms: now_ms,
+            passed_ms: now_ms,
+            catching_up_ms: 0,
             has_passed_slowly: false,
         }
     }
@@ -105,7 +127,9 @@ impl Transitions {
             (_, Standing::Unconfirmed) => State::CatchingUp,
             (_, Standing::Behind) => State::Behind,
             (_, Standing::Isolated { was_current })
-                if !self.has_complete_data || (self.lacks_entries && !was_current) =>
+                if !self.has_complete_data
+                    || self.is_stale
+                    || (self.lacks_entries && !was_current) =>
             {
                 State::WaitingForQuorum
             }
@@ -115,9 +139,9 @@ impl Transitions {
         }
     }
 
-    /// Whether the member has been catching up for long, and knows of entries that it lacks.
+    /// Whether the cluster has gone on without this member, which a restart must not forget.
     pub fn is_known_to_be_behind(&self) -> bool {
-        self.standing == Standing::Behind && self.lacks_entries
+        self.is_stale
     }
 
     /// Whether the member's data is known to be current.
@@ -132,7 +156,7 @@ impl Transitions {
                 self.phase = Phase::Stopped { was_serving: self.state() == State::Serving }
             }
             (Event::Checked, Phase::Checking) => {
-                (self.phase, self.changed_ms) = (Phase::Preparing, now_ms)
+                (self.phase, self.changed_ms, self.catching_up_ms) = (Phase::Preparing, now_ms, 0)
             }
             (Event::Prepared, Phase::Preparing) => {
                 self.phase = Phase::Running;
@@ -149,7 +173,14 @@ impl Transitions {
     }
 
     fn sampled(&mut self, leader: Leader, lacks_entries: bool, now_ms: u64) {
+        let since_ms = std::mem::replace(&mut self.sampled_ms, now_ms).max(self.changed_ms);
+        if self.leader != Leader::Unknown
+            && !matches!(self.standing, Standing::Current | Standing::Isolated { .. })
+        {
+            self.catching_up_ms += now_ms.saturating_sub(since_ms);
+        }
         self.lacks_entries = lacks_entries;
+        self.has_had_leader |= leader == Leader::Other;
         if std::mem::replace(&mut self.leader, leader) != leader {
             self.changed_ms = now_ms;
             if leader != Leader::Unknown && matches!(self.standing, Standing::Isolated { .. }) {
@@ -157,20 +188,38 @@ impl Transitions {
             }
         }
         let waited_ms = now_ms.saturating_sub(self.changed_ms);
-        let is_long = waited_ms >= LEADERLESS_MS_MIN.max(LEADERLESS_ELECTIONS * self.election_ms);
+        let elections_ms = LEADERLESS_ELECTIONS * self.election_ms;
+        let leaderless_ms = LEADERLESS_MS_MIN.max(elections_ms);
+        let is_overdue = now_ms > self.passed_ms + BARRIER_TIMEOUT_MS + elections_ms;
         match (leader, self.standing) {
-            (Leader::Unknown, _) if is_long => self.isolate(now_ms),
+            (Leader::Unknown, _) if waited_ms >= leaderless_ms => self.isolate(now_ms),
             (Leader::Unknown, _) => {}
-            (Leader::OfPeers, Standing::Current) if is_long => self.enter(Standing::Behind, now_ms),
-            (_, Standing::Unconfirmed) if waited_ms >= self.election_ms => {
+            (Leader::OfPeers, Standing::Current)
+                if waited_ms >= leaderless_ms + REPORT_DELAY_MS =>
+            {
+                self.enter(Standing::Behind, now_ms)
+            }
+            (Leader::Other, Standing::Current) if is_overdue => {
+                self.enter(Standing::Unconfirmed, now_ms)
+            }
+            (_, Standing::Unconfirmed) if self.catching_up_ms >= self.election_ms => {
                 self.enter(Standing::Behind, now_ms)
             }
             _ => {}
         }
+        self.is_stale |= match self.standing {
+            Standing::Behind => lacks_entries || leader == Leader::OfPeers,
+            // Without a leader's word, they may be entries of its own log that it has yet to apply.
+            Standing::Isolated { was_current: false } => lacks_entries && self.has_had_leader,
+            _ => false,
+        };
     }
 
     fn isolate(&mut self, now_ms: u64) {
         if !matches!(self.standing, Standing::Isolated { .. }) {
+            if !self.is_stale {
+                self.catching_up_ms = 0;
+            }
             self.enter(Standing::Isolated { was_current: self.is_current() }, now_ms);
         }
     }
@@ -179,8 +228,9 @@ impl Transitions {
     fn barrier_passed(&mut self, took_ms: u64, now_ms: u64) {
         let is_slow = took_ms >= self.election_ms;
         let is_second = std::mem::replace(&mut self.has_passed_slowly, is_slow);
+        self.passed_ms = now_ms;
         if !is_slow || is_second {
-            self.has_complete_data = true;
+            (self.has_complete_data, self.is_stale, self.catching_up_ms) = (true, false, 0);
             self.enter(Standing::Current, now_ms);
         }
     }
@@ -215,6 +265,7 @@ mod tests {
     const NO_LEADER: Event = Sampled { leader: Leader::Unknown, lacks_entries: false };
     const FOLLOWS: Event = Sampled { leader: Leader::Other, lacks_entries: false };
     const LACKS: Event = Sampled { leader: Leader::Other, lacks_entries: true };
+    const UNREACHED: Event = Sampled { leader: Leader::OfPeers, lacks_entries: false };
     const LEADS: Event = Sampled { leader: Leader::ThisMember, lacks_entries: false };
 
     /// Applies each event at its time in seconds, and compares the state after it.
@@ -268,8 +319,8 @@ mod tests {
                 Sampled { leader: Leader::Unknown, lacks_entries: true },
                 State::WaitingForQuorum,
             ),
-            (605, LACKS, State::CatchingUp),
-            (609, slow, State::CatchingUp),
+            (605, LACKS, State::Behind),
+            (609, slow, State::Behind),
             (612, slow, State::Preparing),
         ];
         assert_states(checked(true), &steps);
@@ -309,10 +360,48 @@ mod tests {
 
     #[test]
     fn a_member_whose_peers_have_a_leader_is_behind() {
-        let unreached = Sampled { leader: Leader::OfPeers, lacks_entries: false };
-        let steps = [(0, unreached, State::CatchingUp), (60, unreached, State::Behind)];
+        let steps = [(0, UNREACHED, State::CatchingUp), (60, UNREACHED, State::Behind)];
         assert_states(checked(true), &steps);
-        assert_states(serving(), &[(1, unreached, State::Serving), (4, unreached, State::Behind)]);
+        assert_states(serving(), &[(1, UNREACHED, State::Serving), (7, UNREACHED, State::Behind)]);
+    }
+
+    #[test]
+    fn late_reports_of_a_leader_do_not_hide_a_lost_quorum() {
+        let lacks = |leader| Sampled { leader, lacks_entries: true };
+        let steps = [
+            (1, lacks(Leader::OfPeers), State::Serving),
+            (5, lacks(Leader::OfPeers), State::Serving),
+            (6, lacks(Leader::Unknown), State::Serving),
+            (9, lacks(Leader::Unknown), State::NoQuorum),
+        ];
+        assert_states(serving(), &steps);
+    }
+
+    #[test]
+    fn a_member_that_was_left_behind_serves_nothing_without_a_quorum() {
+        let steps = [
+            (0, UNREACHED, State::CatchingUp),
+            (1, UNREACHED, State::Behind),
+            (2, NO_LEADER, State::Behind),
+            (5, NO_LEADER, State::WaitingForQuorum),
+            (6, PASSED, State::Preparing),
+            (6, Prepared, State::Serving),
+            (9, NO_LEADER, State::NoQuorum),
+        ];
+        assert_states(checked(true), &steps);
+    }
+
+    #[test]
+    fn a_leader_that_comes_and_goes_does_not_restart_the_deadlines() {
+        let mut member = serving();
+        let mut states = Vec::new();
+        for tick in 1..=120 {
+            member.apply(if tick % 10 < 5 { LACKS } else { NO_LEADER }, tick * 100);
+            states.push(member.state());
+        }
+        states.dedup();
+        assert_eq!(states, [State::Serving, State::CatchingUp, State::Behind]);
+        assert!(member.is_known_to_be_behind());
     }
 
     #[test]
@@ -335,8 +424,18 @@ mod tests {
             let state = member.state();
             assert!(has_passed || !state.serves(Service::Clients), "{member:?}");
             assert!(member.leader != Leader::Other || state != State::NoQuorum, "{member:?}");
-            let events =
-                [Checked, NO_LEADER, LACKS, LEADS, PASSED, BarrierTimedOut, Prepared, Stop];
+            assert!(!member.is_stale || !state.serves(Service::Clients), "{member:?}");
+            let events = [
+                Checked,
+                NO_LEADER,
+                UNREACHED,
+                LACKS,
+                LEADS,
+                PASSED,
+                BarrierTimedOut,
+                Prepared,
+                Stop,
+            ];
             for event in events.into_iter().filter(|_| depth < 7 && !state.is_final()) {
                 let mut next = member.clone();
                 next.apply(event, 3000 * depth);

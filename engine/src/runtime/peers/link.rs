@@ -42,8 +42,8 @@ pub(super) struct Link {
     standby_url: RefCell<Option<PeerUrl>>,
     /// When its standby thread last sent a message.
     standby_ms: Cell<u64>,
-    /// The last pong of the open connection has said that the peer has a leader.
-    has_leader: Cell<bool>,
+    /// When the last pong of the open connection arrived, if it said that the peer has a leader.
+    leader_reported_us: Cell<Option<u64>>,
 }
 
 impl Link {
@@ -59,7 +59,7 @@ impl Link {
             counters,
             standby_url: RefCell::default(),
             standby_ms: Cell::new(0),
-            has_leader: Cell::new(false),
+            leader_reported_us: Cell::new(None),
         })
     }
 
@@ -73,7 +73,8 @@ impl Link {
     }
 
     pub(super) fn has_leader(&self) -> bool {
-        self.has_leader.get()
+        let is_recent = |at_us| monotonic_us() < at_us + limits::LEADER_REPORT_US;
+        self.leader_reported_us.get().is_some_and(is_recent)
     }
 
     pub(super) fn id(&self) -> u64 {
@@ -220,7 +221,7 @@ impl Inner {
     /// Records a disconnect and fails the pending requests.
     fn lost(self: &Rc<Self>, link: &Link) {
         link.counters.disconnected();
-        link.has_leader.set(false);
+        link.leader_reported_us.set(None);
         let lost = link.outbox.borrow_mut().disconnect();
         self.bounce(link.id, lost, &StoreError::LeaderChanged);
     }
@@ -320,7 +321,7 @@ async fn listen(
     loop {
         match session.next_event(&roster) {
             Ok(Some(Event::Pong(number))) => {
-                link.has_leader.set(session.peer_has_leader());
+                link.leader_reported_us.set(session.peer_has_leader().then(monotonic_us));
                 if let Some(round_trip_us) = flow.borrow_mut().pong(number, monotonic_us()) {
                     link.counters.round_trip(round_trip_us);
                     link.wake.raise();
