@@ -24,6 +24,9 @@ pub(crate) const STATE_STARTUP_POLL: Duration = Duration::from_millis(5);
 /// How often a member that is behind logs its progress.
 pub(crate) const STATE_LOG_INTERVAL_MS: u64 = 10_000;
 
+/// The pause between attempts to update `member/catching-up`, as on a full disk.
+pub(crate) const STATE_MARKER_RETRY: Duration = Duration::from_secs(1);
+
 /// How long a start waits to record the Kubernetes release: one election by default.
 pub(crate) const RELEASE_RECORD_WAIT: Duration = Duration::from_secs(2);
 

@@ -15,10 +15,14 @@ use mainstay_engine::runtime::timer::{self, monotonic_ms};
 use mainstay_engine::{Store, StoreError};
 use mainstay_net::serving::{Event, Leader, Service, Serving, State};
 
-use crate::limits::{STATE_LOG_INTERVAL_MS, STATE_SAMPLE_INTERVAL, STATE_STARTUP_POLL};
+use crate::limits::{
+    STATE_LOG_INTERVAL_MS, STATE_MARKER_RETRY, STATE_SAMPLE_INTERVAL, STATE_STARTUP_POLL,
+};
 
 const UNREACHED: &str =
     "the other members have a leader, which does not reach this one. Check this member's peer URL";
+
+const MARKER_FAILED: &str = "cannot update member/catching-up in the data directory";
 
 /// The task on core 0.
 pub(super) struct Monitor {
@@ -44,6 +48,13 @@ impl Monitor {
         };
         shutdown.unless_requested(monitoring).await;
         self.serving.apply(Event::Stop);
+        // This blocks, because nothing waits for this task.
+        if self.serving.is_known_to_be_behind()
+            && !catching_up::is_pending(&self.data_dir)
+            && let Err(error) = catching_up::begin(&self.data_dir)
+        {
+            tracing::warn!(%error, "{MARKER_FAILED}");
+        }
     }
 
     async fn sample(&self) {
@@ -97,6 +108,7 @@ impl Monitor {
     /// Keeps `member/catching-up` while the data that a restart would find is known to be incomplete.
     async fn keep_marker(&self) {
         let mut is_marked = catching_up::is_pending(&self.data_dir);
+        let mut has_failed = false;
         loop {
             let change: fn(&Path) -> io::Result<()> = if is_marked {
                 self.wait_until_complete().await;
@@ -106,10 +118,15 @@ impl Monitor {
                 catching_up::begin
             };
             let data_dir = self.data_dir.clone();
-            if let Err(error) = blocking(move || change(&data_dir)).await {
-                tracing::warn!(%error, "cannot update member/catching-up in the data directory");
+            let changed;
+            (changed, is_marked) =
+                blocking(move || (change(&data_dir), catching_up::is_pending(&data_dir))).await;
+            let had_failed = std::mem::replace(&mut has_failed, changed.is_err());
+            match changed {
+                Ok(()) => {}
+                Err(_) if had_failed => timer::sleep(STATE_MARKER_RETRY).await,
+                Err(error) => tracing::warn!(%error, "{MARKER_FAILED}"),
             }
-            is_marked = !is_marked;
         }
     }
 

@@ -237,6 +237,24 @@ fn a_returning_member_that_the_others_cannot_dial_is_behind() {
     wait_for_state(&cluster, 2, "waiting-for-quorum");
 }
 
+#[test]
+fn a_marker_that_cannot_be_written_is_written_later() {
+    let _exclusive = one_at_a_time();
+    let cluster = three_members(false);
+    let (leader, followers) = cluster.roles();
+    let marker = cluster.data(followers[0]).join("member/catching-up");
+    wait_for("its data is complete", || !marker.exists());
+    let obstacle = marker.with_extension("tmp");
+    std::fs::create_dir(&obstacle).unwrap();
+    throttle_all_links_to(&cluster, followers[0]);
+    write_megabytes(cluster.client(leader), 10);
+    wait_for("a failure", || {
+        cluster.log(followers[0]).contains("cannot update member/catching-up")
+    });
+    std::fs::remove_dir(&obstacle).unwrap();
+    wait_for("the marker", || marker.exists());
+}
+
 /// As after a loss of power, no connection is closed.
 #[test]
 fn the_survivor_of_silent_peers_keeps_serving_its_data() {

@@ -87,6 +87,8 @@ pub struct Transitions {
     is_stale: bool,
     leader: Leader,
     has_had_leader: bool,
+    /// Since when the member has had no leader of its own, whatever its peers have reported meanwhile.
+    leaderless_since_ms: Option<u64>,
     lacks_entries: bool,
     /// When the leader or the standing last changed.
     changed_ms: u64,
@@ -110,6 +112,7 @@ impl Transitions {
             is_stale: false,
             leader: Leader::Unknown,
             has_had_leader: false,
+            leaderless_since_ms: None,
             lacks_entries: false,
             changed_ms: now_ms,
             sampled_ms: now_ms,
@@ -153,6 +156,7 @@ impl Transitions {
         match (event, self.phase) {
             (_, Phase::Stopped { .. }) => {}
             (Event::Stop, _) => {
+                self.is_stale |= self.standing == Standing::Unconfirmed && self.trails_a_leader();
                 self.phase = Phase::Stopped { was_serving: self.state() == State::Serving }
             }
             (Event::Checked, Phase::Checking) => {
@@ -181,22 +185,28 @@ impl Transitions {
         }
         self.lacks_entries = lacks_entries;
         self.has_had_leader |= leader == Leader::Other;
+        self.leaderless_since_ms = match leader {
+            Leader::Unknown | Leader::OfPeers => self.leaderless_since_ms.or(Some(now_ms)),
+            Leader::ThisMember | Leader::Other => None,
+        };
         if std::mem::replace(&mut self.leader, leader) != leader {
             self.changed_ms = now_ms;
             if leader != Leader::Unknown && matches!(self.standing, Standing::Isolated { .. }) {
-                self.enter(Standing::Unconfirmed, now_ms);
+                let next = if self.is_stale { Standing::Behind } else { Standing::Unconfirmed };
+                self.enter(next, now_ms);
             }
         }
         let waited_ms = now_ms.saturating_sub(self.changed_ms);
         let elections_ms = LEADERLESS_ELECTIONS * self.election_ms;
         let leaderless_ms = LEADERLESS_MS_MIN.max(elections_ms);
+        let is_unreached = self
+            .leaderless_since_ms
+            .is_some_and(|since_ms| now_ms >= since_ms + leaderless_ms + REPORT_DELAY_MS);
         let is_overdue = now_ms > self.passed_ms + BARRIER_TIMEOUT_MS + elections_ms;
         match (leader, self.standing) {
             (Leader::Unknown, _) if waited_ms >= leaderless_ms => self.isolate(now_ms),
             (Leader::Unknown, _) => {}
-            (Leader::OfPeers, Standing::Current)
-                if waited_ms >= leaderless_ms + REPORT_DELAY_MS =>
-            {
+            (Leader::OfPeers, Standing::Current) if is_unreached => {
                 self.enter(Standing::Behind, now_ms)
             }
             (Leader::Other, Standing::Current) if is_overdue => {
@@ -209,17 +219,19 @@ impl Transitions {
         }
         self.is_stale |= match self.standing {
             Standing::Behind => lacks_entries || leader == Leader::OfPeers,
-            // Without a leader's word, they may be entries of its own log that it has yet to apply.
-            Standing::Isolated { was_current: false } => lacks_entries && self.has_had_leader,
+            Standing::Isolated { was_current: false } => self.trails_a_leader(),
             _ => false,
         };
     }
 
+    /// Without a leader's word, the entries that it lacks may be those of its own log.
+    fn trails_a_leader(&self) -> bool {
+        self.lacks_entries && self.has_had_leader
+    }
+
     fn isolate(&mut self, now_ms: u64) {
         if !matches!(self.standing, Standing::Isolated { .. }) {
-            if !self.is_stale {
-                self.catching_up_ms = 0;
-            }
+            self.catching_up_ms = 0;
             self.enter(Standing::Isolated { was_current: self.is_current() }, now_ms);
         }
     }
@@ -389,6 +401,25 @@ mod tests {
             (9, NO_LEADER, State::NoQuorum),
         ];
         assert_states(checked(true), &steps);
+    }
+
+    #[test]
+    fn reports_that_come_and_go_do_not_restart_the_deadline() {
+        let steps = [
+            (1, UNREACHED, State::Serving),
+            (4, NO_LEADER, State::Serving),
+            (5, UNREACHED, State::Serving),
+            (7, UNREACHED, State::Behind),
+        ];
+        assert_states(serving(), &steps);
+    }
+
+    #[test]
+    fn only_a_member_that_stops_while_it_catches_up_is_marked() {
+        for (mut member, expected) in [(checked(true), true), (serving(), false)] {
+            [LACKS, Stop].into_iter().for_each(|event| member.apply(event, 0));
+            assert_eq!(member.is_known_to_be_behind(), expected, "{member:?}");
+        }
     }
 
     #[test]
