@@ -280,8 +280,9 @@ fn run(
         corruption: flags.corruption.checks(&flags.feature_gates),
         kubernetes_bounds: flags.bounds.of_kubernetes(),
     };
-    let banner = config.banner.clone();
+    let (banner, serving) = (config.banner.clone(), config.serving.clone());
     recovered.serve(move |core| open(core, config.clone())).map_err(failed)?;
+    state::update_marker_at_stop(&serving, &flags.data_dir);
     match banner.failure.get() {
         Some(failure) => Err(ServeError::Door(failure.clone())),
         None => Ok(()),

@@ -48,13 +48,6 @@ impl Monitor {
         };
         shutdown.unless_requested(monitoring).await;
         self.serving.apply(Event::Stop);
-        // This blocks, because nothing waits for this task.
-        if self.serving.is_known_to_be_behind()
-            && !catching_up::is_pending(&self.data_dir)
-            && let Err(error) = catching_up::begin(&self.data_dir)
-        {
-            tracing::warn!(%error, "{MARKER_FAILED}");
-        }
     }
 
     async fn sample(&self) {
@@ -146,6 +139,18 @@ impl Monitor {
             self.serving.until(|state| state != State::Serving).await;
             timer::sleep(STATE_SAMPLE_INTERVAL).await;
         }
+    }
+}
+
+/// Brings the marker up to date after the store has stopped, and so has recorded its commit index.
+pub(super) fn update_marker_at_stop(serving: &Serving, data_dir: &Path) {
+    let updated = match catching_up::is_pending(data_dir) {
+        false if serving.is_known_to_be_behind() => catching_up::begin(data_dir),
+        true if serving.state() == State::Draining => catching_up::end(data_dir),
+        _ => Ok(()),
+    };
+    if let Err(error) = updated {
+        tracing::warn!(%error, "{MARKER_FAILED}");
     }
 }
 

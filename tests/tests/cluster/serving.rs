@@ -221,8 +221,8 @@ fn a_running_member_that_falls_behind_sends_its_clients_elsewhere() {
 fn a_returning_member_that_the_others_cannot_dial_is_behind() {
     let _exclusive = one_at_a_time();
     let mut cluster = three_members(false);
-    wait_for("its data is complete", || !cluster.data(2).join("member/catching-up").exists());
     cluster.stop(2);
+    assert!(!cluster.data(2).join("member/catching-up").exists(), "it had served");
     cluster.network().refuse_dials(2);
     cluster.start_member(2);
     wait_for_state(&cluster, 2, "behind");
