@@ -212,7 +212,10 @@ impl World {
         let has_hidden_damage = self.members.values().any(|member| member.has_hidden_damage);
         let member = self.member(id);
         if member.disk.has_failed_flush() {
-            assert!(reason.contains("the flush has failed"), "member {id} exits: {reason}");
+            // A file may fail to open before the failed flush is reported.
+            let is_justified =
+                reason.contains("the flush has failed") || reason.contains(OPEN_FAILURE);
+            assert!(is_justified, "member {id} exits: {reason}");
         } else if member.disk.has_power()
             && !member.disk.has_refused_space()
             && !reason.contains(OPEN_FAILURE)
