@@ -236,6 +236,15 @@ pub(crate) const PODS_PER_NODE_MAX: u64 = 250;
 pub(crate) const FIXED_WATCHES: u64 = 9;
 /// Watches per node; every pod names each watched ConfigMap and Secret.
 pub(crate) const WATCHES_PER_NODE_MAX: u64 = 250;
+/// With real controllers: after scaling, and during a rollout, all must fit a node's 110.
+pub(crate) const SCHEDULED_PODS_PER_NODE_MAX: u64 = 70;
+/// The shortest round of the load test's phases, so that a Deployment's pods have stopped before it
+/// is created again.
+pub(crate) const CYCLE_MIN: Duration = Duration::from_secs(20);
+/// The pods of that round: ten namespaces of the load test, whose objects the setup adds.
+pub(crate) const CYCLED_PODS_MAX: u64 = 30_000;
+/// How long real controllers may make no progress: twice their longest wait for a leader's Lease.
+pub(crate) const PROGRESS_TIMEOUT: Duration = Duration::from_secs(120);
 /// Services, as in Kubernetes' scalability thresholds.
 pub(crate) const SERVICES_MAX: u64 = 10_000;
 /// Nodes with two connections of their own. A connection takes about 100 KB and one of 28,000 local ports.

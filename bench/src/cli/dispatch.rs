@@ -22,7 +22,7 @@ use std::process::ExitCode;
 #[derive(Subcommand)]
 enum Command {
     /// Simulate the nodes and controllers of a Kubernetes cluster, and judge the control plane by
-    /// Kubernetes' scalability SLOs.
+    /// Kubernetes' scalability SLOs; or simulate only the nodes, and time the real controllers.
     Cluster(Box<ClusterOptions>),
     #[command(flatten)]
     Load(LoadArgs),
@@ -197,6 +197,13 @@ mod tests {
             ("--scenario leader-kill --peer a=mainstay:m", "--members 3"),
             ("--pods-per-node 0 --pod-churn 1", "--pod-churn"),
             ("--pods-per-node 0 --watches-per-node 10", "--watches-per-node"),
+            ("--phases create", "without --controllers real"),
+            ("--controllers real --duration 1m", "--duration has no effect"),
+            ("--controllers real --shape rollouts", "only the shape load-test"),
+            ("--controllers real --api etcd", "needs the Kubernetes API"),
+            ("--controllers real --phases create,delete,roll", "keep the order"),
+            ("--controllers real --phases delete", "begin with create"),
+            ("--controllers real --pods-per-node 71", "from 1 to 70"),
             ("--pod-churn NaN", "--pod-churn"),
             ("--lease-interval 0s", "--lease-interval"),
             ("--find-max --max-nodes 5", "--max-nodes"),

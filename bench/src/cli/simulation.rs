@@ -2,7 +2,8 @@
 
 use super::connection::EtcdConnection;
 use super::{Given, parse_duration};
-use crate::cluster::shape::{Shape, ShapeName, ShapeOptions};
+use crate::cluster::phases::LoadPhase;
+use crate::cluster::shape::{Controllers, Shape, ShapeName, ShapeOptions};
 use crate::cluster::verdict::Objectives;
 use crate::conditions::ConditionOptions;
 use crate::limits;
@@ -30,7 +31,8 @@ pub(crate) struct ClusterOptions {
     /// Load before each measuring window; it is not measured.
     #[arg(long, value_parser = parse_duration, default_value = "2s")]
     pub(crate) warmup: Duration,
-    /// Start no further setup or step for a server after this time.
+    /// Start no further setup or step for a server after this time. It also ends the phases of
+    /// --controllers real.
     #[arg(long, value_parser = parse_duration, default_value = "1h")]
     pub(crate) time_limit: Duration,
     /// Seed for the contents of objects.
@@ -89,6 +91,22 @@ pub(crate) struct ClusterOptions {
     /// The etcd behind a kube-apiserver, a path or a name in PATH.
     #[arg(long, default_value = "etcd", requires = "peer", help_heading = "Servers to start")]
     pub(crate) etcd_bin: PathBuf,
+    /// The controller manager for --controllers real, a path or a name in PATH.
+    #[arg(
+        long,
+        default_value = "kube-controller-manager",
+        requires = "peer",
+        help_heading = "Servers to start"
+    )]
+    pub(crate) controller_manager_bin: PathBuf,
+    /// The scheduler for --controllers real, a path or a name in PATH.
+    #[arg(
+        long,
+        default_value = "kube-scheduler",
+        requires = "peer",
+        help_heading = "Servers to start"
+    )]
+    pub(crate) scheduler_bin: PathBuf,
     /// Members of each control plane.
     #[arg(long, default_value_t = 1, requires = "peer", help_heading = "Servers to start")]
     pub(crate) members: usize,
@@ -226,7 +244,7 @@ impl ClusterOptions {
 
     pub(crate) fn duration(&self) -> Duration {
         self.duration.unwrap_or(match self.shape.name {
-            ShapeName::LoadTest => limits::SLO_WINDOW,
+            ShapeName::LoadTest | ShapeName::Rollouts => limits::SLO_WINDOW,
             ShapeName::Light => Duration::from_secs(30),
         })
     }
@@ -236,7 +254,7 @@ impl ClusterOptions {
     pub(crate) fn compaction(&self) -> Option<Duration> {
         let half =
             (self.duration() / 2).clamp(limits::COMPACTION_INTERVAL_MIN, limits::SLO_WINDOW / 2);
-        let is_ours = self.shape.name == ShapeName::LoadTest && !self.peer.is_empty();
+        let is_ours = self.shape.name != ShapeName::Light && !self.peer.is_empty();
         self.compact_every.or(is_ours.then_some(half))
     }
 
@@ -284,6 +302,7 @@ impl ClusterOptions {
             &["compact_every"],
             "on a running API server, which compacts by itself",
         )?;
+        self.check_controllers(given)?;
         super::check_members(self.members, 1)?;
         super::check_prefix(&self.running.prefix)?;
         let times =
@@ -320,6 +339,47 @@ impl ClusterOptions {
             && self.shape.watches_per_node > Some(limits::FIXED_WATCHES)
         {
             "--watches-per-node over 9 needs pods: a node may watch only what its pods use"
+        } else {
+            return Ok(());
+        };
+        Err(problem.to_owned())
+    }
+
+    fn check_controllers(&self, given: &Given) -> Result<(), String> {
+        const OF_REAL: [&str; 3] = ["phases", "controller_manager_bin", "scheduler_bin"];
+        const OF_SIMULATED: [&str; 15] = [
+            "scenario",
+            "duration",
+            "warmup",
+            "find_max",
+            "request_slo",
+            "list_slo",
+            "watch_slo",
+            "services",
+            "endpoint_interval",
+            "watches_per_node",
+            "keep_data",
+            "prepare_only",
+            "no_prepare",
+            "shard",
+            "start_at",
+        ];
+        if self.shape.controllers == Controllers::Simulated {
+            return given.refuse(true, &OF_REAL, "without --controllers real");
+        }
+        given.refuse(true, &OF_SIMULATED, "with --controllers real")?;
+        let shape = self.shape();
+        let is_ordered = shape.phases.windows(2).all(|pair| pair[0] < pair[1]);
+        let problem = if self.api == Api::Etcd {
+            "--controllers real needs the Kubernetes API"
+        } else if !shape.is_load_test() {
+            "--controllers real has only the shape load-test"
+        } else if shape.phases.first() != Some(&LoadPhase::Create) || !is_ordered {
+            "--phases must begin with create, and keep the order create,scale,roll,delete"
+        } else if !(1..=limits::SCHEDULED_PODS_PER_NODE_MAX).contains(&shape.pods_per_node) {
+            "--controllers real needs --pods-per-node from 1 to 70, so that a rollout fits the nodes"
+        } else if given.has("pod_churn") && shape.pod_churn == 0.0 {
+            "--controllers real needs a --pod-churn over 0; without the flag there is no limit"
         } else {
             return Ok(());
         };

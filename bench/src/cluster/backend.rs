@@ -1,11 +1,13 @@
 //! What the simulation needs from a protocol.
 
 use super::layout::{Object, Pod};
+use super::pod_events::{PodEvent, Watcher};
 use super::request::{Request, Watched};
 use crate::claim::{Area, Scope};
 use crate::load::grpc::CallError;
 use crate::load::recorder::Metrics;
 use std::collections::BTreeSet;
+use tokio::sync::mpsc;
 
 /// A control plane as the simulated cluster uses it.
 pub(super) trait Backend: 'static {
@@ -77,12 +79,22 @@ pub(super) trait Backend: 'static {
     /// The cluster-wide watches.
     fn controller_watches(&self) -> Vec<(Self::Source, Option<Watched>)>;
 
+    /// With real controllers: what the watches of pods receive.
+    fn take_pod_events(&self) -> Option<mpsc::UnboundedReceiver<(Watcher, PodEvent)>> {
+        None
+    }
+
+    /// Whether a controller manager has yet to find one of the nodes ready.
+    async fn has_unready_nodes(&self) -> Result<bool, CallError> {
+        Ok(false)
+    }
+
     /// How long connections have waited for the load generator to read their events, since the last call.
     fn take_read_waits(&self) -> Metrics {
         Metrics::default()
     }
 
-    /// Removes what the backend has made outside its scope.
+    /// Removes what must go before its scope is emptied, or lies outside it.
     async fn clean_up(&self) -> Result<(), CallError>;
 }
 

@@ -1,6 +1,7 @@
 //! The `mainstay-bench cluster` command: one measurement, or a search, for each server.
 
 use super::backend::Backend;
+use super::controllers::{Program, RunningControllers};
 use super::etcd::EtcdBackend;
 use super::kube::{KubeBackend, KubeSettings};
 use super::layout::Layout;
@@ -90,6 +91,10 @@ fn settings(options: &ClusterOptions) -> Settings {
         ("seed", json!(options.seed)),
     ];
     let mut settings = Settings::from(settings.map(|(name, value)| (name.to_owned(), value)));
+    if options.shape().has_real_controllers() {
+        settings
+            .retain(|name, _| !["duration_seconds", "warm_up_seconds"].contains(&name.as_str()));
+    }
     if has_endpoints {
         settings.extend(options.running.etcd.settings(&options.running.endpoints));
     }
@@ -162,7 +167,7 @@ fn on_running_server(
     let address = Address { members, target, costs };
     search(options, peer, save, |size| {
         let first_metrics = FirstMetrics::of(&address.costs, &address.members);
-        let injector = FaultInjector::new(address.costs.clone()).0;
+        let injector = FaultInjector::new(address.costs.clone(), Vec::new()).0;
         let (measurement, notes) = simulate(options, size, address.clone(), injector)?;
         Ok((Measurement { metrics: first_metrics.changes(), ..measurement }, notes))
     })
@@ -178,6 +183,12 @@ fn on_started_servers(
     check_peers(&peers, options.api == Api::Kubernetes)?;
     let peers = peers.into_iter().map(|peer| with_cluster_flags(peer, options)).collect();
     let peers = testbed.tune(peers, options.api == Api::Kubernetes)?;
+    let mut programs = Vec::new();
+    if report.shape.has_real_controllers() {
+        programs = Program::locate(&options.controller_manager_bin, &options.scheduler_bin)?;
+        let versions: Vec<_> = programs.iter().map(Program::version).collect();
+        report.settings.insert("controllers".to_owned(), versions.join(", ").into());
+    }
     for peer in peers.into_iter().take_while(|_| !interrupt::requested()) {
         let peer = peer.with_large_quota();
         let facts = match options.api {
@@ -189,15 +200,23 @@ fn on_started_servers(
         let on_new_server = |size| {
             let mut servers = Subject::start_on(testbed, &peer, is_kubernetes, "cluster")?;
             let (members, target) = servers.address()?;
+            let controllers = match &target {
+                Some(target) if !programs.is_empty() => {
+                    RunningControllers::start(&programs, testbed, target)?
+                }
+                _ => RunningControllers::default(),
+            };
             let address = Address { members, target, costs: servers.cost_source() };
             let first_metrics = FirstMetrics::scrape(servers.metrics_endpoints());
-            let (injector, supervisor) = FaultInjector::new(address.costs.clone());
+            let (injector, supervisor) =
+                FaultInjector::new(address.costs.clone(), controllers.processes());
             let (measurement, notes) = std::thread::scope(|scope| {
                 let simulation = scope.spawn(|| simulate(options, size, address, injector));
-                supervisor.run(&mut servers, options.scenario);
+                supervisor.run(&mut servers, &controllers, options.scenario);
                 simulation.join().unwrap_or_else(|_| Err("the simulation panicked".to_owned()))
             })?;
-            let (logs, metrics) = (servers.logs(), first_metrics.changes());
+            let (mut logs, metrics) = (servers.logs(), first_metrics.changes());
+            logs.extend(controllers.logs());
             Ok((Measurement { logs, metrics, ..measurement }, notes))
         };
         report.conditions = Some(testbed.record());
@@ -311,7 +330,8 @@ fn simulate(
     injector: FaultInjector,
 ) -> Measured {
     let recorder = Rc::new(Recorder::new(options.seed));
-    let layout = Layout::new(options.shape(), options.running.shard, size.nodes);
+    let window = if options.running.prepare_only { Duration::ZERO } else { options.duration() };
+    let layout = Layout::new(options.shape(), options.running.shard, size.nodes, window);
     let format = if address.target.is_some() { Format::Protobuf } else { Format::Json };
     let objects = Rc::new(Objects::new(format, layout, options.seed));
     // Well past the limits, so that a violation shows its size.
@@ -427,7 +447,10 @@ async fn measure<B: Backend>(
         CostSource::Processes(processes, _) if !options.peer.is_empty() => processes,
         _ => Vec::new(),
     };
-    let set_up = Box::pin(simulation.set_up(running.no_prepare, &to_settle, size.deadline)).await;
+    // Real controllers settle later, when they get heartbeats.
+    let is_real = layout.shape.has_real_controllers();
+    let after_setup = if is_real { &[][..] } else { &to_settle };
+    let set_up = Box::pin(simulation.set_up(running.no_prepare, after_setup, size.deadline)).await;
     let mut measurement = Measurement {
         nodes: layout.nodes,
         pods: layout.pods(),
@@ -465,7 +488,13 @@ async fn measure<B: Backend>(
                 .filter(|_| options.api == Api::Etcd)
                 .unwrap_or_default(),
         };
-        simulation.measure(plan, injector, &mut measurement).await?;
+        if is_real {
+            let (all, until) = ([&to_settle[..], &injector.controllers].concat(), size.deadline);
+            Box::pin(simulation.measure_phases(plan, injector, &all, until, &mut measurement))
+                .await?;
+        } else {
+            Box::pin(simulation.measure(plan, injector, &mut measurement)).await?;
+        }
     }
     Ok(measurement)
 }

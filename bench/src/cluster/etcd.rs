@@ -4,7 +4,7 @@
 
 use super::backend::{Backend, Source, Stream, WatchMessage};
 use super::layout::{Object, Pod};
-use super::objects::{NAMESPACE_PREFIX, Objects, SOME_UID, node_name, pod_name, pod_named};
+use super::objects::{NAMESPACE_PREFIX, Objects, SOME_UID, node_name, pod_named};
 use super::recorder::Recorder;
 use super::request::{Change, List, Phase, Request, Watched};
 use crate::claim::Area;
@@ -99,7 +99,7 @@ impl EtcdBackend {
     }
 
     fn pod_location(&self, pod: Pod) -> (u32, String) {
-        (self.objects.layout.namespace_of(pod), pod_name(pod))
+        (self.objects.layout.namespace_of(pod), self.objects.pod_name(pod))
     }
 
     /// The response to a read of one key, at `revision` unless that is 0.
@@ -316,14 +316,24 @@ impl Backend for EtcdBackend {
             }
             Request::RemovePod(pod) => ("pods", self.pod_location(pod), None),
             Request::Event(pod, reason) => {
-                let location = (objects.layout.namespace_of(pod), Objects::event_name(pod, reason));
+                let location = (objects.layout.namespace_of(pod), objects.event_name(pod, reason));
                 ("events", location, Some(objects.event(pod, reason)))
             }
             Request::Update(object, change) => {
                 return self.put(client, object, change).await.map(Some);
             }
+            Request::Create(object) => {
+                return self.put(client, object, Change::default()).await.map(Some);
+            }
+            Request::Patch(of, _, change) => {
+                return self.put(client, Object::Deployment(of), change).await.map(Some);
+            }
+            Request::ScaleSet(of, change) => {
+                return self.put(client, Object::ReplicaSet(of), change).await.map(Some);
+            }
+            Request::Delete(object) => (object.kind().2, object.location(), None),
             // For a token, an API server reads the pod.
-            Request::GetPod(pod) | Request::Token(pod) => {
+            Request::GetPod(pod) | Request::GetDependent(pod) | Request::Token(pod) => {
                 return self
                     .get(client, &self.key("pods", self.pod_location(pod)), 0)
                     .await
@@ -357,7 +367,7 @@ impl Backend for EtcdBackend {
             client,
             prefix: format!("{}{directory}/", self.prefix),
         };
-        let last = if self.objects.layout.shape.is_load_test() {
+        let last = if self.objects.layout.shape.has_deployments() {
             Watched::ReplicaSets
         } else {
             Watched::Slices

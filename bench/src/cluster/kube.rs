@@ -1,9 +1,10 @@
 //! The simulated cluster's requests as client-go sends them to an API server.
 
 use super::backend::{Backend, Source};
-use super::kube_watch::{KubeSource, NO_VERSION, PODS, Scope, Sources};
+use super::kube_watch::{KubeSource, NO_VERSION, PODS, Scope, Sources, USERS_PODS};
 use super::layout::{Object, Pod};
-use super::objects::{self, Identified, Objects, node_name, pod_name};
+use super::objects::{self, GRACE_SECONDS, Identified, Objects, node_name};
+use super::pod_events::{PodEvent, Watcher};
 use super::recorder::Recorder;
 use super::request::{Change, List, Request, Watched};
 use crate::claim::Area;
@@ -23,13 +24,14 @@ use crate::load::poll_queue::PollQueue;
 use crate::load::recorder::Metrics;
 use crate::load::runtime::within;
 use bytes::Bytes;
-use http::Method;
+use http::{HeaderValue, Method};
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use time::OffsetDateTime;
+use tokio::sync::mpsc;
 
 const RUNTIME_CLASSES: &str = "/apis/node.k8s.io/v1/runtimeclasses";
 const SERVICES: &str = "/api/v1/services";
@@ -49,13 +51,20 @@ macro_rules! proxied {
 const PROXY_SERVICES: &str = proxied!("/api/v1/services?fieldSelector=spec.clusterIP%21%3DNone&");
 const PROXY_SLICES: &str = proxied!("/apis/discovery.k8s.io/v1/endpointslices?");
 const PROXY_CIDRS: &str = proxied!("/apis/networking.k8s.io/v1/servicecidrs?");
+/// What the garbage collector reads of an object.
+const METADATA: HeaderValue = HeaderValue::from_static(
+    "application/vnd.kubernetes.protobuf;as=PartialObjectMetadata;g=meta.k8s.io;v=v1",
+);
 /// The query of a kubelet's Lease renewals and status updates.
 const HEARTBEAT: &str = "?timeout=10s";
+/// Stands for the kubeconfig's user.
+const USER: &str = "";
 const SCHEDULER: &str = "system:kube-scheduler";
 const CONTROLLER_MANAGER: &str = "system:kube-controller-manager";
 const KUBE_PROXY: &str = "system:kube-proxy";
 const REPLICA_SETS: &str = "system:serviceaccount:kube-system:replicaset-controller";
 const ENDPOINT_SLICES: &str = "system:serviceaccount:kube-system:endpointslice-controller";
+const GARBAGE_COLLECTOR: &str = "system:serviceaccount:kube-system:generic-garbage-collector";
 const DEPLOYMENTS: &str = "system:serviceaccount:kube-system:deployment-controller";
 
 /// What the backend is built from.
@@ -88,6 +97,7 @@ pub(super) struct KubeBackend {
     proxies: PollQueue,
     /// kube-proxy may watch ServiceCIDRs, as from Kubernetes 1.33.
     has_service_cidrs: Cell<bool>,
+    pod_events: Cell<Option<mpsc::UnboundedReceiver<(Watcher, PodEvent)>>>,
 }
 
 pub(super) struct KubeSession {
@@ -112,7 +122,9 @@ impl KubeBackend {
             Identity::Impersonation | Identity::Shared => None,
         };
         let client = Rc::new(Client::lazy(&settings.target, &settings.members, 0, PROTOBUF));
-        let sources = Sources::new(&objects, &client, recorder);
+        let channel = objects.layout.shape.has_real_controllers().then(mpsc::unbounded_channel);
+        let (sender, pod_events) = channel.unzip();
+        let sources = Sources::new(&objects, &client, recorder, sender);
         Ok(Self {
             setup_client: SetupClient { client, timeout: limits::SETUP_REQUEST_TIMEOUT },
             impersonates: Cell::new(settings.identity != Identity::Shared),
@@ -124,6 +136,7 @@ impl KubeBackend {
             connected_nodes: Cell::new(0),
             proxies: PollQueue::new(),
             has_service_cidrs: Cell::new(true),
+            pod_events: Cell::new(pod_events),
             settings,
             objects,
             authority,
@@ -152,7 +165,7 @@ impl KubeBackend {
         let number = components.len() as u64;
         let connect = || {
             let client = Rc::new(self.connect(&self.settings.target, number));
-            if user.is_empty() { client } else { self.acting_as(&client, user, None) }
+            if user == USER { client } else { self.acting_as(&client, user, None) }
         };
         components.entry(user).or_insert_with(connect).clone()
     }
@@ -163,7 +176,7 @@ impl KubeBackend {
     }
 
     fn pod_path(&self, pod: Pod, subresource: &str) -> String {
-        format!("{}/{}{subresource}", self.beside(pod, "pods"), pod_name(pod))
+        format!("{}/{}{subresource}", self.beside(pod, "pods"), self.objects.pod_name(pod))
     }
 
     fn api<'a>(&'a self, client: &'a Client) -> Session<'a> {
@@ -179,6 +192,30 @@ impl KubeBackend {
     ) -> Result<Bytes, CallError> {
         let create = ApiRequest::protobuf(Method::POST, collection, object);
         self.api(client).create_or_get(&create, &format!("{collection}/{name}")).await
+    }
+
+    /// Creates an object and keeps an owner's UID. Returns the revision, unless the object existed.
+    async fn create_object(
+        &self,
+        client: &Client,
+        object: Object,
+    ) -> Result<Option<u64>, CallError> {
+        let (collection, name) = self.objects.path(object);
+        let body = self.objects.object(object, Change::default());
+        let create = ApiRequest::protobuf(Method::POST, &collection, body);
+        let created = tolerate(&[409], self.api(client).call(&create).await)?;
+        let revision = created.as_deref().and_then(protobuf::resource_version);
+        let stored = match created {
+            Some(created) => created,
+            None => {
+                self.api(client).create_or_get(&create, &format!("{collection}/{name}")).await?
+            }
+        };
+        if let Object::Deployment(_) | Object::ReplicaSet(_) | Object::Service(_) = object {
+            self.objects
+                .set_uid(Identified::Owner(object), protobuf::uid(&stored).ok_or(NO_VERSION)?);
+        }
+        Ok(revision)
     }
 
     async fn register(&self, session: &KubeSession) -> Result<(), CallError> {
@@ -242,6 +279,10 @@ impl KubeBackend {
     /// The contents of a request that is a single HTTP request.
     fn describe(&self, session: &KubeSession, request: Request) -> (Method, String, Vec<u8>) {
         let objects = &self.objects;
+        let path_of = |object, subresource: &str| {
+            let (collection, name) = objects.path(object);
+            format!("{collection}/{name}{subresource}")
+        };
         match request {
             Request::NodeStatus(at) => {
                 let at = OffsetDateTime::from_unix_timestamp(at).expect("a time of the present");
@@ -264,12 +305,15 @@ impl KubeBackend {
                 (Method::POST, self.beside(pod, "events"), objects.event(pod, reason))
             }
             Request::EvictPod(pod) => {
-                (Method::DELETE, self.pod_path(pod, ""), objects.delete_options(30))
+                let grace = if objects.layout.shape.is_load_test() { GRACE_SECONDS } else { 30 };
+                (Method::DELETE, self.pod_path(pod, ""), objects.delete_options(grace))
             }
             Request::RemovePod(pod) => {
                 (Method::DELETE, self.pod_path(pod, ""), objects.delete_options(0))
             }
-            Request::GetPod(pod) => (Method::GET, self.pod_path(pod, ""), Vec::new()),
+            Request::GetPod(pod) | Request::GetDependent(pod) => {
+                (Method::GET, self.pod_path(pod, ""), Vec::new())
+            }
             Request::Token(pod) => {
                 let path = self.beside(pod, "serviceaccounts/default/token");
                 (Method::POST, path, objects.token_request(pod))
@@ -279,11 +323,22 @@ impl KubeBackend {
                     Object::Deployment(_) | Object::ReplicaSet(_) => "/status",
                     _ => "",
                 };
-                let ((collection, name), body) =
-                    (objects.path(object), objects.object(object, change));
-                (Method::PUT, format!("{collection}/{name}{subresource}"), body)
+                (Method::PUT, path_of(object, subresource), objects.object(object, change))
+            }
+            Request::ScaleSet(of, change) => {
+                let set = Object::ReplicaSet(of);
+                (Method::PUT, path_of(set, ""), objects.object(set, change))
+            }
+            Request::Patch(of, edit, change) => (
+                Method::PATCH,
+                path_of(Object::Deployment(of), ""),
+                objects.patch(edit, change).into(),
+            ),
+            Request::Delete(object) => {
+                (Method::DELETE, path_of(object, ""), objects.delete_options(0))
             }
             Request::Register
+            | Request::Create(_)
             | Request::RenewLease
             | Request::Get(_)
             | Request::List(_)
@@ -424,20 +479,12 @@ impl Backend for KubeBackend {
 
     async fn create(&self, object: Object) -> Result<(), CallError> {
         let (admin, (collection, name)) = (&self.setup_client.client, self.objects.path(object));
-        let create = |body| self.create_or_get(admin, (&collection, &name), body);
         let is_service = object.kind().1 == "Service";
         if !is_service || !self.lacks_addresses.get() {
-            match create(self.objects.object(object, Change::default())).await {
+            match self.create_object(admin, object).await {
                 Err(CallError::Refused { message, .. })
                     if is_service && message.contains("failed to allocate") => {}
-                created => {
-                    let created = created?;
-                    if let Object::Deployment(_) | Object::ReplicaSet(_) = object {
-                        let uid = protobuf::uid(&created).ok_or(NO_VERSION)?;
-                        self.objects.set_uid(Identified::Owner(object), uid);
-                    }
-                    return Ok(());
-                }
+                created => return created.map(drop),
             }
         }
         if !self.lacks_addresses.replace(true) {
@@ -445,7 +492,9 @@ impl Backend for KubeBackend {
                 "some Services are headless: the server's --service-cluster-ip-range is full";
             self.notes.borrow_mut().push(note.to_owned());
         }
-        create(self.objects.headless(object)).await.map(drop)
+        self.create_or_get(admin, (&collection, &name), self.objects.headless(object))
+            .await
+            .map(drop)
     }
 
     async fn marker(&self) -> Result<Option<Value>, CallError> {
@@ -515,11 +564,19 @@ impl Backend for KubeBackend {
             Request::CreatePod(_)
             | Request::CreateBoundPod(_)
             | Request::EvictPod(_)
+            | Request::Event(_, "SuccessfulCreate" | "SuccessfulDelete")
             | Request::Update(Object::ReplicaSet(_), _) => REPLICA_SETS,
+            Request::GetDependent(_) => GARBAGE_COLLECTOR,
             Request::Bind(_) | Request::Event(_, "Scheduled") => SCHEDULER,
-            Request::Update(Object::Deployment(_), _) => DEPLOYMENTS,
-            Request::Update(..) => ENDPOINT_SLICES,
-            Request::List(_) => "",
+            Request::Update(Object::Deployment(_), _)
+            | Request::Create(Object::ReplicaSet(_))
+            | Request::Delete(Object::ReplicaSet(_))
+            | Request::ScaleSet(..) => DEPLOYMENTS,
+            Request::List(_)
+            | Request::Create(Object::Deployment(_))
+            | Request::Delete(Object::Deployment(_))
+            | Request::Patch(..) => USER,
+            Request::Create(_) | Request::Update(..) | Request::Delete(_) => ENDPOINT_SLICES,
             _ => return session.kubelet.clone(),
         })
     }
@@ -540,10 +597,14 @@ impl Backend for KubeBackend {
             Request::Get(object) => {
                 return Box::pin(self.mount(session, object)).await.map(|()| None);
             }
+            Request::Create(object) => return Box::pin(self.create_object(client, object)).await,
             Request::RenewLease => return self.renew_lease(session).await.map(Some),
             _ => {
                 let (method, path, body) = self.describe(session, request);
                 let sent = match method {
+                    _ if matches!(request, Request::GetDependent(_)) => {
+                        ApiRequest { accept: Some(METADATA), ..ApiRequest::get(&path) }
+                    }
                     Method::PATCH => ApiRequest::patch(&path, body),
                     method => ApiRequest::protobuf(method, &path, body),
                 };
@@ -565,7 +626,7 @@ impl Backend for KubeBackend {
         }
         match request {
             // The response is not a stored object.
-            Request::Bind(_) | Request::Token(_) => Ok(None),
+            Request::Bind(_) | Request::Token(_) | Request::Delete(_) => Ok(None),
             _ => protobuf::resource_version(&stored).map(Some).ok_or(NO_VERSION),
         }
     }
@@ -595,6 +656,10 @@ impl Backend for KubeBackend {
     }
 
     fn controller_watches(&self) -> Vec<(KubeSource, Option<Watched>)> {
+        let source = |user, path| self.source(&self.component(user), Scope::All(path));
+        if self.objects.layout.shape.has_real_controllers() {
+            return vec![(source(USER, &USERS_PODS), Some(Watched::Pods))];
+        }
         let watches = [
             (SCHEDULER, &PODS, Some(Watched::Pods)),
             (SCHEDULER, &NODES, Some(Watched::Nodes)),
@@ -610,10 +675,27 @@ impl Backend for KubeBackend {
             (CONTROLLER_MANAGER, &"/apis/apps/v1/replicasets", Some(Watched::ReplicaSets)),
         ];
         let of_workloads =
-            of_workloads.into_iter().filter(|_| self.objects.layout.shape.is_load_test());
-        let source = |user, path| self.source(&self.component(user), Scope::All(path));
+            of_workloads.into_iter().filter(|_| self.objects.layout.shape.has_deployments());
         let watches = watches.into_iter().chain(of_workloads);
         watches.map(|(user, path, watched)| (source(user, path), watched)).collect()
+    }
+
+    fn take_pod_events(&self) -> Option<mpsc::UnboundedReceiver<(Watcher, PodEvent)>> {
+        self.pod_events.take()
+    }
+
+    async fn has_unready_nodes(&self) -> Result<bool, CallError> {
+        let (admin, mut token) = (&self.setup_client.client, String::new());
+        loop {
+            let selector = "labelSelector=mainstay-bench%2Fsimulated";
+            let path = format!("{NODES}?{selector}&limit={}&continue={token}", limits::LIST_PAGE);
+            let page = admin.fetch(ApiRequest::get(&path), limits::SETUP_REQUEST_TIMEOUT).await?;
+            let is_tainted = memchr::memmem::find(&page, b"node.kubernetes.io/not-ready").is_some();
+            protobuf::list_metadata(&page).ok_or(NO_VERSION)?.1.clone_into(&mut token);
+            if is_tainted || token.is_empty() {
+                return Ok(is_tainted);
+            }
+        }
     }
 
     fn take_read_waits(&self) -> Metrics {
@@ -621,6 +703,16 @@ impl Backend for KubeBackend {
     }
 
     async fn clean_up(&self) -> Result<(), CallError> {
+        let layout = &self.objects.layout;
+        // Real controllers would replace the pods that the cleanup deletes.
+        for namespace in (0..layout.namespaces()).filter(|_| layout.shape.has_real_controllers()) {
+            for resource in ["deployments", "replicasets"] {
+                let collection = self.objects.collection(namespace, "apps/v1", resource);
+                self.setup_client
+                    .empty(&collection, &|name: &str| name.starts_with(NAME_PREFIX))
+                    .await?;
+            }
+        }
         Ok(())
     }
 }

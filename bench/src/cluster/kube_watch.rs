@@ -3,6 +3,7 @@
 use super::backend::{Source, Stream, WatchMessage};
 use super::layout::Object;
 use super::objects::{Objects, node_name};
+use super::pod_events::{PodEvent, PodState, Watcher, repeated};
 use super::recorder::Recorder;
 use crate::kube::client::{ApiRequest, Client};
 use crate::kube::events::EventStream;
@@ -14,11 +15,13 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Instant;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, mpsc};
 
 pub(super) const NO_VERSION: CallError =
     CallError::Protocol("no protobuf object with a resourceVersion");
 pub(super) const PODS: &str = "/api/v1/pods";
+/// The pods of real controllers.
+pub(super) const USERS_PODS: &str = "/api/v1/pods?labelSelector=mainstay-bench%2Ftemplate";
 pub(super) const NODES: &str = crate::kube::objects::NODES;
 /// client-go ends a watch after one to two times this many seconds.
 const WATCH_SECONDS: f64 = 300.0;
@@ -36,13 +39,20 @@ pub(super) struct Sources {
     pub(super) streams_lists: Cell<bool>,
     /// By collection.
     recent: RefCell<HashMap<&'static str, Rc<Mutex<RecentRevision>>>>,
+    /// With real controllers. The receiver runs on the same thread, and waits for nothing else.
+    pod_events: Option<mpsc::UnboundedSender<(Watcher, PodEvent)>>,
 }
 
 /// A collection's revision, and when it was read.
 type RecentRevision = Option<(u64, Instant)>;
 
 impl Sources {
-    pub(super) fn new(objects: &Rc<Objects>, admin: &Rc<Client>, recorder: &Rc<Recorder>) -> Self {
+    pub(super) fn new(
+        objects: &Rc<Objects>,
+        admin: &Rc<Client>,
+        recorder: &Rc<Recorder>,
+        pod_events: Option<mpsc::UnboundedSender<(Watcher, PodEvent)>>,
+    ) -> Self {
         let counter = recorder.clone();
         Self {
             retried: Box::new(move || counter.count(|counts| counts.retries += 1)),
@@ -51,6 +61,7 @@ impl Sources {
             recorder: recorder.clone(),
             streams_lists: Cell::new(!objects.layout.shape.plain_lists),
             recent: RefCell::default(),
+            pod_events,
         }
     }
 
@@ -127,13 +138,42 @@ impl KubeSource {
 
     async fn open(&self, revision: u64, has_run: bool) -> Result<KubeStream, CallError> {
         let path = self.watch_path(&format!("resourceVersion={revision}"), has_run);
-        self.api().watch(&ApiRequest::get(&path)).await.map(KubeStream)
+        let events = self.api().watch(&ApiRequest::get(&path)).await?;
+        Ok(KubeStream { events, pods: self.pod_reader().map(Box::new) })
+    }
+
+    /// Present if someone acts on the contents of this source's events.
+    fn pod_reader(&self) -> Option<PodReader> {
+        let sender = self.shared.pod_events.clone()?;
+        let watcher = match self.scope {
+            Scope::PodsOf(node) => Watcher::Kubelet(node),
+            Scope::All(&USERS_PODS) => Watcher::User,
+            _ => return None,
+        };
+        Some(PodReader { watcher, objects: self.shared.objects.clone(), sender })
+    }
+
+    /// Lists in pages, passes on the pods, and returns the revision.
+    async fn list_pods(&self, reader: &PodReader) -> Result<u64, CallError> {
+        let (mut pods, mut token) = (Vec::new(), String::new());
+        loop {
+            let path = self.path(&format!("limit={}&continue={token}", limits::LIST_PAGE));
+            let page = self.api().call(&ApiRequest::get(&path)).await?;
+            let items = repeated(protobuf::object(&page).ok_or(NO_VERSION)?, 2);
+            pods.extend(items.filter_map(|pod| PodState::parse(pod, &reader.objects)));
+            let (revision, next) = protobuf::list_metadata(&page).ok_or(NO_VERSION)?;
+            if next.is_empty() {
+                reader.send(PodEvent::Listed(pods));
+                return Ok(revision);
+            }
+            next.clone_into(&mut token);
+        }
     }
 
     /// A watch that `has_run` ends when one that is found running would.
     fn watch_path(&self, query: &str, has_run: bool) -> String {
         let (recorder, is_full) =
-            (&self.shared.recorder, self.shared.objects.layout.shape.is_load_test());
+            (&self.shared.recorder, self.shared.objects.layout.shape.has_deployments());
         let shortest = match self.scope {
             Scope::Reference(_) if is_full => REFERENCE_WATCH_SECONDS,
             _ => WATCH_SECONDS,
@@ -169,6 +209,9 @@ impl Source for KubeSource {
     }
 
     async fn list(&self, at_least: u64) -> Result<(u64, Option<KubeStream>), CallError> {
+        if let Some(reader) = self.pod_reader() {
+            return Ok((Box::pin(self.list_pods(&reader)).await?, None));
+        }
         if !self.shared.streams_lists.get() {
             // Only an informer's first list asks for pages. A server ignores that at version 0.
             let path = self.path(&match at_least {
@@ -182,7 +225,7 @@ impl Source for KubeSource {
         let query = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=";
         let path = self.watch_path(&[query, &version].concat(), false);
         let (bookmark, events) = self.api().stream_list(&ApiRequest::get(&path), |_| ()).await?;
-        Ok((revision_of(&bookmark)?, Some(KubeStream(events))))
+        Ok((revision_of(&bookmark)?, Some(KubeStream { events, pods: None })))
     }
 
     async fn watch(&self, revision: u64) -> Result<KubeStream, CallError> {
@@ -190,16 +233,40 @@ impl Source for KubeSource {
     }
 }
 
-pub(super) struct KubeStream(EventStream);
+struct PodReader {
+    watcher: Watcher,
+    objects: Rc<Objects>,
+    sender: mpsc::UnboundedSender<(Watcher, PodEvent)>,
+}
+
+impl PodReader {
+    fn send(&self, event: PodEvent) {
+        drop(self.sender.send((self.watcher, event))); // the phases may have ended
+    }
+
+    fn read(&self, kind: &[u8], document: &[u8]) {
+        match protobuf::object(document).and_then(|pod| PodState::parse(pod, &self.objects)) {
+            Some(state) if kind == b"DELETED" => self.send(PodEvent::Removed(state)),
+            Some(state) => self.send(PodEvent::Changed(state)),
+            None => {}
+        }
+    }
+}
+
+pub(super) struct KubeStream {
+    events: EventStream,
+    pods: Option<Box<PodReader>>,
+}
 
 impl Stream for KubeStream {
     async fn next(&mut self) -> Result<Option<WatchMessage>, CallError> {
-        let Some(event) = self.0.next().await? else { return Ok(None) };
+        let Some(event) = self.events.next().await? else { return Ok(None) };
         let (kind, object) = protobuf::watch_event(&event).ok_or(NO_VERSION)?;
         if kind == b"ERROR" {
-            self.0.checked_type(&event)?;
+            self.events.checked_type(&event)?;
         }
         let revision = protobuf::resource_version(object).ok_or(NO_VERSION)?;
+        self.pods.iter().for_each(|reader| reader.read(kind, object));
         Ok(Some(match kind {
             b"BOOKMARK" => WatchMessage::Bookmark(revision),
             _ => WatchMessage::Event(revision),

@@ -7,18 +7,31 @@
 //!
 //! A *position* numbers the pods in the order of their namespaces and Deployments. Consecutive
 //! positions are on consecutive nodes, and a replacement takes the position of the old pod.
+//!
+//! In the load test's shape, those pods stay as they are. Further Deployments in the first namespace,
+//! the *cycled* ones, go through the test's phases. Their pods have no position, and are *placed*
+//! while they exist. So are all pods of real controllers.
 
+use super::phases::LoadPhase;
 use super::shape::Shape;
 use crate::cli::simulation::Shard;
+use crate::limits;
 use crate::load::random::Random;
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
+use std::time::Duration;
 
 const NODES_PER_NAMESPACE: u64 = 100;
 const DEPLOYMENT_SIZES: [u64; 3] = [250, 30, 5];
 /// The default of the EndpointSlice controller.
-const ENDPOINTS_PER_SLICE: u64 = 100;
+pub(super) const ENDPOINTS_PER_SLICE: u64 = 100;
+/// The pods of one namespace of the load test.
+const NAMESPACE_PODS: u64 = 3000;
+/// The number of the first cycled Deployment: above those of any namespace.
+const FIRST_CYCLED: u32 = 100_000;
+/// The slot of all placed pods: above those of any node.
+const PLACED_SLOT: u64 = limits::PODS_PER_NODE_MAX;
 /// The bits of a pod's serial below its slot.
 const GENERATION_BITS: u32 = 40;
 
@@ -51,7 +64,26 @@ pub(super) struct Deployment {
     pub(super) number: u32,
 }
 
-/// An object that the setup creates, other than nodes and pods.
+impl Deployment {
+    fn is_cycled(self) -> bool {
+        self.number >= FIRST_CYCLED
+    }
+}
+
+/// A pod in an EndpointSlice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Endpoint {
+    pub(super) pod: Pod,
+    pub(super) is_terminating: bool,
+}
+
+impl Endpoint {
+    pub(super) fn ready(pod: Pod) -> Self {
+        Self { pod, is_terminating: false }
+    }
+}
+
+/// An object other than a node or a pod.
 #[derive(Clone, Copy, Debug, Hash, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Object {
     /// The ConfigMap that says for which options the setup was completed.
@@ -82,14 +114,78 @@ pub(super) struct Layout {
     pub(super) nodes: u64,
     /// The generation of the pod at each position.
     generations: RefCell<Vec<u64>>,
+    /// The pods that this shard starts, stops or replaces in a second.
+    pub(super) pod_rate: f64,
+    /// The pods with which the cycled Deployments are created.
+    cycled_pods: u64,
+    placed: RefCell<HashMap<Pod, Deployment>>,
+    /// The contents of the cycled Deployments' EndpointSlices.
+    listed: RefCell<HashMap<(Deployment, u8), Vec<Endpoint>>>,
+}
+
+/// The Deployments of one size in a namespace.
+struct Class {
+    size: u64,
+    /// Those of all their pods.
+    positions: Range<u64>,
+}
+
+impl Class {
+    fn count(&self) -> u64 {
+        (self.positions.end - self.positions.start).div_ceil(self.size)
+    }
+}
+
+/// Where a Deployment stands in its namespace.
+struct Extent {
+    /// The size of its class. The last Deployment may have fewer pods.
+    size: u64,
+    /// Its number within that class.
+    rank: u64,
+    positions: Range<u64>,
+}
+
+/// Divides the positions of a namespace.
+fn classes(all: Range<u64>) -> [Class; 3] {
+    let ([big, medium, small], quarter) = (DEPLOYMENT_SIZES, (all.end - all.start) / 4);
+    let first_medium = all.start + quarter / big * big;
+    let first_small = first_medium + quarter / medium * medium;
+    [
+        Class { size: big, positions: all.start..first_medium },
+        Class { size: medium, positions: first_medium..first_small },
+        Class { size: small, positions: first_small..all.end },
+    ]
+}
+
+fn deployment_count(positions: Range<u64>) -> u32 {
+    classes(positions).iter().map(Class::count).sum::<u64>() as u32
 }
 
 impl Layout {
-    /// This shard's part of a cluster of `nodes`.
-    pub(super) fn new(shape: Shape, shard: Shard, nodes: u64) -> Self {
-        let nodes = shard.share(nodes);
-        let generations = RefCell::new(vec![0; (nodes * shape.pods_per_node) as usize]);
-        Self { shape, shard, nodes, generations }
+    /// This shard's part of a cluster of `all_nodes`, which is measured for `window`.
+    pub(super) fn new(shape: Shape, shard: Shard, all_nodes: u64, window: Duration) -> Self {
+        let nodes = shard.share(all_nodes);
+        let pods = nodes * shape.pods_per_node;
+        // A cluster that is smaller than a namespace would otherwise be replaced every few seconds.
+        let share = pods as f64 / (all_nodes * shape.pods_per_node).max(NAMESPACE_PODS) as f64;
+        let churn = if pods == 0 { 0.0 } else { shape.pod_churn * nodes as f64 / 1000.0 };
+        let pod_rate = shape.pods_per_second * share + churn;
+        let is_cycling = shape.is_load_test() && !shape.has_real_controllers();
+        Self {
+            cycled_pods: if is_cycling { cycled_pods(pods, pod_rate, window) } else { 0 },
+            generations: RefCell::new(vec![0; pods as usize]),
+            placed: RefCell::default(),
+            listed: RefCell::default(),
+            shape,
+            shard,
+            nodes,
+            pod_rate,
+        }
+    }
+
+    /// The pods that the setup starts on each node.
+    pub(super) fn slots(&self) -> u64 {
+        if self.shape.has_real_controllers() { 0 } else { self.shape.pods_per_node }
     }
 
     pub(super) fn pods(&self) -> u64 {
@@ -97,7 +193,11 @@ impl Layout {
     }
 
     pub(super) fn namespaces(&self) -> u32 {
-        if self.shape.is_load_test() { (self.nodes / NODES_PER_NAMESPACE).max(1) as u32 } else { 1 }
+        if self.shape.has_deployments() {
+            (self.nodes / NODES_PER_NAMESPACE).max(1) as u32
+        } else {
+            1
+        }
     }
 
     fn namespace_positions(&self, namespace: u32) -> Range<u64> {
@@ -105,46 +205,46 @@ impl Layout {
         start(namespace)..start(namespace + 1)
     }
 
-    /// For each size of Deployment in a namespace: the size, and the positions of all their pods.
-    fn classes(&self, namespace: u32) -> [(u64, Range<u64>); 3] {
-        let (all, [big, medium, small]) = (self.namespace_positions(namespace), DEPLOYMENT_SIZES);
-        let quarter = (all.end - all.start) / 4;
-        let first_medium = all.start + quarter / big * big;
-        let first_small = first_medium + quarter / medium * medium;
-        [
-            (big, all.start..first_medium),
-            (medium, first_medium..first_small),
-            (small, first_small..all.end),
-        ]
-    }
-
     pub(super) fn deployments(&self) -> impl Iterator<Item = Deployment> {
-        (0..self.namespaces()).filter(|_| self.shape.is_load_test()).flat_map(|namespace| {
-            let count: u64 = self.classes(namespace).iter().map(class_count).sum();
-            (0..count as u32).map(move |number| Deployment { namespace, number })
+        (0..self.namespaces()).filter(|_| self.shape.has_deployments()).flat_map(|namespace| {
+            let count = deployment_count(self.namespace_positions(namespace));
+            (0..count).map(move |number| Deployment { namespace, number })
         })
     }
 
-    /// A Deployment's number among those of its size, and the positions of its pods.
-    fn extent(&self, deployment: Deployment) -> (u64, Range<u64>) {
-        let mut rank = u64::from(deployment.number);
-        for class in self.classes(deployment.namespace) {
-            if rank < class_count(&class) {
-                let start = class.1.start + rank * class.0;
-                return (rank, start..class.1.end.min(start + class.0));
+    pub(super) fn cycled_deployments(&self) -> impl Iterator<Item = Deployment> + use<> {
+        let numbers = FIRST_CYCLED..FIRST_CYCLED + deployment_count(0..self.cycled_pods);
+        numbers.map(|number| Deployment { namespace: 0, number })
+    }
+
+    fn extent(&self, deployment: Deployment) -> Extent {
+        let (number, all) = match deployment.is_cycled() {
+            true => (deployment.number - FIRST_CYCLED, 0..self.cycled_pods),
+            false => (deployment.number, self.namespace_positions(deployment.namespace)),
+        };
+        let mut rank = u64::from(number);
+        for class in classes(all) {
+            if rank < class.count() {
+                let start = class.positions.start + rank * class.size;
+                let positions = start..class.positions.end.min(start + class.size);
+                return Extent { size: class.size, rank, positions };
             }
-            rank -= class_count(&class);
+            rank -= class.count();
         }
         unreachable!("{deployment:?} is not in the layout")
     }
 
+    /// The pods with which a Deployment is created.
     pub(super) fn replicas(&self, deployment: Deployment) -> u64 {
-        let positions = self.extent(deployment).1;
+        let positions = self.extent(deployment).positions;
         positions.end - positions.start
     }
 
     pub(super) fn has_service(&self, deployment: Deployment) -> bool {
-        self.shape.deployment_services && self.extent(deployment).0.is_multiple_of(2)
+        let Extent { size, rank, .. } = self.extent(deployment);
+        // In the load test, the first large group of a namespace is a Job.
+        let is_shifted = self.shape.is_load_test() && size == DEPLOYMENT_SIZES[0];
+        self.shape.deployment_services && rank % 2 == u64::from(is_shifted)
     }
 
     /// The Services of `--services`, which the first shard has.
@@ -164,7 +264,7 @@ impl Layout {
             Object::Secret(deployment) => (deployment, [10, 19]),
             _ => return true,
         };
-        self.shape.watches_follow_pods && remainders.contains(&(self.extent(deployment).0 % 20))
+        self.shape.watches_follow_pods && remainders.contains(&(self.extent(deployment).rank % 20))
     }
 
     /// Shifts each slot by another number of nodes, so that a node has pods of all kinds.
@@ -187,7 +287,23 @@ impl Layout {
     pub(super) fn contains(&self, pod: Pod) -> bool {
         self.shard.has(pod.node)
             && pod.node / self.shard.count < self.nodes
-            && pod.slot() < self.shape.pods_per_node
+            && (pod.slot() < self.shape.pods_per_node || pod.slot() == PLACED_SLOT)
+    }
+
+    /// Adds a pod that has no position. No two may have the same `serial`.
+    pub(super) fn place(&self, node: u64, serial: u64, deployment: Deployment) -> Pod {
+        let pod = Pod::new(node, PLACED_SLOT, serial);
+        self.placed.borrow_mut().insert(pod, deployment);
+        pod
+    }
+
+    pub(super) fn forget(&self, pod: Pod) {
+        self.placed.borrow_mut().remove(&pod);
+    }
+
+    /// Whether the pod has a position, and has not been replaced there.
+    pub(super) fn is_running(&self, pod: Pod) -> bool {
+        pod.slot() != PLACED_SLOT && self.running(pod.node, pod.slot()) == pod
     }
 
     /// The pod that runs in a node's slot.
@@ -201,34 +317,50 @@ impl Layout {
     }
 
     pub(super) fn namespace_of(&self, pod: Pod) -> u32 {
+        if pod.slot() == PLACED_SLOT {
+            // One that an earlier run has left is unknown, and was of a cycled Deployment.
+            return self.deployment_of(pod).map_or(0, |deployment| deployment.namespace);
+        }
         let position = self.position(pod.node, pod.slot());
         (((position + 1) * u64::from(self.namespaces()) - 1) / self.pods()) as u32
     }
 
     pub(super) fn deployment_of(&self, pod: Pod) -> Option<Deployment> {
-        self.shape.is_load_test().then_some(())?;
+        if pod.slot() == PLACED_SLOT {
+            return self.placed.borrow().get(&pod).copied();
+        }
+        self.shape.has_deployments().then_some(())?;
         let (position, namespace) = (self.position(pod.node, pod.slot()), self.namespace_of(pod));
-        let before = |class: &(u64, Range<u64>)| match position.checked_sub(class.1.start) {
-            Some(offset) if position < class.1.end => offset / class.0,
-            Some(_) => class_count(class),
+        let before = |class: &Class| match position.checked_sub(class.positions.start) {
+            Some(offset) if position < class.positions.end => offset / class.size,
+            Some(_) => class.count(),
             None => 0,
         };
-        let number: u64 = self.classes(namespace).iter().map(before).sum();
+        let number: u64 = classes(self.namespace_positions(namespace)).iter().map(before).sum();
         Some(Deployment { namespace, number: number as u32 })
     }
 
     /// The EndpointSlice that lists a pod, if it is behind a Service.
     pub(super) fn slice_of(&self, pod: Pod) -> Option<Object> {
         let deployment = self.deployment_of(pod).filter(|one| self.has_service(*one))?;
-        let offset = self.position(pod.node, pod.slot()) - self.extent(deployment).1.start;
+        let offset = self.position(pod.node, pod.slot()) - self.extent(deployment).positions.start;
         Some(Object::Slice(deployment, (offset / ENDPOINTS_PER_SLICE) as u8))
     }
 
-    /// The running pods of an EndpointSlice.
-    pub(super) fn endpoints(&self, deployment: Deployment, part: u8) -> impl Iterator<Item = Pod> {
-        let positions = self.extent(deployment).1;
+    /// The contents of an EndpointSlice.
+    pub(super) fn endpoints(&self, deployment: Deployment, part: u8) -> Vec<Endpoint> {
+        if deployment.is_cycled() {
+            return self.listed.borrow().get(&(deployment, part)).cloned().unwrap_or_default();
+        }
+        let positions = self.extent(deployment).positions;
         let start = positions.start + u64::from(part) * ENDPOINTS_PER_SLICE;
-        (start..positions.end.min(start + ENDPOINTS_PER_SLICE)).map(|at| self.pod_at(at))
+        let own = start..positions.end.min(start + ENDPOINTS_PER_SLICE);
+        own.map(|at| Endpoint::ready(self.pod_at(at))).collect()
+    }
+
+    /// Sets them for a cycled Deployment.
+    pub(super) fn set_endpoints(&self, deployment: Deployment, part: u8, endpoints: &[Endpoint]) {
+        self.listed.borrow_mut().insert((deployment, part), endpoints.to_vec());
     }
 
     pub(super) fn shared(&self, namespace: u32) -> impl Iterator<Item = Object> + use<> {
@@ -238,7 +370,7 @@ impl Layout {
 
     /// The ConfigMaps and Secrets that a node's kubelet watches.
     pub(super) fn watched_by(&self, node: u64) -> BTreeSet<Object> {
-        let mut pods = (0..self.shape.pods_per_node).map(|slot| Pod::new(node, slot, 0));
+        let mut pods = (0..self.slots()).map(|slot| Pod::new(node, slot, 0));
         if !self.shape.watches_follow_pods {
             let first = pods.next().into_iter();
             return first.flat_map(|pod| self.shared(self.namespace_of(pod))).collect();
@@ -252,28 +384,48 @@ impl Layout {
 
     /// Everything that must exist before the pods. Each group is created in order.
     pub(super) fn objects(&self) -> impl Iterator<Item = Vec<Object>> {
-        let of_namespaces = (0..self.namespaces()).map(|namespace| {
-            let root_ca = self.shape.is_load_test().then_some(Object::RootCa(namespace));
+        let is_real = self.shape.has_real_controllers();
+        let has_root_ca = self.shape.has_deployments() && !is_real;
+        let of_namespaces = (0..self.namespaces()).map(move |namespace| {
+            let root_ca = has_root_ca.then_some(Object::RootCa(namespace));
             self.shared(namespace).chain(root_ca).collect()
         });
         let fixed = (0..self.fixed_services())
             .map(|number| vec![Object::FixedService(number), Object::FixedSlice(number)]);
-        let of_deployments = self.deployments().map(|one| {
-            let kinds = [Object::ConfigMap, Object::Secret, Object::Deployment, Object::ReplicaSet];
-            let mut group = kinds.map(|kind| kind(one)).to_vec();
-            if self.has_service(one) {
+        let of_deployments = self.deployments().map(move |one| {
+            let mut group = self.prerequisites(one);
+            if !is_real {
+                group.extend([Object::Deployment(one), Object::ReplicaSet(one)]);
                 let parts = self.replicas(one).div_ceil(ENDPOINTS_PER_SLICE) as u8;
-                group.push(Object::Service(one));
-                group.extend((0..parts).map(|part| Object::Slice(one, part)));
+                let slices = (0..parts).map(|part| Object::Slice(one, part));
+                group.extend(slices.filter(|_| self.has_service(one)));
             }
             group
         });
         of_namespaces.chain(fixed).chain(of_deployments)
     }
+
+    /// The same for the cycled Deployments. A Service without pods has one empty EndpointSlice.
+    pub(super) fn cycled_objects(&self) -> impl Iterator<Item = Vec<Object>> {
+        self.cycled_deployments().map(|one| {
+            let slice = self.has_service(one).then_some(Object::Slice(one, 0));
+            self.prerequisites(one).into_iter().chain(slice).collect()
+        })
+    }
+
+    /// What the user creates before a Deployment.
+    fn prerequisites(&self, of: Deployment) -> Vec<Object> {
+        let service = self.has_service(of).then_some(Object::Service(of));
+        [Object::ConfigMap(of), Object::Secret(of)].into_iter().chain(service).collect()
+    }
 }
 
-fn class_count((size, positions): &(u64, Range<u64>)) -> u64 {
-    (positions.end - positions.start).div_ceil(*size)
+/// A namespace's worth of pods, or as many as go through all phases within the `window`.
+fn cycled_pods(cluster_pods: u64, pod_rate: f64, window: Duration) -> u64 {
+    let changes_per_pod: f64 = LoadPhase::CYCLE.map(LoadPhase::changes_per_pod).iter().sum();
+    let within = |time: Duration| (pod_rate * time.as_secs_f64() / changes_per_pod).ceil() as u64;
+    let wanted = cluster_pods.min(NAMESPACE_PODS).max(within(limits::CYCLE_MIN));
+    wanted.min(within(window)).min(limits::CYCLED_PODS_MAX)
 }
 
 #[cfg(test)]
@@ -285,11 +437,11 @@ mod tests {
 
     #[test]
     fn a_thousand_nodes_have_the_proportions_of_the_load_test() {
-        let layout = Layout::new(Shape::of(""), WHOLE, 1000);
+        let layout = Layout::new(Shape::of(""), WHOLE, 1000, limits::SLO_WINDOW);
         let mut sizes = BTreeMap::new();
         layout.deployments().for_each(|one| *sizes.entry(layout.replicas(one)).or_insert(0) += 1);
         assert_eq!(sizes, [(5, 3000), (30, 250), (250, 30)].into());
-        assert_eq!((layout.pods(), layout.namespaces(), layout.services()), (30_000, 10, 1650));
+        assert_eq!((layout.pods(), layout.namespaces(), layout.services()), (30_000, 10, 1640));
         let mutable = layout.deployments().filter(|one| layout.is_mutable(Object::Secret(*one)));
         assert_eq!(mutable.count(), 320);
         let watches = (0..1000).map(|node| layout.watched_by(node).len());
@@ -302,7 +454,7 @@ mod tests {
         for (flags, shard, nodes) in
             [("", WHOLE, 1), ("", WHOLE, 257), ("", second, 700), ("--pods-per-node 7", WHOLE, 333)]
         {
-            let layout = Layout::new(Shape::of(flags), shard, nodes);
+            let layout = Layout::new(Shape::of(flags), shard, nodes, limits::SLO_WINDOW);
             let mut replicas = BTreeMap::new();
             for position in 0..layout.pods() {
                 let old = layout.pod_at(position);
@@ -311,7 +463,7 @@ mod tests {
                 assert!(layout.contains(pod) && layout.pod_at(position) == pod);
                 *replicas.entry(layout.deployment_of(pod).unwrap()).or_insert(0) += 1;
                 if let Some(Object::Slice(deployment, part)) = layout.slice_of(pod) {
-                    assert!(layout.endpoints(deployment, part).any(|listed| listed == pod));
+                    assert!(layout.endpoints(deployment, part).contains(&Endpoint::ready(pod)));
                 }
             }
             let expected = layout.deployments().map(|one| (one, layout.replicas(one)));
@@ -320,9 +472,28 @@ mod tests {
     }
 
     #[test]
+    fn the_load_test_has_one_rate_at_any_size_and_all_phases_in_any_window() {
+        let half = Shard { number: 2, count: 2 };
+        for (flags, shard, nodes, seconds, expected) in [
+            ("", WHOLE, 5000, 300, (50.0, 3000)),
+            ("", WHOLE, 100, 45, (50.0, 1000)),
+            ("", half, 10_000, 300, (25.0, 3000)),
+            ("", WHOLE, 10, 300, (5.0, 300)),
+            ("--pod-churn 20", WHOLE, 5000, 300, (100.0, 3000)),
+            ("--pod-churn 0", WHOLE, 100, 300, (0.0, 0)),
+            ("--pods-per-node 0", WHOLE, 100, 300, (0.0, 0)),
+            ("--shape rollouts", WHOLE, 5000, 300, (10.0, 0)),
+        ] {
+            let layout = Layout::new(Shape::of(flags), shard, nodes, Duration::from_secs(seconds));
+            let pods: u64 = layout.cycled_deployments().map(|one| layout.replicas(one)).sum();
+            assert_eq!((layout.pod_rate, pods), expected, "{flags} with {nodes} nodes");
+        }
+    }
+
+    #[test]
     fn a_given_number_of_watches_holds_on_every_node() {
         for (flags, expected) in [("--shape light", 9), ("--watches-per-node 11", 2)] {
-            let layout = Layout::new(Shape::of(flags), WHOLE, 300);
+            let layout = Layout::new(Shape::of(flags), WHOLE, 300, limits::SLO_WINDOW);
             assert!((0..300).all(|node| layout.watched_by(node).len() == expected), "{flags}");
         }
     }

@@ -1,7 +1,7 @@
-//! The objects of a simulated cluster. Each follows from its number, and no two are alike.
+//! The objects of a simulated cluster. Each follows from its number.
 
-use super::layout::{Deployment, Layout, Object, Pod};
-use super::request::{Change, Phase};
+use super::layout::{Deployment, Endpoint, Layout, Object, Pod};
+use super::request::{Change, Edit, Phase};
 use crate::kube::encoder::{Encoder, Format, encode};
 use crate::kube::objects::{self as common, CONDITIONS, LEASE_NAMESPACE};
 use crate::load::random::Random;
@@ -12,8 +12,17 @@ use time::OffsetDateTime;
 
 /// Endpoints of each Service of `--services`.
 const ENDPOINTS: u64 = 20;
-/// The taint that keeps a live cluster's pods off simulated nodes.
+/// The taint that keeps a live cluster's pods off simulated nodes. With real controllers it is also
+/// their label, which keeps our pods off other nodes.
 const TAINT: &str = "mainstay-bench/simulated";
+/// The annotation that makes an update differ from the stored object.
+const CHANGE: &str = "mainstay-bench/change";
+/// The annotation of a pod template that has been changed, and of its pods.
+pub(super) const ROLLED: &str = "mainstay-bench/rolled";
+/// How long a pod of the load test takes to stop.
+pub(super) const GRACE_SECONDS: u64 = 1;
+/// The length of the variable that brings a running pod of the load test to 10 KB in protobuf.
+const PAYLOAD_BYTES: usize = 5120;
 /// The UID of an owner whose own is unknown, because no API server gave it one.
 pub(super) const SOME_UID: &str = "5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11";
 const NODE_PREFIX: &str = "mainstay-bench-node-";
@@ -30,6 +39,8 @@ pub(super) struct Objects {
     pub(super) seed: u64,
     /// The UIDs that the server gave to pods and to their owners.
     uids: RefCell<HashMap<Identified, Box<str>>>,
+    /// The names of the pods of real controllers.
+    names: RefCell<HashMap<Pod, Box<str>>>,
 }
 
 /// Something whose UID appears in other objects.
@@ -45,10 +56,6 @@ pub(super) fn node_name(node: u64) -> String {
 
 pub(super) fn node_named(name: &str) -> Option<u64> {
     name.strip_prefix(NODE_PREFIX)?.parse().ok().filter(|node| node_name(*node) == name)
-}
-
-pub(super) fn pod_name(pod: Pod) -> String {
-    format!("bench-pod-{}-{:x}", pod.node, pod.serial)
 }
 
 pub(super) fn pod_named(name: &str) -> Option<Pod> {
@@ -107,6 +114,10 @@ fn address(number: u64) -> String {
     format!("198.{}.{}.{}", 18 + (number >> 16 & 1), number >> 8 & 255, number & 255)
 }
 
+fn zone(node: u64) -> String {
+    format!("zone-{}", node % 3)
+}
+
 fn hex(random: &mut Random, words: usize) -> String {
     (0..words).map(|_| format!("{:016x}", random.bits())).collect()
 }
@@ -117,7 +128,27 @@ fn now() -> i64 {
 
 impl Objects {
     pub(super) fn new(format: Format, layout: Layout, seed: u64) -> Self {
-        Self { format, layout, seed, uids: RefCell::default() }
+        Self { format, layout, seed, uids: RefCell::default(), names: RefCell::default() }
+    }
+
+    pub(super) fn pod_name(&self, pod: Pod) -> String {
+        match self.names.borrow().get(&pod) {
+            Some(name) => name.to_string(),
+            None => format!("bench-pod-{}-{:x}", pod.node, pod.serial),
+        }
+    }
+
+    pub(super) fn set_pod_name(&self, pod: Pod, name: &str) {
+        self.names.borrow_mut().insert(pod, name.into());
+    }
+
+    /// The Deployment of this name, if it is in one of this shard's namespaces.
+    pub(super) fn deployment_in(&self, namespace: &str, name: &str) -> Option<Deployment> {
+        let number = match namespace.strip_prefix(&self.namespace(0))? {
+            "" => 0,
+            suffix => suffix.strip_prefix('-')?.parse().ok()?,
+        };
+        deployment_named(number, name)
     }
 
     pub(super) fn namespace(&self, number: u32) -> String {
@@ -149,6 +180,8 @@ impl Objects {
 
     pub(super) fn forget(&self, pod: Pod) {
         self.uids.borrow_mut().remove(&Identified::Pod(pod));
+        self.names.borrow_mut().remove(&pod);
+        self.layout.forget(pod);
     }
 
     fn uid(&self, of: Identified) -> Box<str> {
@@ -158,8 +191,13 @@ impl Objects {
     /// Everything that decides which objects the setup creates, in words.
     pub(super) fn setup(&self) -> String {
         let Layout { shape, shard, nodes, .. } = &self.layout;
+        let kind = match shape.is_load_test() {
+            true if shape.has_real_controllers() => " of real controllers",
+            true => " of 10 KB",
+            false => "",
+        };
         format!(
-            "{nodes} nodes as shard {}/{}, {} pods, {} Deployments, {} Services, {}",
+            "{nodes} nodes as shard {}/{}, {} pods{kind}, {} Deployments, {} Services, {}",
             shard.number,
             shard.count,
             self.layout.pods(),
@@ -201,15 +239,16 @@ impl Objects {
     /// A node as its kubelet registers it, with its last heartbeat at Unix time `heartbeat`.
     pub(super) fn node(&self, node: u64, heartbeat: i64) -> Vec<u8> {
         let (name, mut random) = (node_name(node), self.random(node, u64::MAX));
-        let zone = format!("zone-{}", node % 3);
+        let zone = zone(node);
         encode(self.format, ("v1", "Node"), |object| {
             object.message((1, "metadata"), |metadata| {
-                let labels = [
+                let mut labels = vec![
                     ("kubernetes.io/arch", "amd64"),
                     ("kubernetes.io/hostname", &name),
                     ("kubernetes.io/os", "linux"),
                     ("topology.kubernetes.io/zone", &zone),
                 ];
+                labels.extend(self.layout.shape.has_real_controllers().then_some((TAINT, "true")));
                 metadata.text((1, "name"), &name).map((11, "labels"), &labels);
             });
             object.message((2, "spec"), |spec| {
@@ -240,13 +279,13 @@ impl Objects {
         })
     }
 
-    /// A pod of two containers. Once it runs, its JSON has 5 to 8 KB.
+    /// A pod of two containers. Once it runs, its JSON has 5 to 8 KB, or more in the load test.
     pub(super) fn pod(&self, pod: Pod, is_bound: bool) -> Vec<u8> {
         let mut random = self.random(pod.node, pod.serial);
         let (namespace, deployment) =
             (self.layout.namespace_of(pod), self.layout.deployment_of(pod));
         encode(self.format, ("v1", "Pod"), |object| {
-            self.metadata(object, (namespace, &pod_name(pod)), |metadata| {
+            self.metadata(object, (namespace, &self.pod_name(pod)), |metadata| {
                 let app =
                     deployment.map_or_else(|| format!("app-{}", random.below(100)), application);
                 metadata.map((11, "labels"), &[("app", &app), ("tier", "web")]);
@@ -256,12 +295,19 @@ impl Objects {
                 }
             });
             object.message((2, "spec"), |spec| {
+                if let Some(of) = deployment.filter(|_| self.layout.shape.is_load_test()) {
+                    random = self.template_random(of);
+                }
                 self.pod_spec(spec, deployment, &mut random);
                 if is_bound {
                     spec.text((10, "nodeName"), &node_name(pod.node));
                 }
             });
         })
+    }
+
+    fn template_random(&self, of: Deployment) -> Random {
+        self.random(of.namespace.into(), of.number.into())
     }
 
     fn pod_spec(&self, spec: &mut Encoder, deployment: Option<Deployment>, random: &mut Random) {
@@ -288,21 +334,34 @@ impl Objects {
                 });
             }
         });
-        // No real scheduler takes it.
-        spec.text((19, "schedulerName"), "mainstay-bench");
+        if self.layout.shape.is_load_test() {
+            spec.number((4, "terminationGracePeriodSeconds"), GRACE_SECONDS);
+        }
+        if self.layout.shape.has_real_controllers() {
+            spec.map((7, "nodeSelector"), &[(TAINT, "true")]);
+            spec.messages((22, "tolerations"), [TAINT], |toleration, key| {
+                toleration.text((1, "key"), key).text((2, "operator"), "Exists");
+            });
+        } else {
+            // No real scheduler takes it.
+            spec.text((19, "schedulerName"), "mainstay-bench");
+        }
     }
 
     fn main_container(&self, container: &mut Encoder, random: &mut Random) {
         container.messages((6, "ports"), [8080], |port, number| {
             port.number((3, "containerPort"), number);
         });
+        let is_load_test = self.layout.shape.is_load_test();
         container.messages((7, "env"), 0..1 + random.below(8), |variable, number| {
+            let words = if is_load_test && number == 0 { PAYLOAD_BYTES / 16 } else { 2 };
             variable.text((1, "name"), &format!("SETTING_{number}"));
-            variable.text((2, "value"), &hex(random, 2));
+            variable.text((2, "value"), &hex(random, words));
         });
         container.message((8, "resources"), |resources| {
             resources.quantities((1, "limits"), &[("memory", "256Mi")]);
-            resources.quantities((2, "requests"), &[("cpu", "100m"), ("memory", "128Mi")]);
+            let cpu = if is_load_test { "5m" } else { "100m" };
+            resources.quantities((2, "requests"), &[("cpu", cpu), ("memory", "128Mi")]);
         });
         container.message((11, "readinessProbe"), |probe| {
             probe.inline(1, |handler| {
@@ -353,23 +412,23 @@ impl Objects {
 
     pub(super) fn binding(&self, pod: Pod) -> Vec<u8> {
         encode(self.format, ("v1", "Binding"), |object| {
-            self.metadata(object, (self.layout.namespace_of(pod), &pod_name(pod)), |_| {});
+            self.metadata(object, (self.layout.namespace_of(pod), &self.pod_name(pod)), |_| {});
             object.message((2, "target"), |target| {
                 target.text((1, "kind"), "Node").text((3, "name"), &node_name(pod.node));
             });
         })
     }
 
-    pub(super) fn event_name(pod: Pod, reason: &str) -> String {
-        format!("{}.{}", pod_name(pod), reason.to_lowercase())
+    pub(super) fn event_name(&self, pod: Pod, reason: &str) -> String {
+        format!("{}.{}", self.pod_name(pod), reason.to_lowercase())
     }
 
     pub(super) fn event(&self, pod: Pod, reason: &str) -> Vec<u8> {
-        let (name, node, now) = (pod_name(pod), node_name(pod.node), now());
+        let (name, node, now) = (self.pod_name(pod), node_name(pod.node), now());
         encode(self.format, ("v1", "Event"), |object| {
             self.metadata(
                 object,
-                (self.layout.namespace_of(pod), &Self::event_name(pod, reason)),
+                (self.layout.namespace_of(pod), &self.event_name(pod, reason)),
                 |_| {},
             );
             object.message((2, "involvedObject"), |involved| {
@@ -398,7 +457,7 @@ impl Objects {
             object.message((2, "spec"), |spec| {
                 spec.message((3, "boundObjectRef"), |bound| {
                     bound.text((1, "kind"), "Pod").text((2, "apiVersion"), "v1");
-                    bound.text((3, "name"), &pod_name(pod));
+                    bound.text((3, "name"), &self.pod_name(pod));
                     bound.text((4, "uid"), &self.uid(Identified::Pod(pod)));
                 });
                 spec.number((4, "expirationSeconds"), TOKEN_SECONDS);
@@ -406,41 +465,40 @@ impl Objects {
         })
     }
 
-    /// An object of the setup, as it is after `change`.
+    /// The user's patch of a Deployment.
+    pub(super) fn patch(&self, edit: Edit, change: Change) -> String {
+        let annotated = |key: &str| json!({"annotations": {key: change.serial.to_string()}});
+        let patch = match edit {
+            _ if !self.layout.shape.has_real_controllers() => {
+                json!({"metadata": annotated(CHANGE)})
+            }
+            Edit::Replicas(replicas) => json!({"spec": {"replicas": replicas}}),
+            Edit::Template => json!({"spec": {"template": {"metadata": annotated(ROLLED)}}}),
+        };
+        patch.to_string()
+    }
+
+    /// An object as it is after `change`.
     pub(super) fn object(&self, object: Object, change: Change) -> Vec<u8> {
         let ((version, kind, _), (namespace, name)) = (object.kind(), object.location());
         encode(self.format, (version, kind), |out| {
             self.metadata(out, (namespace, &name), |metadata| {
-                let service = match object {
-                    Object::ReplicaSet(of) => {
-                        return self.owned_by(metadata, Object::Deployment(of));
-                    }
-                    Object::Slice(of, _) => application(of),
-                    Object::FixedSlice(_) => name.clone(),
-                    _ => return,
-                };
-                metadata.map((11, "labels"), &[("kubernetes.io/service-name", &service)]);
-                metadata.map(
-                    (12, "annotations"),
-                    &[("mainstay-bench/change", &change.serial.to_string())],
-                );
+                self.labels(metadata, object, change)
             });
             match object {
                 Object::Deployment(of) | Object::ReplicaSet(of) => {
                     self.workload(out, object, of, change)
                 }
-                Object::Service(_) | Object::FixedService(_) => service(out, false),
+                Object::Service(_) | Object::FixedService(_) => self.service(out, object, false),
                 Object::Slice(of, part) => {
-                    let running = self.layout.endpoints(of, part).map(|pod| (pod, false));
-                    self.endpoints(out, running.chain(change.leaving));
+                    let listed = self.layout.endpoints(of, part).into_iter();
+                    self.endpoints(out, namespace, listed.chain(change.leaving));
                 }
                 Object::FixedSlice(number) => {
                     // Each change replaces one endpoint.
                     let nodes = change.serial..change.serial + ENDPOINTS;
-                    self.endpoints(
-                        out,
-                        nodes.map(|node| (Pod { node, serial: number.into() }, false)),
-                    );
+                    let pods = nodes.map(|node| Pod { node, serial: number.into() });
+                    self.endpoints(out, namespace, pods.map(Endpoint::ready));
                 }
                 Object::Marker => _ = out.map((2, "data"), &[("setup", &self.setup())]),
                 _ => self.configuration(out, object),
@@ -448,12 +506,61 @@ impl Objects {
         })
     }
 
+    /// An object's labels, annotations and owner.
+    fn labels(&self, metadata: &mut Encoder, object: Object, change: Change) {
+        let is_load_test = self.layout.shape.is_load_test();
+        let service = |name: &str, metadata: &mut Encoder| {
+            metadata.map((11, "labels"), &[("kubernetes.io/service-name", name)]);
+        };
+        match object {
+            Object::ReplicaSet(of) => self.owned_by(metadata, Object::Deployment(of)),
+            Object::Slice(of, _) if is_load_test => {
+                return self.managed_slice(metadata, of, change);
+            }
+            Object::Slice(of, _) => service(&application(of), metadata),
+            Object::FixedSlice(_) => service(&object.location().1, metadata),
+            _ => return,
+        }
+        if is_load_test || !matches!(object, Object::ReplicaSet(_)) {
+            metadata.map((12, "annotations"), &[(CHANGE, &change.serial.to_string())]);
+        }
+    }
+
+    /// The metadata that the EndpointSlice controller writes, under a name that it does not act on.
+    fn managed_slice(&self, metadata: &mut Encoder, of: Deployment, change: Change) {
+        let (service, now) = (application(of), common::time(OffsetDateTime::now_utc()));
+        metadata.text((2, "generateName"), &format!("{service}-"));
+        let manager = ("endpointslice.kubernetes.io/managed-by", "mainstay-bench");
+        metadata.map((11, "labels"), &[manager, ("kubernetes.io/service-name", &service)]);
+        let triggered = ("endpoints.kubernetes.io/last-change-trigger-time", now.as_str());
+        metadata.map((12, "annotations"), &[triggered, (CHANGE, &change.serial.to_string())]);
+        // A garbage collector would delete a slice whose owner has another UID.
+        if self.uids.borrow().contains_key(&Identified::Owner(Object::Service(of))) {
+            self.owned_by(metadata, Object::Service(of));
+        }
+    }
+
+    /// The spec of a Service. Without a selector, no controller manages its EndpointSlices.
+    fn service(&self, out: &mut Encoder, object: Object, is_headless: bool) {
+        out.message((2, "spec"), |spec| {
+            spec.messages((1, "ports"), [80], |port, number| {
+                port.text((1, "name"), "http").number((3, "port"), number);
+            });
+            if self.layout.shape.has_real_controllers() {
+                spec.map((2, "selector"), &[("app", &object.location().1)]);
+            }
+            if is_headless {
+                spec.text((3, "clusterIP"), "None");
+            }
+        });
+    }
+
     /// A Service without a cluster IP.
     pub(super) fn headless(&self, object: Object) -> Vec<u8> {
         let (namespace, name) = object.location();
         encode(self.format, ("v1", "Service"), |out| {
             self.metadata(out, (namespace, &name), |_| {});
-            service(out, true);
+            self.service(out, object, true);
         })
     }
 
@@ -471,24 +578,28 @@ impl Objects {
         }
     }
 
-    /// The spec and status of a Deployment or ReplicaSet. The spec asks for no replicas and selects
-    /// none of the pods, so that a live cluster's controllers neither add nor remove any.
+    /// The spec and status of a Deployment or ReplicaSet. With simulated controllers it asks for no
+    /// replicas and selects none of the pods, so that a live cluster's neither add nor remove any.
     fn workload(&self, out: &mut Encoder, object: Object, of: Deployment, change: Change) {
         let (is_set, name) = (object == Object::ReplicaSet(of), application(of));
         let labels = [("app", name.as_str()), ("mainstay-bench/template", object.kind().2)];
+        let is_real = self.layout.shape.has_real_controllers();
         out.message((2, "spec"), |spec| {
-            spec.number((1, "replicas"), 0);
+            spec.number((1, "replicas"), if is_real { self.layout.replicas(of) } else { 0 });
             spec.message((2, "selector"), |selector| _ = selector.map((1, "matchLabels"), &labels));
             spec.message((3, "template"), |template| {
                 template
                     .message((1, "metadata"), |metadata| _ = metadata.map((11, "labels"), &labels));
-                let mut random = self.random(of.namespace.into(), of.number.into());
+                let mut random = self.template_random(of);
                 template.message((2, "spec"), |spec| self.pod_spec(spec, Some(of), &mut random));
             });
-            if !is_set {
+            if !is_set && !is_real {
                 spec.flag((7, "paused"), true);
             }
         });
+        if is_real {
+            return;
+        }
         let replicas = self.layout.replicas(of) + u64::from(change.leaving.is_some());
         let [all, ready, available] = if is_set { [1, 4, 5] } else { [2, 7, 4] };
         out.message((3, "status"), |status| {
@@ -501,18 +612,27 @@ impl Objects {
         });
     }
 
-    /// The contents of an EndpointSlice: its pods, and whether each is terminating.
-    fn endpoints(&self, out: &mut Encoder, pods: impl Iterator<Item = (Pod, bool)>) {
-        out.messages((2, "endpoints"), pods, |endpoint, (pod, is_terminating)| {
+    /// The contents of an EndpointSlice.
+    fn endpoints(&self, out: &mut Encoder, namespace: u32, all: impl Iterator<Item = Endpoint>) {
+        let (is_load_test, namespace) =
+            (self.layout.shape.is_load_test(), self.namespace(namespace));
+        out.messages((2, "endpoints"), all, |endpoint, Endpoint { pod, is_terminating }| {
             endpoint.texts((1, "addresses"), &[&self.pod_address(pod)]);
             endpoint.message((2, "conditions"), |state| {
                 state.flag((1, "ready"), !is_terminating).flag((2, "serving"), true);
                 state.flag((3, "terminating"), is_terminating);
             });
             endpoint.message((4, "targetRef"), |target| {
-                target.text((1, "kind"), "Pod").text((3, "name"), &pod_name(pod));
+                target.text((1, "kind"), "Pod").text((3, "name"), &self.pod_name(pod));
+                if is_load_test {
+                    target.text((2, "namespace"), &namespace);
+                    target.text((4, "uid"), &self.uid(Identified::Pod(pod)));
+                }
             });
             endpoint.text((6, "nodeName"), &node_name(pod.node));
+            if is_load_test {
+                endpoint.text((7, "zone"), &zone(pod.node));
+            }
         });
         out.messages((3, "ports"), [8080], |port, number| {
             port.text((1, "name"), "http").number((3, "port"), number);
@@ -523,18 +643,6 @@ impl Objects {
     fn pod_address(&self, pod: Pod) -> String {
         address(self.random(pod.node, pod.serial).bits())
     }
-}
-
-/// The spec of a Service. It has no selector, so that no controller manages its EndpointSlices.
-fn service(out: &mut Encoder, is_headless: bool) {
-    out.message((2, "spec"), |spec| {
-        spec.messages((1, "ports"), [80], |port, number| {
-            port.text((1, "name"), "http").number((3, "port"), number);
-        });
-        if is_headless {
-            spec.text((3, "clusterIP"), "None");
-        }
-    });
 }
 
 fn local_reference(reference: &mut Encoder, name: &str) {
@@ -572,7 +680,16 @@ mod tests {
     use serde_json::Value;
 
     fn objects() -> Objects {
-        let layout = Layout::new(Shape::of(""), Shard { number: 1, count: 1 }, 10);
+        of_shape("")
+    }
+
+    fn of_shape(flags: &str) -> Objects {
+        let layout = Layout::new(
+            Shape::of(flags),
+            Shard { number: 1, count: 1 },
+            10,
+            crate::limits::SLO_WINDOW,
+        );
         Objects::new(Format::Json, layout, 1)
     }
 
@@ -581,12 +698,20 @@ mod tests {
     }
 
     #[test]
-    fn objects_are_valid_json_and_pods_differ() {
+    fn objects_are_valid_json_and_pods_differ_unless_they_share_a_template() {
         let objects = objects();
         let [one, other] = [1, 2].map(|serial| Pod { node: 7, serial });
-        assert_ne!(parse(objects.pod(one, true))["spec"], parse(objects.pod(other, true))["spec"]);
+        let specs = |objects: &Objects| {
+            [one, other].map(|pod| parse(objects.pod(pod, true))["spec"].take())
+        };
+        let ([first, second], [replaced, replacement]) =
+            (specs(&objects), specs(&of_shape("--shape rollouts")));
+        assert!(first == second && replaced != replacement);
         assert_eq!(parse(objects.pod(one, true))["spec"]["nodeName"], node_name(7));
-        assert_eq!((pod_named(&pod_name(one)), node_named(&node_name(7))), (Some(one), Some(7)));
+        assert_eq!(
+            (pod_named(&objects.pod_name(one)), node_named(&node_name(7))),
+            (Some(one), Some(7))
+        );
         assert_eq!(parse(objects.node(7, 0))["spec"]["taints"][0]["key"], TAINT);
         assert_eq!(parse(objects.event(one, "Started"))["reason"], "Started");
         assert_eq!(parse(objects.lease(7, "u"))["metadata"]["ownerReferences"][0]["uid"], "u");
@@ -603,11 +728,11 @@ mod tests {
         let (old, slice) = pods.find_map(|pod| Some((pod, objects.layout.slice_of(pod)?))).unwrap();
         let new = Pod::new(3, old.slot(), 1);
         objects.layout.set_running(new);
-        let written =
-            parse(objects.object(slice, Change { serial: 1, leaving: Some((old, true)) }));
+        let leaving = Some(Endpoint { pod: old, is_terminating: true });
+        let written = parse(objects.object(slice, Change { serial: 1, leaving }));
         let is_ready = |pod| {
             let mut endpoints = written["endpoints"].as_array().unwrap().iter();
-            let found = endpoints.find(|one| one["targetRef"]["name"] == pod_name(pod));
+            let found = endpoints.find(|one| one["targetRef"]["name"] == objects.pod_name(pod));
             found.unwrap()["conditions"]["ready"] == true
         };
         assert_eq!((is_ready(new), is_ready(old)), (true, false));

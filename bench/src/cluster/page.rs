@@ -11,11 +11,23 @@ use crate::report::latency;
 use crate::report::plot::{Axis, Plot, Series};
 use std::fmt::Write;
 
+const WINDOW_METHOD: &str = "Requests are sent on a fixed schedule, and latency counts from the time \
+    at which each was due. Watch delivery counts from the time at which the write was due until its \
+    event arrived. Each row must keep its 99th percentile within its limit, with failures counted \
+    as slower than any limit, and no event may be lost. Kubernetes sets no limit for watch \
+    delivery; that of pod startup is used. CPU time per request includes the watch events.";
+const PHASES_METHOD: &str = "A phase lasts from the user's first request until its watch shows that \
+    each Deployment has its pods, all running, and no others. Pods a second are starts and stops \
+    together. Startup counts from the first event of a pod until the one in which it runs, so it \
+    includes the wait for the scheduler. CPU time, memory and disk are those of the API servers \
+    and their store. The rows of requests are those of the nodes and the user.";
+
 /// Renders a report. `violations` are the thresholds that it missed.
 pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
     let searched = report.servers.iter().any(|server| server.search.is_some());
     let whose = if report.objectives == Objectives::KUBERNETES { "Kubernetes'" } else { "custom" };
     let title = match report.scenario {
+        _ if report.shape.has_real_controllers() => "Deployments under real controllers".to_owned(),
         _ if searched => format!("The largest cluster within {whose} SLOs"),
         Scenario::Steady => format!("A simulated cluster against {whose} SLOs"),
         scenario => format!("A simulated cluster: {}", text::fault_name(scenario)),
@@ -25,6 +37,7 @@ pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
     html::conditions(&mut out, report.conditions.as_ref());
     html::alarms(&mut out, violations);
     conclusions(&mut out, report);
+    table(&mut out, text::phases(report));
     html::paragraph(&mut out, &text::description(report));
     if report.servers.iter().any(|server| server.measurements.len() > 1) {
         sizes(&mut out, report);
@@ -36,14 +49,8 @@ pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
         text::decisive(server).for_each(|one| details(&mut out, report, server, one));
     }
     html::heading(&mut out, "Method");
-    html::paragraph(
-        &mut out,
-        "Requests are sent on a fixed schedule, and latency counts from the time at which each was \
-         due. Watch delivery counts from the time at which the write was due until its event \
-         arrived. Each row must keep its 99th percentile within its limit, with failures counted \
-         as slower than any limit, and no event may be lost. Kubernetes sets no limit for watch \
-         delivery; that of pod startup is used. CPU time per request includes the watch events.",
-    );
+    let method = if report.shape.has_real_controllers() { PHASES_METHOD } else { WINDOW_METHOD };
+    html::paragraph(&mut out, method);
     html::foot(&mut out, &report.machine, &peers);
     out
 }
@@ -63,6 +70,14 @@ fn conclusions(out: &mut String, report: &ClusterReport) {
         let (figure, class) = match (max_nodes(server), server.largest_holding()) {
             _ if server.measurements.iter().all(|one| one.outcome() == Outcome::NotMeasured) => {
                 ("Not measured".to_owned(), "")
+            }
+            _ if report.shape.has_real_controllers() => {
+                let complete = server.largest_holding().and_then(Measurement::all_phases);
+                match complete.map(|all| (all.cpu_seconds, all.seconds)) {
+                    Some((Some(cpu), _)) => (format!("{cpu:.1} s of CPU time"), ""),
+                    Some((None, seconds)) => (format!("{seconds:.1} s"), ""),
+                    None => ("Failed".to_owned(), " bad"),
+                }
             }
             (Some(nodes), _) => {
                 (format!("{}{} nodes", if is_bound { "≥ " } else { "" }, count(nodes)), "")
@@ -242,15 +257,12 @@ fn latencies(
 fn details(out: &mut String, report: &ClusterReport, server: &ServerResult, one: &Measurement) {
     html::heading(out, &format!("{}, {} nodes", server.peer.name, count(one.nodes)));
     html::alarms(out, &one.verdict.violations);
-    let rows = one.rows.iter().map(|row| {
-        let (cells, holds) = text::cells(row, &report.objectives);
-        let is_bad = [false, row.failed > 0, false, !holds, false, false];
-        let cells = is_bad.into_iter().zip(cells).map(|(is_bad, text)| Cell::bad_if(is_bad, text));
-        std::iter::once(Cell::plain(&row.name)).chain(cells).collect()
-    });
-    if !one.rows.is_empty() {
-        html::table(out, &[&[""][..], &text::COLUMNS].concat(), rows);
+    table(out, text::rows(one, &report.objectives));
+    html::definitions(out, text::details(report, one));
+}
+
+fn table(out: &mut String, table: text::Table) {
+    if !table.rows.is_empty() {
+        html::table(out, table.columns, table.rows.into_iter());
     }
-    let details = text::details(one, report.scenario).into_iter();
-    html::definitions(out, details.chain(text::against_the_floor(report, one)));
 }

@@ -15,7 +15,10 @@ pub(crate) fn perfdash(report: &ClusterReport) -> PerfData {
         ]);
         for one in server.measurements.iter().filter(|one| one.outcome() != Outcome::NotMeasured) {
             let mark = if one.has_short_window() { " (short)" } else { "" };
-            labels.insert("Window", format!("{:.0}s{mark}", one.window_seconds));
+            match one.is_judged_by_slos() {
+                true => labels.insert("Window", format!("{:.0}s{mark}", one.window_seconds)),
+                false => labels.insert("Controllers", "real".to_owned()),
+            };
             let mut labels = labels.clone();
             labels.insert("Nodes", one.nodes.to_string());
             measurement(&mut all, &labels, one, &report.objectives);
@@ -49,7 +52,19 @@ fn measurement(all: &mut PerfData, labels: &Labels, one: &Measurement, objective
         all.latency(&labels, metric, &row.latency, row.completed);
     }
     all.endpoints(labels, &one.by_endpoint);
-    all.value(labels, "slos_held", f64::from(u8::from(one.verdict.holds)), "boolean");
+    if one.is_judged_by_slos() {
+        all.value(labels, "slos_held", f64::from(u8::from(one.verdict.holds)), "boolean");
+    }
+    for phase in &one.phases {
+        let mut labels = labels.clone();
+        labels.insert("Phase", phase.phase.name().to_owned());
+        all.value(&labels, "phase_time", phase.seconds, "s");
+        all.value(&labels, "pods_per_second", phase.pods_per_second(), "1/s");
+        all.latency(&labels, "pod_startup", &phase.pod_startup, phase.pods_started);
+        if let Some(seconds) = phase.cpu_seconds {
+            all.value(&labels, "cpu_time", seconds, "s");
+        }
+    }
     if let Some(cost) = &one.costs.server {
         all.value(labels, "cpu", cost.cpu_cores, "cores");
         all.value(labels, "memory", cost.resident_bytes / f64::from(1 << 20), "MiB");

@@ -1,6 +1,6 @@
 //! The requests of a simulated cluster, independent of the protocol that carries them.
 
-use super::layout::{Object, Pod};
+use super::layout::{Deployment, Endpoint, Object, Pod};
 use super::result::Class;
 use serde::{Deserialize, Serialize};
 
@@ -29,8 +29,16 @@ pub(super) enum List {
 pub(super) struct Change {
     /// No two updates have the same, because a server skips a write that changes nothing.
     pub(super) serial: u64,
-    /// A pod that has been replaced and still exists, and whether it is terminating.
-    pub(super) leaving: Option<(Pod, bool)>,
+    /// A pod that has been replaced and still exists.
+    pub(super) leaving: Option<Endpoint>,
+}
+
+/// How the user changes a Deployment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Edit {
+    Replicas(u64),
+    /// Makes it replace all its pods.
+    Template,
 }
 
 /// A request. Those about a node are sent with that node's session.
@@ -46,6 +54,8 @@ pub(super) enum Request {
     CreateBoundPod(Pod),
     Bind(Pod),
     GetPod(Pod),
+    /// The garbage collector reads a pod's metadata before it deletes the pod.
+    GetDependent(Pod),
     PodStatus(Pod, Phase),
     /// An Event with this reason.
     Event(Pod, &'static str),
@@ -57,6 +67,13 @@ pub(super) enum Request {
     Token(Pod),
     /// The kubelet reads a ConfigMap or Secret that a pod mounts.
     Get(Object),
+    /// The user creates a Deployment, or a controller its ReplicaSet or an EndpointSlice.
+    Create(Object),
+    /// The same deletes it.
+    Delete(Object),
+    Patch(Deployment, Edit, Change),
+    /// The Deployment controller changes the spec of the ReplicaSet.
+    ScaleSet(Deployment, Change),
     /// A controller writes an EndpointSlice, or the status of a ReplicaSet or Deployment.
     Update(Object, Change),
     /// The API server compacts the history before its previous compaction.
@@ -79,7 +96,8 @@ pub(super) enum Watched {
 /// A row of the results: Kubernetes states its SLOs per verb and resource.
 pub(super) type Row = (&'static str, Class);
 
-/// From a pod's creation being due until its `Running` status is acknowledged.
+/// From a pod's creation being due until its `Running` status is acknowledged. With real
+/// controllers: from the user's first event of the pod until the one with that status.
 pub(super) const POD_STARTUP: Row = ("pod startup", Class::Startup);
 
 pub(super) const TOKEN: Row = ("create serviceaccounts/token", Class::Write);
@@ -114,6 +132,14 @@ impl Request {
             Self::Event(..) => write("create events"),
             Self::EvictPod(_) | Self::RemovePod(_) => write("delete pods"),
             Self::Token(_) => TOKEN,
+            Self::Create(Object::Deployment(_)) => write("create deployments"),
+            Self::Create(Object::ReplicaSet(_)) => write("create replicasets"),
+            Self::Create(_) => write("create endpointslices"),
+            Self::Delete(Object::Deployment(_)) => write("delete deployments"),
+            Self::Delete(Object::ReplicaSet(_)) => write("delete replicasets"),
+            Self::Delete(_) => write("delete endpointslices"),
+            Self::Patch(..) => write("patch deployments"),
+            Self::ScaleSet(..) => write("update replicasets"),
             Self::Update(Object::Deployment(_), _) => write("update deployments/status"),
             Self::Update(Object::ReplicaSet(_), _) => write("update replicasets/status"),
             Self::Update(..) => write("update endpointslices"),
@@ -121,7 +147,7 @@ impl Request {
             Self::Get(_) => ("get configmaps", Class::Read),
             // Like a list, it may take long.
             Self::Compact => ("compact", Class::List),
-            Self::GetPod(_) => ("get pods", Class::Read),
+            Self::GetPod(_) | Self::GetDependent(_) => ("get pods", Class::Read),
             Self::List(List::PodPage) => ("list pods, one page", Class::List),
             Self::List(List::Pods) => ("list pods", Class::List),
             Self::List(List::Nodes) => ("list nodes", Class::List),
@@ -137,9 +163,16 @@ impl Request {
             Self::Bind(_) | Self::PodStatus(..) | Self::EvictPod(_) | Self::RemovePod(_) => {
                 Some((Watched::Pods, true))
             }
-            Self::Update(Object::Deployment(_), _) => Some((Watched::Deployments, false)),
-            Self::Update(Object::ReplicaSet(_), _) => Some((Watched::ReplicaSets, false)),
-            Self::Update(..) => Some((Watched::Slices, false)),
+            Self::Patch(..) => Some((Watched::Deployments, false)),
+            Self::ScaleSet(..) => Some((Watched::ReplicaSets, false)),
+            Self::Create(object) | Self::Update(object, _) | Self::Delete(object) => {
+                let watched = match object {
+                    Object::Deployment(_) => Watched::Deployments,
+                    Object::ReplicaSet(_) => Watched::ReplicaSets,
+                    _ => Watched::Slices,
+                };
+                Some((watched, false))
+            }
             _ => None,
         }
     }

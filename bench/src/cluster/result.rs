@@ -1,6 +1,7 @@
 //! The results of cluster simulations, as they are written to JSON and read back by `report`.
 
 use super::journal::{Clock, Journal};
+use super::phases::LoadPhase;
 use super::recorder::Recorder;
 use super::shape::Shape;
 use super::verdict::{Objectives, Verdict};
@@ -124,6 +125,29 @@ pub(crate) struct Fault {
     pub(crate) in_sync_seconds: Option<f64>,
 }
 
+/// One phase with real controllers, from the user's first request until the last pod had started or
+/// was gone. The costs are those of the API servers and the store.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct PhaseResult {
+    pub(crate) phase: LoadPhase,
+    pub(crate) seconds: f64,
+    pub(crate) pods_started: u64,
+    pub(crate) pods_stopped: u64,
+    pub(crate) pod_startup: Latencies,
+    pub(crate) cpu_seconds: Option<f64>,
+    pub(crate) resident_peak_bytes: Option<f64>,
+    pub(crate) written_bytes: Option<f64>,
+    /// Known if the benchmark started them.
+    pub(crate) controllers_cpu_seconds: Option<f64>,
+}
+
+impl PhaseResult {
+    /// Starts and stops together.
+    pub(crate) fn pods_per_second(&self) -> f64 {
+        (self.pods_started + self.pods_stopped) as f64 / self.seconds
+    }
+}
+
 /// One measuring window at one cluster size.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct Measurement {
@@ -152,6 +176,9 @@ pub(crate) struct Measurement {
     pub(crate) began_unix_seconds: f64,
     pub(crate) window_seconds: f64,
     pub(crate) rows: Vec<RowResult>,
+    /// The completed ones, with real controllers.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) phases: Vec<PhaseResult>,
     #[serde(default)]
     pub(crate) by_endpoint: ByEndpoint,
     /// Known if the benchmark started the servers.
@@ -268,7 +295,32 @@ impl Measurement {
 
     /// Whether it has a window, and that is shorter than the one in the SLOs' definition.
     pub(crate) fn has_short_window(&self) -> bool {
-        self.window_seconds > 0.0 && self.window_seconds < limits::SLO_WINDOW.as_secs_f64()
+        let is_short = self.window_seconds < limits::SLO_WINDOW.as_secs_f64();
+        self.window_seconds > 0.0 && is_short && self.is_judged_by_slos()
+    }
+
+    /// Real controllers work as fast as they can, so their latencies are not those of the SLOs.
+    pub(crate) fn is_judged_by_slos(&self) -> bool {
+        self.phases.is_empty()
+    }
+
+    /// All phases as one, under the name of the first.
+    pub(crate) fn all_phases(&self) -> Option<PhaseResult> {
+        let sum = |one: Option<f64>, other: Option<f64>| Some(one? + other?);
+        let all = self.phases.iter().cloned().reduce(|all, one| PhaseResult {
+            seconds: all.seconds + one.seconds,
+            pods_started: all.pods_started + one.pods_started,
+            pods_stopped: all.pods_stopped + one.pods_stopped,
+            cpu_seconds: sum(all.cpu_seconds, one.cpu_seconds),
+            resident_peak_bytes: all
+                .resident_peak_bytes
+                .zip(one.resident_peak_bytes)
+                .map(|(all, one)| all.max(one)),
+            written_bytes: sum(all.written_bytes, one.written_bytes),
+            controllers_cpu_seconds: sum(all.controllers_cpu_seconds, one.controllers_cpu_seconds),
+            ..all
+        })?;
+        Some(PhaseResult { pod_startup: self.histogram(Class::Startup).latencies(), ..all })
     }
 
     /// The latencies of all rows of a class.

@@ -4,6 +4,7 @@
 //! the simulation, on a thread of its own, sends it requests for faults, and learns from it when a
 //! server has exited.
 
+use super::controllers::RunningControllers;
 use crate::cli::simulation::Scenario;
 use crate::compare::subject::Subject;
 use crate::kube::config::Target;
@@ -31,6 +32,8 @@ pub(super) struct FaultInjector {
     requests: mpsc::Sender<FaultRequest>,
     costs: RefCell<CostSource>,
     exit: watch::Receiver<String>,
+    /// The processes of the real controllers that were started.
+    pub(super) controllers: Vec<u32>,
 }
 
 /// The main thread's end of a [`FaultInjector`].
@@ -41,11 +44,20 @@ pub(super) struct Supervisor {
 
 impl Supervisor {
     /// Injects faults until the simulation ends, or a server exits by itself.
-    pub(super) fn run(self, servers: &mut Subject, scenario: Scenario) {
+    pub(super) fn run(
+        self,
+        servers: &mut Subject,
+        controllers: &RunningControllers,
+        scenario: Scenario,
+    ) {
         loop {
             if let Err(error) = proc::check_running(&servers.processes()) {
                 eprintln!("mainstay-bench: {error}; the end of the logs:\n{}", servers.log_end());
                 self.exit.send_replace(error);
+                return;
+            }
+            if let Err(error) = controllers.check_running() {
+                drop(self.exit.send(error));
                 return;
             }
             match self.requests.recv_timeout(limits::EXIT_CHECK_PAUSE) {
@@ -58,11 +70,11 @@ impl Supervisor {
 }
 
 impl FaultInjector {
-    pub(super) fn new(costs: CostSource) -> (Self, Supervisor) {
+    pub(super) fn new(costs: CostSource, controllers: Vec<u32>) -> (Self, Supervisor) {
         let (requests, receiver) = mpsc::channel();
         let (sender, exit) = watch::channel(String::new());
         (
-            Self { requests, costs: RefCell::new(costs), exit },
+            Self { requests, costs: RefCell::new(costs), exit, controllers },
             Supervisor { requests: receiver, exit: sender },
         )
     }

@@ -60,6 +60,8 @@ impl<B: Backend> Simulation<B> {
                 let groups = self.layout().objects().map(|group| self.clone().create(group));
                 concurrently(limits::SETUP_IN_FLIGHT, groups).await?;
             }
+            let cycled = self.layout().cycled_objects().map(|group| self.clone().create(group));
+            concurrently(limits::SETUP_IN_FLIGHT, cycled).await?;
             let numbers = (0..self.layout().nodes).map(|index| self.layout().shard.node(index));
             let nodes = numbers
                 .map(|node| self.clone().add(node, retained.remove(&node).unwrap_or_default()));
@@ -101,8 +103,7 @@ impl<B: Backend> Simulation<B> {
     async fn add(self: Rc<Self>, number: u64, retained: Vec<Pod>) -> Result<(), String> {
         let node = Node::new(number, self.backend.session(number)?, self.recorder.jitter());
         self.unmeasured(&node, Request::Register, &[]).await?;
-        let pods_per_node = self.layout().shape.pods_per_node;
-        for slot in 0..pods_per_node {
+        for slot in 0..self.layout().slots() {
             let newest =
                 retained.iter().filter(|pod| pod.slot() == slot).max_by_key(|pod| pod.serial);
             if let Some(pod) = newest {
@@ -113,7 +114,7 @@ impl<B: Backend> Simulation<B> {
             self.unmeasured(&node, Request::CreateBoundPod(pod), &[]).await?;
             self.unmeasured(&node, Request::PodStatus(pod, Phase::Running), &[]).await?;
         }
-        for pod in retained.into_iter().filter(|pod| !self.is_running(*pod)) {
+        for pod in retained.into_iter().filter(|pod| !self.layout().is_running(*pod)) {
             self.unmeasured(&node, Request::RemovePod(pod), &[404]).await?;
         }
         self.nodes.borrow_mut().push(Rc::new(node));
@@ -164,7 +165,7 @@ impl<B: Backend> Simulation<B> {
 }
 
 /// Completes when a setup must be abandoned, with the reason.
-async fn must_stop(deadline: Instant) -> String {
+pub(super) async fn must_stop(deadline: Instant) -> String {
     loop {
         if interrupt::requested() {
             return "stopped by a signal".to_owned();

@@ -1,5 +1,6 @@
 //! The shape of a simulated cluster: what each node has, and how often things change.
 
+use super::phases::LoadPhase;
 use crate::cli::parse_duration;
 use crate::cli::simulation::Api;
 use crate::limits;
@@ -11,13 +12,33 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ShapeName {
-    /// Kubernetes' load test (clusterloader2): 30 pods a node in Deployments, half of them behind
-    /// Services, with tokens, expiring watches and compaction.
+    /// Kubernetes' load test (clusterloader2) for 5,000 nodes: 30 pods of 10 KB a node, and
+    /// Deployments that are created, scaled and deleted at 50 pods a second.
     LoadTest,
+    /// A storm of rollouts: 30 pods of 6 KB a node, which are replaced one by one. Each replacement
+    /// behind a Service changes an EndpointSlice three times.
+    Rollouts,
     /// Mostly heartbeats and watches: 2 pods a node, one namespace and 5 Services.
     #[default]
     Light,
 }
+
+/// Who schedules the pods and manages the Deployments.
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Controllers {
+    /// The benchmark sends their requests, in a window of fixed length.
+    #[default]
+    Simulated,
+    /// kube-scheduler and kube-controller-manager, which --peer starts. The benchmark plays only the
+    /// nodes and the user, and times each of --phases.
+    Real,
+}
+
+/// The pods that the 5,000-node job starts or stops in a second.
+const LOAD_TEST_PODS_PER_SECOND: f64 = 50.0;
+/// That job's `--endpointslice-updates-batch-period`.
+pub(super) const SLICE_BATCH: Duration = Duration::from_millis(500);
 
 // An interval of 0s turns its activity off.
 #[derive(Args, Clone, Debug)]
@@ -25,6 +46,12 @@ pub(crate) struct ShapeOptions {
     /// The kind of cluster. It sets the defaults of the following flags and of --duration.
     #[arg(long = "shape", id = "shape", value_enum, default_value = "load-test")]
     pub(crate) name: ShapeName,
+    /// Who schedules the pods and manages the Deployments.
+    #[arg(long, value_enum, default_value = "simulated")]
+    pub(crate) controllers: Controllers,
+    /// With --controllers real: what the user does to all Deployments, in this order.
+    #[arg(long, value_enum, value_delimiter = ',', default_value = "create,scale,roll,delete")]
+    phases: Vec<LoadPhase>,
     /// Running pods on each node [default: 30; light: 2].
     #[arg(long, value_parser = clap::value_parser!(u64).range(..=limits::PODS_PER_NODE_MAX))]
     pods_per_node: Option<u64>,
@@ -32,9 +59,11 @@ pub(crate) struct ShapeOptions {
     /// Secrets that its pods use [default: as many as its pods need; light: 18].
     #[arg(long, value_parser = clap::value_parser!(u64).range(..=limits::WATCHES_PER_NODE_MAX))]
     pub(crate) watches_per_node: Option<u64>,
-    /// Pods replaced per second for every 1,000 nodes.
-    #[arg(long, default_value_t = 2.0)]
-    pod_churn: f64,
+    /// Pods per second for every 1,000 nodes: started or stopped in the load test, and replaced in
+    /// the other shapes [default: 50 a second in all, or fewer below 3,000 pods; with --controllers
+    /// real: no limit; rollouts and light: 2].
+    #[arg(long)]
+    pod_churn: Option<f64>,
     /// Services, each with an EndpointSlice of 20 endpoints [default: one for every other
     /// Deployment instead; light: 5].
     #[arg(long, value_parser = clap::value_parser!(u64).range(..=limits::SERVICES_MAX))]
@@ -46,13 +75,13 @@ pub(crate) struct ShapeOptions {
     #[arg(long, value_parser = parse_duration, default_value = "5m")]
     status_interval: Duration,
     /// Time between EndpointSlice updates, each of which goes to every node (0s: none) [default:
-    /// when a pod behind a Service is replaced; light, or with --services: 10s].
+    /// when the pods behind a Service change; light, or with --services: 10s].
     #[arg(long, value_parser = parse_duration)]
     endpoint_interval: Option<Duration>,
     /// Time between lists of all pods and of all nodes; a page of pods is listed ten times as often
-    /// (0s: none).
-    #[arg(long, value_parser = parse_duration, default_value = "30s")]
-    list_interval: Duration,
+    /// (0s: none) [default: 30s; with --controllers real: 0s].
+    #[arg(long, value_parser = parse_duration)]
+    list_interval: Option<Duration>,
     /// Time between renewals of a pod's service account token (0s: kubelets request no tokens)
     /// [default: 48m; light: 0s].
     #[arg(long, value_parser = parse_duration)]
@@ -67,6 +96,11 @@ pub(crate) struct ShapeOptions {
 pub(crate) struct Shape {
     #[serde(default)]
     pub(crate) name: ShapeName,
+    #[serde(default)]
+    pub(crate) controllers: Controllers,
+    /// Empty unless the controllers are real.
+    #[serde(default)]
+    pub(crate) phases: Vec<LoadPhase>,
     pub(crate) pods_per_node: u64,
     /// The watches that all nodes have alike.
     pub(crate) watches_per_node: u64,
@@ -76,7 +110,11 @@ pub(crate) struct Shape {
     /// The ConfigMaps and Secrets that all pods of a namespace use.
     #[serde(skip)]
     pub(crate) shared_references: u64,
+    /// Per second for every 1,000 nodes.
     pub(crate) pod_churn: f64,
+    /// In the whole cluster, if the rate does not grow with the nodes.
+    #[serde(default)]
+    pub(crate) pods_per_second: f64,
     /// The Services of 20 endpoints, which belong to no Deployment.
     pub(crate) services: u64,
     /// Every other Deployment has a Service.
@@ -85,6 +123,9 @@ pub(crate) struct Shape {
     /// The EndpointSlices of those Services change with their pods.
     #[serde(default)]
     pub(crate) slices_follow_pods: bool,
+    /// How long their changes are collected before an update.
+    #[serde(default, with = "seconds", rename = "slice_batch_seconds")]
+    pub(crate) slice_batch: Duration,
     #[serde(with = "seconds", rename = "lease_interval_seconds")]
     pub(crate) lease_interval: Duration,
     #[serde(with = "seconds", rename = "status_interval_seconds")]
@@ -102,7 +143,10 @@ pub(crate) struct Shape {
 impl ShapeOptions {
     /// Fills in the defaults. A flag that is given means the same in every shape.
     pub(crate) fn resolve(&self, api: Api) -> Shape {
-        let (is_full, is_etcd) = (self.name == ShapeName::LoadTest, api == Api::Etcd);
+        let (is_full, is_etcd) = (self.name != ShapeName::Light, api == Api::Etcd);
+        let is_load_test = self.name == ShapeName::LoadTest;
+        let is_real = self.controllers == Controllers::Real;
+        let has_fixed_rate = is_load_test && !is_real && self.pod_churn.is_none();
         let pods_per_node = self.pods_per_node.unwrap_or(if is_full { 30 } else { 2 });
         let watches =
             self.watches_per_node.unwrap_or(if is_full { limits::FIXED_WATCHES } else { 18 });
@@ -114,20 +158,28 @@ impl ShapeOptions {
         let token_minutes = if is_full && !is_etcd { 48 } else { 0 };
         Shape {
             name: self.name,
+            controllers: self.controllers,
+            phases: if is_real { self.phases.clone() } else { Vec::new() },
             pods_per_node,
             watches_per_node: if is_etcd { 0 } else { watches },
             watches_follow_pods: is_full && !is_etcd && self.watches_per_node.is_none(),
             shared_references: watches.saturating_sub(limits::FIXED_WATCHES),
-            pod_churn: self.pod_churn,
+            pod_churn: self.pod_churn.unwrap_or(if is_load_test { 0.0 } else { 2.0 }),
+            pods_per_second: if has_fixed_rate { LOAD_TEST_PODS_PER_SECOND } else { 0.0 },
             services: self.services.unwrap_or(services),
             deployment_services,
             slices_follow_pods,
+            slice_batch: if is_load_test { SLICE_BATCH } else { Duration::ZERO },
             lease_interval: self.lease_interval,
             status_interval: self.status_interval,
             endpoint_interval: self
                 .endpoint_interval
                 .unwrap_or(Duration::from_secs(endpoint_seconds)),
-            list_interval: self.list_interval,
+            list_interval: self.list_interval.unwrap_or(Duration::from_secs(if is_real {
+                0
+            } else {
+                30
+            })),
             token_interval: self.token_interval.unwrap_or(Duration::from_secs(token_minutes * 60)),
             plain_lists: self.plain_lists,
         }
@@ -137,6 +189,14 @@ impl ShapeOptions {
 impl Shape {
     pub(crate) fn is_load_test(&self) -> bool {
         self.name == ShapeName::LoadTest
+    }
+
+    pub(crate) fn has_deployments(&self) -> bool {
+        self.name != ShapeName::Light
+    }
+
+    pub(crate) fn has_real_controllers(&self) -> bool {
+        self.controllers == Controllers::Real
     }
 
     /// The shape of these flags.

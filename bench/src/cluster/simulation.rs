@@ -1,11 +1,11 @@
-//! The simulated cluster: its nodes, and what each component does.
+//! The simulated cluster: its nodes, their heartbeats, and how a request is measured.
 
 use super::backend::Backend;
 use super::informer::{Informer, SharedTopic};
-use super::layout::{Layout, Object, Pod};
+use super::layout::{Layout, Pod};
 use super::objects::Objects;
 use super::recorder::Recorder;
-use super::request::{Change, POD_STARTUP, Phase, Request, Watched};
+use super::request::{Change, Request, Watched};
 use super::result::Class;
 use crate::limits;
 use crate::load::grpc::CallError;
@@ -20,30 +20,31 @@ pub(super) struct Simulation<B: Backend> {
     pub(super) recorder: Rc<Recorder>,
     pub(super) objects: Rc<Objects>,
     /// The timeout of requests for one object, and of lists.
-    timeouts: [Duration; 2],
+    pub(super) timeouts: [Duration; 2],
     pub(super) nodes: RefCell<Vec<Rc<Node<B>>>>,
     pub(super) controllers: RefCell<Vec<Informer>>,
     /// The cluster-wide topics, indexed by [`Watched`].
     pub(super) topics: [Rc<SharedTopic>; Watched::ALL.len()],
     /// Numbers pods and updates.
     serial: Cell<u64>,
-    /// The measuring window has ended: pod replacements only finish what they must.
+    /// The measuring window has ended: operations on pods only finish what they must.
     pub(super) is_draining: Cell<bool>,
 }
 
 pub(super) struct Node<B: Backend> {
     pub(super) number: u64,
     pub(super) session: B::Session,
-    /// Counts its replacements and its token renewals, which take the slots in turn.
-    turns: [Cell<u64>; 2],
+    /// These two take the slots in turn.
+    pub(super) replacements: Cell<u64>,
+    token_renewals: Cell<u64>,
     /// The Unix time of its last status heartbeat.
     heartbeat: Cell<i64>,
     /// When a renewal of its Lease was last acknowledged.
     pub(super) renewed: Cell<Option<Instant>>,
     /// Its latest attempt to renew has failed.
     pub(super) is_overdue: Cell<bool>,
-    /// Held while a pod is replaced, so that a newer event on this node is that pod's binding.
-    replacing: tokio::sync::Mutex<()>,
+    /// Held while a pod is replaced, so that no two replacements take the same one.
+    pub(super) replacing: tokio::sync::Mutex<()>,
     /// Its own pods and its own Node, indexed by [`Watched`].
     pub(super) topics: [Rc<SharedTopic>; 2],
     pub(super) informers: RefCell<Vec<Informer>>,
@@ -55,7 +56,8 @@ impl<B: Backend> Node<B> {
         Self {
             number,
             session,
-            turns: [1e6, 1e9].map(|scale| Cell::new((random * scale) as u64)),
+            replacements: Cell::new((random * 1e6) as u64),
+            token_renewals: Cell::new((random * 1e9) as u64),
             heartbeat: Cell::new(0),
             renewed: Cell::new(None),
             is_overdue: Cell::new(false),
@@ -104,12 +106,19 @@ impl<B: Backend> Simulation<B> {
         self.serial.set(self.serial.get().max(used + (1 << 24)));
     }
 
-    pub(super) fn is_running(&self, pod: Pod) -> bool {
-        self.layout().running(pod.node, pod.slot()) == pod
+    /// Makes an update differ from all earlier ones.
+    pub(super) fn next_change(&self) -> Change {
+        Change { serial: self.next_serial(), leaving: None }
+    }
+
+    /// The node of this number, once the setup has sorted them.
+    pub(super) fn node(&self, number: u64) -> Option<Rc<Node<B>>> {
+        let nodes = self.nodes.borrow();
+        Some(nodes[nodes.binary_search_by_key(&number, |node| node.number).ok()?].clone())
     }
 
     /// The pod whose turn it is.
-    fn take_turn(&self, node: &Node<B>, turns: &Cell<u64>) -> Pod {
+    pub(super) fn take_turn(&self, node: &Node<B>, turns: &Cell<u64>) -> Pod {
         let slot = turns.replace(turns.get() + 1) % self.layout().shape.pods_per_node;
         self.layout().running(node.number, slot)
     }
@@ -164,7 +173,20 @@ impl<B: Backend> Simulation<B> {
         result
     }
 
-    fn expect_events(&self, node: &Node<B>, request: Request, revision: u64, due: Instant) {
+    /// Sends a request whose failure stops nothing, unless the window has ended.
+    pub(super) async fn send_optional(&self, node: &Node<B>, request: Request) {
+        if !self.is_draining.get() {
+            drop(Box::pin(self.send(node, request, Instant::now())).await);
+        }
+    }
+
+    pub(super) fn expect_events(
+        &self,
+        node: &Node<B>,
+        request: Request,
+        revision: u64,
+        due: Instant,
+    ) {
         let Some((watched, reaches_node)) = request.writes() else { return };
         self.topics[watched as usize].acknowledge(revision, due, &self.recorder);
         if reaches_node {
@@ -195,107 +217,17 @@ impl<B: Backend> Simulation<B> {
 
     /// Renews the token of one of the node's pods.
     pub(super) async fn renew_token(&self, node: &Node<B>, due: Instant) {
-        let pod = self.take_turn(node, &node.turns[1]);
+        let pod = self.take_turn(node, &node.token_renewals);
         let request = Request::Token(pod);
         let sender = self.backend.sender(&node.session, request);
         let result =
             within(self.timeouts[0], self.backend.send_by(&sender, &node.session, request)).await;
         // A server is right to refuse the token of a pod that has been replaced meanwhile.
-        if self.is_running(pod)
+        if self.layout().is_running(pod)
             || !matches!(result, Err(CallError::Refused { status: 403 | 404 | 409, .. }))
         {
             self.recorder.request(self.backend.endpoint(&sender), request.row(), due, &result);
         }
-    }
-
-    /// A rolling replacement: starts a new pod on the node, then stops the old one of its slot.
-    pub(super) async fn replace_pod(&self, node: &Node<B>, due: Instant) {
-        let _one_at_a_time = node.replacing.lock().await;
-        let (layout, old) = (self.layout(), self.take_turn(node, &node.turns[0]));
-        let pod = Pod::new(node.number, old.slot(), self.next_serial());
-        if Box::pin(self.start_pod(node, pod, due)).await.is_err() {
-            // If it exists, it is deleted with its namespace.
-            return;
-        }
-        layout.set_running(pod);
-        let update = |object: Option<Object>, leaving| {
-            Some(Request::Update(object?, Change { serial: self.next_serial(), leaving }))
-        };
-        let slice = layout.slice_of(pod).filter(|_| layout.shape.slices_follow_pods);
-        let set = layout.deployment_of(pod).map(Object::ReplicaSet);
-        let deployment = layout.deployment_of(pod).map(Object::Deployment);
-        let requests = [
-            update(slice, Some((old, false))),
-            update(set, Some((old, false))),
-            update(deployment, Some((old, false))),
-            Some(Request::EvictPod(old)),
-            update(slice, Some((old, true))),
-            update(set, None),
-            update(deployment, None),
-            Some(Request::Event(old, "Killing")),
-            Some(Request::GetPod(old)),
-            Some(Request::PodStatus(old, Phase::Stopping)),
-            Some(Request::GetPod(old)),
-            Some(Request::PodStatus(old, Phase::Stopped)),
-            update(slice, None),
-            Some(Request::GetPod(old)),
-            Some(Request::GetPod(old)),
-            Some(Request::RemovePod(old)),
-        ];
-        for request in requests.into_iter().flatten() {
-            if !self.is_draining.get() || request == Request::RemovePod(old) {
-                drop(Box::pin(self.send(node, request, Instant::now())).await);
-            }
-        }
-        self.objects.forget(old);
-    }
-
-    async fn start_pod(&self, node: &Node<B>, pod: Pod, due: Instant) -> Result<(), CallError> {
-        let send = |request, due| Box::pin(self.send(node, request, due));
-        let failed =
-            |error: &CallError| self.recorder.failure(POD_STARTUP, due, &error.to_string());
-        let created = send(Request::CreatePod(pod), due).await.inspect_err(failed)?;
-        let (created, bind_due) = (created.unwrap_or_default(), Instant::now());
-        let bound = send(Request::Bind(pod), bind_due).await.inspect_err(failed)?;
-        // Events are best effort: their failures are counted, but stop nothing.
-        let events = async {
-            for reason in ["Scheduled", "Pulled", "Created", "Started"] {
-                if !self.is_draining.get() {
-                    drop(send(Request::Event(pod, reason), Instant::now()).await);
-                }
-            }
-        };
-        let kubelet = async {
-            // The kubelet learns of the pod from its watch.
-            within(self.timeouts[1], async {
-                node.topics[Watched::Pods as usize].beyond(created).await;
-                Ok(())
-            })
-            .await?;
-            let read = send(Request::GetPod(pod), Instant::now()).await?;
-            // The response to a binding has no revision, but the pod has it now.
-            if let (None, Some(revision)) = (bound, read) {
-                self.expect_events(node, Request::Bind(pod), revision, bind_due);
-            }
-            send(Request::PodStatus(pod, Phase::Creating), Instant::now()).await?;
-            // It mounts the volumes.
-            if let Some(deployment) = self.layout().deployment_of(pod) {
-                send(Request::Get(Object::ConfigMap(deployment)), Instant::now()).await?;
-                send(Request::Get(Object::Secret(deployment)), Instant::now()).await?;
-            }
-            if !self.layout().shape.token_interval.is_zero() {
-                send(Request::Token(pod), Instant::now()).await?;
-            }
-            // It reads a pod before each update of its status.
-            send(Request::GetPod(pod), Instant::now()).await?;
-            send(Request::PodStatus(pod, Phase::Running), Instant::now()).await.map(drop)
-        };
-        let recorded = async {
-            let started = kubelet.await;
-            self.recorder.outcome(POD_STARTUP, due, &started);
-            started
-        };
-        tokio::join!(events, recorded).1
     }
 
     /// Ends all watches and, unless the data is kept, deletes everything.

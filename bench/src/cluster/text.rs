@@ -1,16 +1,27 @@
-//! The results of cluster simulations in words, for the terminal and for the page.
+//! The results of cluster simulations in words and tables, which the terminal and the page both show.
 
-use super::result::{Class, ClusterReport, Fault, Measurement, Outcome, RowResult, ServerResult};
+use super::result::{
+    Class, ClusterReport, Fault, Measurement, Outcome, PhaseResult, RowResult, ServerResult,
+};
 use super::shape::{Shape, ShapeName};
 use super::verdict::{Objectives, loader_lag, p99_us};
 use crate::cli::simulation::{Api, Scenario};
 use crate::compare::comparison::Unit;
+use crate::report::html::{self, Cell};
 use crate::result::summary::{grouped, microseconds, printable};
 use std::fmt::Write;
 use std::time::Duration;
 
-/// The columns of [`cells`].
-pub(super) const COLUMNS: [&str; 6] = ["completed", "failed", "p50", "p99", "max", "p99 limit"];
+pub(super) struct Table {
+    pub(super) columns: &'static [&'static str],
+    pub(super) rows: Vec<Vec<Cell>>,
+}
+
+impl Table {
+    fn lines(self) -> Vec<String> {
+        html::text_table(self.columns, self.rows.into_iter())
+    }
+}
 
 pub(super) fn count(value: u64) -> String {
     grouped(value as f64, 0)
@@ -27,6 +38,7 @@ fn window_mark(measurement: &Measurement) -> String {
 pub(super) fn shape_name(shape: &Shape) -> &'static str {
     match shape.name {
         ShapeName::LoadTest => "load-test",
+        ShapeName::Rollouts => "rollouts",
         ShapeName::Light => "light",
     }
 }
@@ -37,6 +49,12 @@ pub(super) fn headline(measurement: &Measurement) -> String {
     match (&measurement.aborted, measurement.verdict.violations.first()) {
         (Some(aborted), _) => {
             format!("{nodes} nodes were not measured in full: {}", aborted.reason)
+        }
+        (None, None) if !measurement.is_judged_by_slos() => {
+            format!("{nodes} nodes went through all phases in {:.1} s", measurement.window_seconds)
+        }
+        (None, Some(reason)) if !measurement.is_judged_by_slos() => {
+            format!("{nodes} nodes went through all phases, but {reason}")
         }
         (None, None) => format!("{nodes} nodes hold the SLOs{mark}"),
         (None, Some(reason)) if measurement.outcome() == Outcome::NotMeasured => {
@@ -93,8 +111,8 @@ pub(super) fn description(report: &ClusterReport) -> String {
     let parts = [
         Some(format!("Shape {}. Per node: {} pods", shape_name(shape), shape.pods_per_node)),
         (report.api == Api::Kubernetes).then(|| {
-            let more =
-                if shape.watches_follow_pods { " and those of its pods' volumes" } else { "" };
+            let follow = shape.watches_follow_pods && !shape.has_real_controllers();
+            let more = if follow { " and those of its pods' volumes" } else { "" };
             format!("{} watches{more}", shape.watches_per_node)
         }),
         every("a Lease renewal", shape.lease_interval),
@@ -102,15 +120,16 @@ pub(super) fn description(report: &ClusterReport) -> String {
         every("a token for each pod", shape.token_interval),
     ];
     let whole = [
-        (shape.pods_per_node > 0)
-            .then(|| format!("{} pods replaced per second per 1,000 nodes", shape.pod_churn)),
+        (shape.pods_per_node > 0).then(|| pod_changes(shape)),
         shape.deployment_services.then(|| {
-            let slices = if shape.slices_follow_pods {
-                ", whose EndpointSlices follow the pods"
-            } else {
-                ""
-            };
-            format!("a service for every other Deployment{slices}")
+            let mut text = "a service for every other Deployment".to_owned();
+            if shape.slices_follow_pods {
+                text += ", whose EndpointSlices follow the pods";
+            }
+            if shape.slices_follow_pods && !shape.slice_batch.is_zero() {
+                let _ = write!(text, " in batches of {} s", shape.slice_batch.as_secs_f64());
+            }
+            text
         }),
         (shape.services > 0).then(|| format!("{} services without pods", shape.services)),
         every("an EndpointSlice update", shape.endpoint_interval).filter(|_| shape.services > 0),
@@ -119,6 +138,10 @@ pub(super) fn description(report: &ClusterReport) -> String {
     let join =
         |parts: [Option<String>; 5]| parts.into_iter().flatten().collect::<Vec<_>>().join(", ");
     let mut text = format!("{}. Cluster-wide: {}.", join(parts), join(whole));
+    if shape.has_real_controllers() {
+        let started = report.settings.get("controllers").and_then(|versions| versions.as_str());
+        return format!("{text} Real controllers: {}.", started.unwrap_or("those of the cluster"));
+    }
     let Objectives { request_seconds, list_seconds, watch_seconds } = report.objectives;
     let _ = write!(
         text,
@@ -135,6 +158,19 @@ pub(super) fn description(report: &ClusterReport) -> String {
         let _ = write!(text, " Shards {:?} of {}.", report.shards, report.shard_count);
     }
     text
+}
+
+fn pod_changes(shape: &Shape) -> String {
+    let changed = "Deployments that start or stop";
+    if !shape.is_load_test() {
+        format!("{} pods replaced per second per 1,000 nodes", shape.pod_churn)
+    } else if shape.pods_per_second > 0.0 {
+        format!("{changed} {} pods per second (fewer below 3,000 pods)", shape.pods_per_second)
+    } else if shape.has_real_controllers() && shape.pod_churn == 0.0 {
+        format!("{changed} their pods as fast as they can")
+    } else {
+        format!("{changed} {} pods per second per 1,000 nodes", shape.pod_churn)
+    }
 }
 
 pub(super) fn fault_name(scenario: Scenario) -> &'static str {
@@ -171,26 +207,87 @@ pub(super) fn lease_gap(measurement: &Measurement) -> Option<String> {
     })
 }
 
-/// A row's figures, and whether it holds its objective. The p99 includes the failures.
-pub(super) fn cells(row: &RowResult, objectives: &Objectives) -> ([String; 6], bool) {
-    let (p99, limit) = (p99_us(row), objectives.limit_us(row.class));
-    let time = |value| if row.completed == 0 { "-".to_owned() } else { microseconds(value) };
-    let cells = [
-        count(row.completed),
-        count(row.failed),
-        time(row.latency.p50_us),
-        if p99.is_finite() { time(p99) } else { "failed".to_owned() },
-        time(row.latency.max_us),
-        microseconds(limit),
+/// The requests and events of a measurement. The p99 includes the failures.
+pub(super) fn rows(measurement: &Measurement, objectives: &Objectives) -> Table {
+    const COLUMNS: &[&str] = &["", "completed", "failed", "p50", "p99", "max", "p99 limit", ""];
+    let shown = if measurement.is_judged_by_slos() { COLUMNS } else { &COLUMNS[..6] };
+    let cells = |row: &RowResult| {
+        let (p99, limit) = (p99_us(row), objectives.limit_us(row.class));
+        let time = |value| if row.completed == 0 { "-".to_owned() } else { microseconds(value) };
+        let is_over = p99 > limit && measurement.is_judged_by_slos();
+        let is_missed = is_over && measurement.outcome() == Outcome::Missed;
+        let cells = [
+            Cell::plain(&row.name),
+            Cell::plain(count(row.completed)),
+            Cell::bad_if(row.failed > 0, count(row.failed)),
+            Cell::plain(time(row.latency.p50_us)),
+            Cell::bad_if(is_over, if p99.is_finite() { time(p99) } else { "failed".to_owned() }),
+            Cell::plain(time(row.latency.max_us)),
+            Cell::plain(microseconds(limit)),
+            Cell::bad_if(is_missed, if is_missed { "MISSED" } else { "" }),
+        ];
+        cells.into_iter().take(shown.len()).collect()
+    };
+    Table { columns: shown, rows: measurement.rows.iter().map(cells).collect() }
+}
+
+/// Each phase with real controllers, and then all of them, for each server.
+pub(super) fn phases(report: &ClusterReport) -> Table {
+    let columns = &[
+        "Server",
+        "Phase",
+        "Time",
+        "Pods a second",
+        "Startup p50",
+        "Startup p99",
+        "CPU time",
+        "Peak memory",
+        "Written to disk",
+        "Controllers' CPU",
     ];
-    (cells, p99 <= limit)
+    let row = |colour, server: &ServerResult, name: &str, phase: &PhaseResult| {
+        let seconds = |value: f64| format!("{value:.1} s");
+        let bytes = |value| Unit::Bytes.format(value);
+        let startup = |value| (phase.pods_started > 0).then(|| microseconds(value));
+        let figures = [
+            Some(name.to_owned()),
+            Some(seconds(phase.seconds)),
+            Some(grouped(phase.pods_per_second(), 0)),
+            startup(phase.pod_startup.p50_us),
+            startup(phase.pod_startup.p99_us),
+            phase.cpu_seconds.map(seconds),
+            phase.resident_peak_bytes.map(bytes),
+            phase.written_bytes.map(bytes),
+            phase.controllers_cpu_seconds.map(seconds),
+        ];
+        let cells = figures.map(|text| Cell::plain(text.unwrap_or_else(|| "-".to_owned())));
+        [Cell::plain(&server.peer.name).with_colour(colour)].into_iter().chain(cells).collect()
+    };
+    let measured = || {
+        let servers = report.servers.iter().enumerate();
+        servers.filter_map(|(colour, server)| Some((colour, server, server.measurements.first()?)))
+    };
+    let mut rows = Vec::new();
+    for (index, phase) in report.shape.phases.iter().enumerate() {
+        rows.extend(measured().filter_map(|(colour, server, one)| {
+            Some(row(colour, server, phase.name(), one.phases.get(index)?))
+        }));
+    }
+    let complete = measured().filter(|(.., one)| one.aborted.is_none());
+    rows.extend(
+        complete.filter_map(|(colour, server, one)| {
+            Some(row(colour, server, "all", &one.all_phases()?))
+        }),
+    );
+    Table { columns, rows }
 }
 
 /// The details of a measurement beside its rows.
 pub(super) fn details(
+    report: &ClusterReport,
     measurement: &Measurement,
-    scenario: Scenario,
 ) -> Vec<(&'static str, String)> {
+    let scenario = report.scenario;
     let (counts, costs) = (measurement.counts, &measurement.costs);
     let identities = measurement.identities.iter();
     let identities: Vec<_> =
@@ -250,6 +347,10 @@ pub(super) fn details(
     }
     details.extend(lease_gap(measurement).map(|text| ("leases", text)));
     let spent = |cores: f64, bytes: f64| {
+        // The requests of real controllers are not counted.
+        if report.shape.has_real_controllers() {
+            return format!("{cores:.2} cores, {}", Unit::Bytes.format(bytes));
+        }
         let each = grouped(cores * seconds * 1e6 / requests.max(1) as f64, 0);
         format!("{cores:.2} cores ({each} us per request), {}", Unit::Bytes.format(bytes))
     };
@@ -264,7 +365,9 @@ pub(super) fn details(
         ),
         (None, reason) => ("server", format!("unknown: {}", reason.as_deref().unwrap_or_default())),
     });
-    if let Some(bytes) = costs.written_bytes_per_operation {
+    if let Some(bytes) =
+        costs.written_bytes_per_operation.filter(|_| !report.shape.has_real_controllers())
+    {
         details.push(("disk", format!("{} written per request", Unit::Bytes.format(bytes))));
     }
     let lag = loader_lag(measurement);
@@ -278,11 +381,12 @@ pub(super) fn details(
             }),
         );
     }
+    details.extend(against_the_floor(report, measurement));
     details
 }
 
 /// The latency of writes as a multiple of the floor, if that is known.
-pub(super) fn against_the_floor(
+fn against_the_floor(
     report: &ClusterReport,
     measurement: &Measurement,
 ) -> Option<(&'static str, String)> {
@@ -301,35 +405,25 @@ pub(super) fn decisive(server: &ServerResult) -> impl Iterator<Item = &Measureme
 pub(crate) fn report(report: &ClusterReport) -> String {
     let mut lines = vec![description(report)];
     lines.extend(report.conditions.iter().flat_map(|record| record.lines()));
-    let table_line = |name: &str, cells: &[String]| {
-        cells.iter().fold(format!("  {name:<28}"), |line, cell| format!("{line}{cell:>11}"))
-    };
     for server in &report.servers {
         for measurement in decisive(server) {
             lines.extend([
                 String::new(),
                 format!("{}: {}", server.peer.name, headline(measurement)),
             ]);
-            if !measurement.rows.is_empty() {
-                lines.push(table_line("", &COLUMNS.map(str::to_owned)));
-            }
-            for row in &measurement.rows {
-                let (cells, holds) = cells(row, &report.objectives);
-                let is_missed = !holds && measurement.outcome() == Outcome::Missed;
-                lines.push(table_line(&row.name, &cells) + if is_missed { "  MISSED" } else { "" });
-            }
+            lines.extend(rows(measurement, &report.objectives).lines());
             let warnings =
                 measurement.verdict.warnings.iter().map(|text| ("warning", text.clone()));
-            let details = details(measurement, report.scenario).into_iter();
-            let details = details.chain(against_the_floor(report, measurement)).chain(warnings);
+            let details = details(report, measurement).into_iter().chain(warnings);
             lines.extend(details.map(|(name, text)| format!("  {name:<8} {text}")));
         }
         lines.extend(server.notes.iter().map(|note| format!("  note     {note}")));
     }
     lines.push(String::new());
+    lines.extend(phases(report).lines());
     for server in &report.servers {
         lines.push(format!("{}: {}", server.peer.name, conclusion(server)));
         lines.extend(first_to_give_way(server).map(|text| format!("  {text}")));
     }
-    lines.iter().map(|line| printable(line) + "\n").collect()
+    lines.iter().map(|line| printable(line.trim_end()) + "\n").collect()
 }

@@ -48,7 +48,8 @@ impl Objectives {
     pub(crate) fn judge(&self, measurement: &Measurement) -> Verdict {
         let (mut violations, counts) = (measurement.hard_failures(), measurement.counts);
         let excess = |row: &RowResult| p99_us(row) / self.limit_us(row.class);
-        let mut slow: Vec<_> = measurement.rows.iter().filter(|row| excess(row) > 1.0).collect();
+        let judged = measurement.rows.iter().filter(|_| measurement.is_judged_by_slos());
+        let mut slow: Vec<_> = judged.filter(|row| excess(row) > 1.0).collect();
         slow.sort_by(|one, other| {
             excess(other).total_cmp(&excess(one)).then(other.failed.cmp(&one.failed))
         });
@@ -68,9 +69,10 @@ impl Objectives {
             || measurement.loader_read_lag_p99_us > self.limit_us(Class::Watch) / 4.0;
         let mut warnings = costs.warnings();
         if loader_was_the_limit {
+            let advice = if measurement.phases.is_empty() { "; split it with --shard" } else { "" };
             warnings.push(format!(
                 "the load generator was the limit: it used {:.2} of its one core and {}, \
-                 which the latencies include; split it with --shard",
+                 which the latencies include{advice}",
                 costs.loader_cores,
                 loader_lag(measurement)
             ));

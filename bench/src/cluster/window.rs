@@ -8,15 +8,18 @@ use super::recorder::Pending;
 use super::request::{Change, List, POD_STARTUP, Request, Row, TOKEN};
 use super::result::{Aborted, Fault, Measurement};
 use super::servers::FaultInjector;
+use super::setup::must_stop;
 use super::simulation::{Node, Simulation};
 use crate::cli::simulation::Scenario;
+use crate::compare::settle::settle;
 use crate::load::grpc::CallError;
 use crate::load::pacer::{Pacer, Schedule};
 use crate::load::runtime::within;
-use crate::result::cost::CostMeter;
+use crate::result::cost::{CostMeter, EndedWindow};
 use crate::result::endpoints::ByEndpoint;
 use crate::result::figures::Latencies;
 use crate::{interrupt, limits};
+use std::ops::Range;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
@@ -69,6 +72,9 @@ impl Operation {
     }
 }
 
+/// The tasks that make the load.
+type Activities = JoinSet<Result<(), String>>;
+
 impl<B: Backend> Simulation<B> {
     /// Runs the load and fills in what was measured.
     pub(super) async fn measure(
@@ -79,26 +85,18 @@ impl<B: Backend> Simulation<B> {
     ) -> Result<(), String> {
         let start = Instant::now();
         let (begin, end) = (start + plan.warm_up, start + plan.warm_up + plan.duration);
-        self.is_draining.set(false);
         self.recorder.open(begin..end);
         let (is_sharded, clock) = (self.layout().shard.count > 1, Clock::now());
         self.topics.iter().filter(|_| is_sharded).for_each(|topic| topic.open_journal(clock));
-        let mut activities = JoinSet::new();
-        for (activity, rate) in self.activities(plan.compaction) {
-            // The first operation of a rare activity falls into the window, not into the warm-up.
-            let period = Duration::from_secs_f64(1.0 / rate);
-            let first = begin + period.min(plan.duration).mul_f64(activity.phase());
-            let earlier = (first - start).div_duration_f64(period).floor();
-            let schedule = Schedule { rate, thread: 0, threads: 1 };
-            let pacer = Pacer::new(schedule, first - period.mul_f64(earlier));
-            let pacer = pacer.map_err(|error| format!("cannot make a timer: {error}"))?;
-            activities.spawn_local(self.clone().perform(activity, pacer, end));
+        let mut activities = self.start_activities(start, begin..end, plan.compaction)?;
+        if self.layout().cycled_deployments().next().is_some() {
+            activities.spawn_local(self.clone().cycle(start, end));
         }
         sleep_until(begin).await;
         let _before_the_window = self.backend.take_read_waits();
         measurement.began_unix_seconds = clock.unix_us(begin) as f64 / 1e6;
         let mut oldest = JoinSet::new();
-        if self.layout().shape.is_load_test() && self.layout().shard.is_first() {
+        if self.layout().shape.has_deployments() && self.layout().shard.is_first() {
             oldest.spawn_local(self.clone().oldest_revision());
         }
         let mut meter = CostMeter::begin(servers.cost_source());
@@ -118,13 +116,7 @@ impl<B: Backend> Simulation<B> {
             measurement.aborted = Some(Aborted { reason, by_server: false });
         }
         let ended = meter.end();
-        self.is_draining.set(true);
-        while let Some(joined) = activities.join_next().await {
-            match joined {
-                Err(error) if error.is_cancelled() => {}
-                joined => joined.expect("an activity does not panic")?,
-            }
-        }
+        self.finish_activities(activities).await?;
         if let Some(joined) = oldest.try_join_next()
             && let Ok(oldest) = joined.expect("a search of revisions does not panic")
         {
@@ -135,6 +127,110 @@ impl<B: Backend> Simulation<B> {
             sleep_until(end + plan.linger).await;
         }
         self.await_events(plan.drain).await;
+        self.conclude(end, ended, measurement);
+        measurement.fault = fault_at.map(|at| {
+            let seconds = |pending: &Pending| Some((pending.all_done(at)? - begin).as_secs_f64());
+            Fault {
+                at_seconds: (at - begin).as_secs_f64(),
+                recovered_seconds: seconds(&self.recorder.reopening),
+                in_sync_seconds: seconds(&self.recorder.catching_up),
+            }
+        });
+        Ok(())
+    }
+
+    /// Runs the phases with real controllers. The window is the time that they take.
+    pub(super) async fn measure_phases(
+        self: &Rc<Self>,
+        plan: WindowPlan,
+        servers: &FaultInjector,
+        to_settle: &[u32],
+        deadline: Instant,
+        measurement: &mut Measurement,
+    ) -> Result<(), String> {
+        // The controller manager must see heartbeats before the window too.
+        let (start, never) = (Instant::now(), deadline + limits::DURATION_MAX);
+        let mut activities = self.start_activities(start, start..never, Duration::ZERO)?;
+        self.await_ready_nodes().await?;
+        measurement.unsettled = settle(to_settle).await?;
+        let (_before_the_window, clock) = (self.backend.take_read_waits(), Clock::now());
+        self.recorder.open(clock.instant..never);
+        measurement.began_unix_seconds = clock.unix_us as f64 / 1e6;
+        let meter = CostMeter::begin(servers.cost_source());
+        measurement.aborted = tokio::select! {
+            finished = Box::pin(self.run_phases(servers, &mut measurement.phases)) => {
+                finished.err().map(|reason| Aborted { reason, by_server: !interrupt::requested() })
+            }
+            reason = must_stop(deadline) => Some(Aborted { reason, by_server: false }),
+        };
+        let (end, ended) = (Instant::now(), meter.end());
+        self.recorder.shorten(end);
+        activities.abort_all();
+        self.finish_activities(activities).await?;
+        self.await_events(plan.drain).await;
+        self.conclude(end, ended, measurement);
+        // The intervals are those of a window that never ends.
+        (measurement.write_timeline, measurement.watch_timeline) = Default::default();
+        let controllers = measurement.phases.iter().filter_map(|one| one.controllers_cpu_seconds);
+        let cores = controllers.sum::<f64>() / measurement.window_seconds;
+        measurement.costs.other_cores =
+            measurement.costs.other_cores.map(|all| (all - cores).max(0.0));
+        Ok(())
+    }
+
+    /// Waits until a controller manager has removed the taint that new nodes get.
+    async fn await_ready_nodes(&self) -> Result<(), String> {
+        let started = Instant::now();
+        let failed = |error| format!("cannot list the nodes: {error}");
+        while Box::pin(self.backend.has_unready_nodes()).await.map_err(failed)? {
+            if started.elapsed() > limits::PROGRESS_TIMEOUT {
+                return Err(format!(
+                    "nodes still have the taint not-ready after {:?}; is kube-controller-manager running?",
+                    limits::PROGRESS_TIMEOUT
+                ));
+            }
+            sleep_until(Instant::now() + Duration::from_secs(1)).await;
+            interrupt::check()?;
+        }
+        Ok(())
+    }
+
+    /// Starts the periodic activities, which last from `start` to the end of the `window`.
+    fn start_activities(
+        self: &Rc<Self>,
+        start: Instant,
+        window: Range<Instant>,
+        compaction: Duration,
+    ) -> Result<Activities, String> {
+        self.is_draining.set(false);
+        let mut activities = JoinSet::new();
+        for (activity, rate) in self.activities(compaction) {
+            // The first operation of a rare activity falls into the window, not into the warm-up.
+            let period = Duration::from_secs_f64(1.0 / rate);
+            let first =
+                window.start + period.min(window.end - window.start).mul_f64(activity.phase());
+            let earlier = (first - start).div_duration_f64(period).floor();
+            let schedule = Schedule { rate, thread: 0, threads: 1 };
+            let pacer = Pacer::new(schedule, first - period.mul_f64(earlier));
+            let pacer = pacer.map_err(|error| format!("cannot make a timer: {error}"))?;
+            activities.spawn_local(self.clone().perform(activity, pacer, window.end));
+        }
+        Ok(activities)
+    }
+
+    async fn finish_activities(&self, mut activities: Activities) -> Result<(), String> {
+        self.is_draining.set(true);
+        while let Some(joined) = activities.join_next().await {
+            match joined {
+                Err(error) if error.is_cancelled() => {}
+                joined => joined.expect("an activity does not panic")?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Closes the window, which lasted until `end`, and fills in what was recorded.
+    fn conclude(&self, end: Instant, ended: EndedWindow, measurement: &mut Measurement) {
         measurement.journals =
             self.topics.iter().filter_map(|topic| topic.close_journal()).collect();
 
@@ -162,15 +258,6 @@ impl<B: Backend> Simulation<B> {
         measurement.loader_read_lag_p99_us =
             Latencies::of(&self.backend.take_read_waits().latencies).p99_us;
         measurement.costs = ended.costs(measurement.requests());
-        measurement.fault = fault_at.map(|at| {
-            let seconds = |pending: &Pending| Some((pending.all_done(at)? - begin).as_secs_f64());
-            Fault {
-                at_seconds: (at - begin).as_secs_f64(),
-                recovered_seconds: seconds(&self.recorder.reopening),
-                in_sync_seconds: seconds(&self.recorder.catching_up),
-            }
-        });
-        Ok(())
     }
 
     /// The oldest revision in the store's history. If it is gone later, the store has compacted.
@@ -194,14 +281,17 @@ impl<B: Backend> Simulation<B> {
             false => times / period.as_secs_f64(),
         };
         let once = if self.layout().shard.is_first() { 1.0 } else { 0.0 };
-        let churn = if shape.pods_per_node == 0 { 0.0 } else { shape.pod_churn * nodes / 1000.0 };
+        let churn = if shape.is_load_test() { 0.0 } else { self.layout().pod_rate };
         let slices = every(shape.endpoint_interval, once * shape.services.min(1) as f64);
         let all = [
             (Activity::Leases, every(shape.lease_interval, nodes)),
             (Activity::NodeStatuses, every(shape.status_interval, nodes)),
             (Activity::PodReplacements, churn),
             (Activity::SliceUpdates, slices),
-            (Activity::TokenRenewals, every(shape.token_interval, self.layout().pods() as f64)),
+            (
+                Activity::TokenRenewals,
+                every(shape.token_interval, nodes * self.layout().slots() as f64),
+            ),
             (Activity::Compactions, every(compaction, once)),
             (Activity::Lists(List::PodPage), every(shape.list_interval, once * 10.0)),
             (Activity::Lists(List::Pods), every(shape.list_interval, once)),
@@ -284,7 +374,7 @@ impl<B: Backend> Simulation<B> {
     }
 }
 
-const TOO_MANY: &str = "not sent: too many earlier requests were still waiting";
+pub(super) const TOO_MANY: &str = "not sent: too many earlier requests were still waiting";
 
 impl Activity {
     /// Where in its period the activity falls, so that the heavy ones do not coincide.

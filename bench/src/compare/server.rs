@@ -125,6 +125,16 @@ impl Server {
         client_port: u16,
         directory: ScratchDirectory,
     ) -> Result<Self, String> {
+        Self::spawn_program(&peer.path, flags, client_port, directory)
+    }
+
+    /// The same for any program.
+    pub(crate) fn spawn_program(
+        program: &Path,
+        flags: &[String],
+        client_port: u16,
+        directory: ScratchDirectory,
+    ) -> Result<Self, String> {
         let log = directory.path().join("log");
         let is_first_start = !log.exists();
         let log = File::options()
@@ -133,7 +143,7 @@ impl Server {
             .open(log)
             .map_err(|error| format!("cannot write the server's log: {error}"))?;
         let log_too = log.try_clone().map_err(|error| format!("cannot share the log: {error}"))?;
-        let mut command = Command::new(&peer.path);
+        let mut command = Command::new(program);
         command.args(flags).stdin(Stdio::null()).stdout(log).stderr(log_too);
         // No flag overrides this, and it would name the log of another etcd.
         command.env_remove("ETCD_WAL_DIR");
@@ -149,7 +159,7 @@ impl Server {
         let started = Instant::now();
         let child = command
             .spawn()
-            .map_err(|error| format!("cannot start {}{whose}: {error}", peer.path.display()))?;
+            .map_err(|error| format!("cannot start {}{whose}: {error}", program.display()))?;
         let endpoint = Endpoint::parse(&format!("127.0.0.1:{client_port}"))?;
         let ready_after = Duration::ZERO;
         // From here on dropping the server ends the child.

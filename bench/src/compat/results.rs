@@ -1,5 +1,6 @@
-//! Results of releases that did not save `settings`. Their command lines stand in for those.
+//! Results of earlier releases. Where those saved no `settings`, their command lines stand in.
 
+use crate::cluster::shape::{Shape, ShapeName};
 use crate::load::job::Variation;
 use crate::result::identity::{differing, fields, of_run};
 use crate::result::saved::SavedRun;
@@ -28,6 +29,13 @@ fn flags(run: &SavedRun) -> Value {
         });
     }
     json!(flags)
+}
+
+/// Up to 0.3.0, the storm of rollouts had the load test's name. It batches no EndpointSlice updates.
+pub(crate) fn correct_shape_name(shape: &mut Shape) {
+    if shape.name == ShapeName::LoadTest && shape.slice_batch.is_zero() {
+        shape.name = ShapeName::Rollouts;
+    }
 }
 
 pub(crate) fn mark_unrecorded(run: &mut SavedRun) {

@@ -262,16 +262,7 @@ fn write_identities(directory: &Path, port: u16) -> Result<(), String> {
         write(&format!("{name}.crt"), &certificate.pem())?;
         write(&format!("{name}.key"), &key.serialize_pem())?;
     }
-    write(
-        "kubeconfig",
-        &format!(
-            "apiVersion: v1\nkind: Config\ncurrent-context: c\n\
-             contexts: [{{name: c, context: {{cluster: c, user: c}}}}]\n\
-             clusters: [{{name: c, cluster: {{server: 'https://127.0.0.1:{port}', \
-             certificate-authority: pki/ca.crt}}}}]\n\
-             users: [{{name: c, user: {{client-certificate: admin.crt, client-key: admin.key}}}}]\n"
-        ),
-    )
+    write("kubeconfig", &config::kubeconfig(&format!("127.0.0.1:{port}"), "pki/ca.crt", "admin"))
 }
 
 /// Waits for `/readyz` of all members.

@@ -12,6 +12,7 @@ use base64::prelude::BASE64_STANDARD;
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, HeaderValue, Uri};
 use serde::Deserialize;
+use serde_json::json;
 use std::path::{Path, PathBuf};
 
 /// An API server and our identity there.
@@ -36,6 +37,19 @@ impl Target {
     pub(crate) fn at(&self, member: &Endpoint) -> Endpoint {
         self.endpoint.with_authority(member.authority()).with_tls(self.tls.clone())
     }
+}
+
+/// The text of a kubeconfig whose user has the files `identity`.crt and `identity`.key.
+pub(crate) fn kubeconfig(address: &str, ca: &str, identity: &str) -> String {
+    let cluster = json!({"server": format!("https://{address}"), "certificate-authority": ca});
+    let [certificate, key] = ["crt", "key"].map(|extension| format!("{identity}.{extension}"));
+    let config = json!({
+        "apiVersion": "v1", "kind": "Config", "current-context": "c",
+        "contexts": [{"name": "c", "context": {"cluster": "c", "user": "c"}}],
+        "clusters": [{"name": "c", "cluster": cluster}],
+        "users": [{"name": "c", "user": {"client-certificate": certificate, "client-key": key}}],
+    });
+    config.to_string()
 }
 
 #[derive(Default, Deserialize)]

@@ -2,16 +2,20 @@
 //! authorizer, NodeRestriction and the queues of its priority level.
 
 use std::error::Error;
-use std::path::Path;
+use std::fs::File;
+use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use futures_rustls::rustls::client::Resumption;
 use futures_rustls::rustls::pki_types::PrivateKeyDer;
 use futures_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
-use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair};
+use rcgen::{Certificate, CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair};
 
 use super::config::Target;
 use super::objects;
+use crate::load::grpc::Endpoint;
 
 /// The server's client CA.
 pub struct Authority(Issuer<'static, KeyPair>);
@@ -54,14 +58,8 @@ impl Authority {
         name: &str,
         group: Option<&str>,
     ) -> Result<Target, Box<dyn Error>> {
-        let mut parameters = CertificateParams::default();
-        parameters.distinguished_name.push(DnType::CommonName, name);
-        if let Some(group) = group {
-            parameters.distinguished_name.push(DnType::OrganizationName, group);
-        }
-        parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
-        let key = KeyPair::generate()?;
-        let chain = vec![parameters.signed_by(&key, &self.0)?.into()];
+        let (certificate, key) = self.issue(name, group)?;
+        let chain = vec![certificate.into()];
         let mut target = target.clone();
         target.endpoint = target.endpoint.with_headers(http::HeaderMap::new(), None);
         let config = Arc::make_mut(&mut target.tls.config);
@@ -71,5 +69,45 @@ impl Authority {
         // The cached TLS sessions belong to the administrator.
         config.resumption = Resumption::disabled();
         Ok(target)
+    }
+
+    /// Writes a kubeconfig for `user` into `directory`, which must have the server's `ca.crt`.
+    pub(crate) fn write_kubeconfig(
+        &self,
+        directory: &Path,
+        server: &Endpoint,
+        user: &str,
+    ) -> Result<PathBuf, String> {
+        let write = || -> Result<_, Box<dyn Error>> {
+            let ((certificate, key), path) =
+                (self.issue(user, None)?, directory.join("kubeconfig"));
+            std::fs::write(directory.join("client.crt"), certificate.pem())?;
+            let mut private = File::options();
+            private.write(true).create_new(true).mode(0o600);
+            private
+                .open(directory.join("client.key"))?
+                .write_all(key.serialize_pem().as_bytes())?;
+            std::fs::write(
+                &path,
+                super::config::kubeconfig(server.authority(), "ca.crt", "client"),
+            )?;
+            Ok(path)
+        };
+        write().map_err(|error| format!("cannot write a kubeconfig for {user}: {error}"))
+    }
+
+    fn issue(
+        &self,
+        name: &str,
+        group: Option<&str>,
+    ) -> Result<(Certificate, KeyPair), rcgen::Error> {
+        let mut parameters = CertificateParams::default();
+        parameters.distinguished_name.push(DnType::CommonName, name);
+        if let Some(group) = group {
+            parameters.distinguished_name.push(DnType::OrganizationName, group);
+        }
+        parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+        let key = KeyPair::generate()?;
+        Ok((parameters.signed_by(&key, &self.0)?, key))
     }
 }

@@ -60,7 +60,7 @@ fn number(out: &mut Vec<u8>, field: u64, value: u64) {
 }
 
 /// The object inside an envelope.
-fn object(document: &[u8]) -> Option<&[u8]> {
+pub(crate) fn object(document: &[u8]) -> Option<&[u8]> {
     wire::message(document.strip_prefix(PREFIX)?, 2).ok()?
 }
 

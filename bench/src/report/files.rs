@@ -2,7 +2,7 @@
 
 use super::page::{distinct_labels, load_title};
 use crate::cluster::result::ClusterReport;
-use crate::compat::results::{infer_settings, mark_unrecorded};
+use crate::compat::results::{correct_shape_name, infer_settings, mark_unrecorded};
 use crate::conditions::Record;
 use crate::limits;
 use crate::result::cost::ServerCost;
@@ -40,6 +40,7 @@ pub(super) fn read(paths: &[PathBuf], is_gate: bool) -> Result<Saved, String> {
         if document["servers"].is_array() {
             let mut report =
                 ClusterReport::deserialize(&document).map_err(|error| failed(error.to_string()))?;
+            correct_shape_name(&mut report.shape);
             if let Some(reason) = document["unfinished"].as_str() {
                 for server in &mut report.servers {
                     server.unfinished = Some(reason.to_owned());
@@ -171,7 +172,14 @@ fn combine(named: Vec<(impl std::fmt::Display, ClusterReport)>) -> Result<Cluste
     let mut all = reports.next().expect("there is a file");
     for report in reports {
         if !report.is_comparable(&all) {
-            return Err("the files simulate different clusters, scenarios or SLOs".to_owned());
+            let [one, other] = [&all, &report].map(|report| identity::fields(&report.shape));
+            let detail = match identity::differing(&one, &other).join(", ") {
+                names if names.is_empty() => names,
+                names => format!(": their shapes differ in {names}"),
+            };
+            return Err(format!(
+                "the files simulate different clusters, scenarios or SLOs{detail}"
+            ));
         }
         let are_known = !report.settings.is_empty() && !all.settings.is_empty();
         let [one, other] = [&all, &report].map(|report| {

@@ -39,7 +39,7 @@ pub(crate) struct Thresholds {
 }
 
 const FIGURES: [Figure; 3] = [P99, THROUGHPUT, CPU];
-const RECOVERY: Figure = differences::time("the time", |_| None);
+const TIME: Figure = differences::time("the time", |_| None);
 /// A kind of request that the baseline sent less often is not compared: a few latencies differ by
 /// any factor between equal servers.
 const REQUESTS_TO_JUDGE: u64 = 10;
@@ -199,7 +199,7 @@ impl Findings {
             let readings =
                 [&own, &base].map(|one| Vec::from_iter(one.seconds.map(Reading::recovery)));
             let earlier = self.violations.len();
-            self.compare(&subject, Some(&RECOVERY), &readings);
+            self.compare(&subject, Some(&TIME), &readings);
             // A lower bound can prove only that its side is worse.
             let better = if self.violations.len() > earlier { &base } else { &own };
             if better.is_lower_bound {
@@ -253,6 +253,10 @@ impl Findings {
             Some(&CPU),
             &both.map(|one| Vec::from_iter(Reading::cpu(&one.costs, one.requests()))),
         );
+        for (own, base) in own.phases.iter().zip(&base.phases) {
+            let times = [own, base].map(|one| vec![Reading::of(one.seconds * 1e6)]);
+            self.compare(&format!("{subject}, phase {}", own.phase.name()), Some(&TIME), &times);
+        }
     }
 }
 
@@ -400,6 +404,11 @@ impl Thresholds {
         if (Self { min_nodes: None, max_regression: None, ..self.clone() }) != Self::default() {
             return Err(
                 "results of `cluster` take only --min-nodes and --max-regression".to_owned()
+            );
+        }
+        if self.min_nodes.is_some() && report.shape.has_real_controllers() {
+            return Err(
+                "--min-nodes: a run with real controllers is not judged by the SLOs".to_owned()
             );
         }
         let (servers, mut findings) = (&report.servers, self.findings());

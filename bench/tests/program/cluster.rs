@@ -152,3 +152,24 @@ fn shards_add_up_to_one_cluster() {
     );
     server.stop();
 }
+
+#[test]
+fn shapes_are_not_compared_and_an_earlier_load_test_is_a_storm_of_rollouts() {
+    if !has("etcd") {
+        return;
+    }
+    let files = scratch("test-shapes");
+    for shape in ["load-test", "rollouts"] {
+        let flags = format!("--peer one=etcd:etcd --nodes 2 --shape {shape} --json {shape}");
+        bench_in(&files, 0, &format!("{SMALL} {flags}"));
+    }
+    let mut earlier = read_json(&files.path().join("rollouts"));
+    let shape = earlier["shape"].as_object_mut().unwrap();
+    shape.insert("name".to_owned(), "load-test".into());
+    for added in ["controllers", "phases", "pods_per_second", "slice_batch_seconds"] {
+        shape.remove(added).unwrap();
+    }
+    std::fs::write(files.path().join("earlier"), earlier.to_string()).unwrap();
+    assert!(bench_in(&files, 0, "report earlier rollouts").starts_with("Shape rollouts"));
+    assert!(bench_in(&files, 1, "report earlier load-test").contains("shapes differ in name"));
+}

@@ -4,6 +4,7 @@
 mod claims;
 mod cluster;
 mod conditions;
+mod controllers;
 mod etcd;
 mod faults;
 mod figures;

@@ -4,5 +4,6 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod calibration;
 mod responses;
 mod stop;

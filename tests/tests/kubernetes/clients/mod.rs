@@ -6,3 +6,4 @@ mod kubectl;
 mod programs;
 mod python;
 mod real_node;
+mod simulated_nodes;

@@ -61,9 +61,11 @@ fn every_mix_runs_without_errors() {
 fn a_simulated_cluster_loses_no_event_and_leaves_nothing_behind() {
     let directory = Directory::new();
     let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
-    for (shape, identity, scenario) in
-        [("light", "certificates", "steady"), ("load-test", "impersonation", "relist")]
-    {
+    for (shape, identity, scenario) in [
+        ("light", "certificates", "steady"),
+        ("rollouts", "impersonation", "relist"),
+        ("load-test", "impersonation", "relist"),
+    ] {
         let output = Command::new(mainstay_bench())
             .args(["cluster", "--nodes=5", "--duration=2s", "--warmup=0s", "--pod-churn=400"])
             .args(["--lease-interval=1s", "--status-interval=2s", "--endpoint-interval=1s"])

@@ -1,8 +1,9 @@
-//! `mainstay-bench cluster` in its default shape, judged by the counts in its results.
+//! `mainstay-bench cluster` in its shapes with Deployments, judged by the counts in its results.
 
 use std::path::Path;
 use std::process::Command;
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay, mainstay_bench};
 use serde_json::Value;
 
@@ -44,12 +45,15 @@ fn a_kept_cluster_has_tokens_slices_and_compaction_in_each_measurement() {
         "--etcd-compaction-interval=1s",
     ];
     let _server = Mainstay::serve(directory.path(), &flags);
-    let printed = bench(directory.path(), "cluster --nodes=4 --prepare-only");
+    let printed = bench(directory.path(), "cluster --shape=rollouts --nodes=4 --prepare-only");
     assert!(printed.contains("120 pods") && printed.contains("headless"), "{printed}");
     for keep in ["--keep-data", ""] {
         let load =
             "--nodes=4 --pod-churn=750 --watch-slo=60s --token-interval=20s --json=result.json";
-        bench(directory.path(), &format!("cluster {WINDOW} {load} --no-prepare {keep}"));
+        bench(
+            directory.path(),
+            &format!("cluster --shape=rollouts {WINDOW} {load} --no-prepare {keep}"),
+        );
         let run = measurement(directory.path());
         let count = |name| completed(&run, name);
         assert!(run["deployments"] == 19 && run["services"] == 10, "{run}");
@@ -61,6 +65,34 @@ fn a_kept_cluster_has_tokens_slices_and_compaction_in_each_measurement() {
         assert_eq!(count("watch deployments"), count("update deployments/status"), "{run}");
         assert_ne!(run["compacted"], false, "{run}");
     }
+}
+
+#[test]
+fn the_load_test_has_all_phases_and_batches_slices_also_after_a_run_that_left_pods() {
+    let directory = Directory::new();
+    let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
+    let cluster = "cluster --nodes=4 --pods-per-node=10";
+    bench(directory.path(), &format!("{cluster} --prepare-only"));
+    // One round of the phases is 20 pods in 9 s. The first run ends in its second round.
+    let load =
+        "--pod-churn=1250 --duration=9s --request-slo=60s --watch-slo=60s --json=result.json";
+    for rest in ["--warmup=2s --keep-data", "--warmup=0s --keep-data"] {
+        bench(directory.path(), &format!("{cluster} {load} --no-prepare {rest}"));
+    }
+    let run = measurement(directory.path());
+    let count = |name| completed(&run, name);
+    assert!(count("create deployments") == 4 && count("patch deployments") > 0, "{run}");
+    assert!(count("pod startup") >= 20 && count("delete deployments") > 0, "{run}");
+    // Half of the pods are behind Services. Unbatched, each would make three updates.
+    assert!((2..count("pod startup")).contains(&count("update endpointslices")), "{run}");
+    assert_eq!(count("watch endpointslices"), 5 * count("update endpointslices"), "{run}");
+
+    bench(
+        directory.path(),
+        &format!("{cluster} --pod-churn=0 --duration=1s --no-prepare --keep-data"),
+    );
+    let pods = ApiServer::new(directory.path()).get("/api/v1/pods").json();
+    assert_eq!(pods["items"].as_array().map(Vec::len), Some(40), "leftovers are removed");
 }
 
 #[test]

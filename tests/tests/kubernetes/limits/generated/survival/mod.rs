@@ -243,7 +243,13 @@ fn three_members_hold_a_hundred_nodes_beside_the_tenant() {
     let resources = servers.prepare();
     let mut nodes = Command::new(mainstay_bench());
     nodes
-        .args(["cluster", "--nodes=100", &format!("--duration={seconds}s"), "--kubeconfig"])
+        .args([
+            "cluster",
+            "--shape=rollouts",
+            "--nodes=100",
+            &format!("--duration={seconds}s"),
+            "--kubeconfig",
+        ])
         .arg(&servers.kubeconfig);
     let output = thread::scope(|threads| {
         let nodes = threads.spawn(|| nodes.output().unwrap());

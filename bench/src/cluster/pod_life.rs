@@ -1,0 +1,100 @@
+//! The requests of one pod's start and stop. The kubelet's part is the same with simulated and with
+//! real controllers.
+
+use super::backend::Backend;
+use super::layout::{Object, Pod};
+use super::request::{POD_STARTUP, Phase, Request, Watched};
+use super::simulation::{Node, Simulation};
+use crate::load::grpc::CallError;
+use crate::load::runtime::within;
+use std::time::Instant;
+
+impl<B: Backend> Simulation<B> {
+    /// Creates a pod and binds it, as the controllers would, and lets the kubelet start it.
+    pub(super) async fn start_pod(
+        &self,
+        node: &Node<B>,
+        pod: Pod,
+        due: Instant,
+    ) -> Result<(), CallError> {
+        let send = |request, due| Box::pin(self.send(node, request, due));
+        let failed =
+            |error: &CallError| self.recorder.failure(POD_STARTUP, due, &error.to_string());
+        let created = send(Request::CreatePod(pod), due).await.inspect_err(failed)?;
+        let (created, bind_due) = (created.unwrap_or_default(), Instant::now());
+        let bound = send(Request::Bind(pod), bind_due).await.inspect_err(failed)?;
+        let events = async {
+            self.send_optional(node, Request::Event(pod, "Scheduled")).await;
+            self.send_start_events(node, pod).await;
+        };
+        let kubelet = async {
+            // The kubelet learns of the pod from its watch.
+            self.await_pod_event(node, created).await?;
+            let read = send(Request::GetPod(pod), Instant::now()).await?;
+            // The response to a binding has no revision, but the pod has it now.
+            if let (None, Some(revision)) = (bound, read) {
+                self.expect_events(node, Request::Bind(pod), revision, bind_due);
+                // The event above may have been of another pod.
+                self.await_pod_event(node, revision.saturating_sub(1)).await?;
+            }
+            self.run_pod(node, pod).await
+        };
+        let recorded = async {
+            let started = kubelet.await;
+            self.recorder.outcome(POD_STARTUP, due, &started);
+            started
+        };
+        tokio::join!(events, recorded).1
+    }
+
+    /// Waits until the kubelet has an event that is newer than `revision`.
+    async fn await_pod_event(&self, node: &Node<B>, revision: u64) -> Result<(), CallError> {
+        let received = async {
+            node.topics[Watched::Pods as usize].beyond(revision).await;
+            Ok(())
+        };
+        within(self.timeouts[1], received).await
+    }
+
+    pub(super) async fn send_start_events(&self, node: &Node<B>, pod: Pod) {
+        for reason in ["Pulled", "Created", "Started"] {
+            self.send_optional(node, Request::Event(pod, reason)).await;
+        }
+    }
+
+    /// The kubelet starts a pod that it has just read.
+    pub(super) async fn run_pod(&self, node: &Node<B>, pod: Pod) -> Result<(), CallError> {
+        let send = |request| Box::pin(self.send(node, request, Instant::now()));
+        send(Request::PodStatus(pod, Phase::Creating)).await?;
+        // It mounts the volumes.
+        if let Some(deployment) = self.layout().deployment_of(pod) {
+            send(Request::Get(Object::ConfigMap(deployment))).await?;
+            send(Request::Get(Object::Secret(deployment))).await?;
+        }
+        if !self.layout().shape.token_interval.is_zero() {
+            send(Request::Token(pod)).await?;
+        }
+        // It reads a pod before each update of its status.
+        send(Request::GetPod(pod)).await?;
+        send(Request::PodStatus(pod, Phase::Running)).await.map(drop)
+    }
+
+    /// The kubelet stops a pod whose deletion has begun. Its containers end at `exit`.
+    pub(super) async fn stop_pod(&self, node: &Node<B>, pod: Pod, exit: Instant) {
+        self.send_optional(node, Request::Event(pod, "Killing")).await;
+        self.send_optional(node, Request::GetPod(pod)).await;
+        self.send_optional(node, Request::PodStatus(pod, Phase::Stopping)).await;
+        if exit > Instant::now() {
+            tokio::time::sleep_until(exit.into()).await;
+        }
+        self.send_optional(node, Request::GetPod(pod)).await;
+        self.send_optional(node, Request::PodStatus(pod, Phase::Stopped)).await;
+    }
+
+    /// The kubelet completes the deletion of a stopped pod.
+    pub(super) async fn remove_pod(&self, node: &Node<B>, pod: Pod) -> Result<(), CallError> {
+        self.send_optional(node, Request::GetPod(pod)).await;
+        self.send_optional(node, Request::GetPod(pod)).await;
+        Box::pin(self.send(node, Request::RemovePod(pod), Instant::now())).await.map(drop)
+    }
+}
