@@ -139,7 +139,9 @@ pub(crate) const SATURATED: f64 = 0.9;
 pub(crate) const OTHER_CORES_MAX: f64 = 0.25;
 /// Bytes that running servers may read from disk before a warning: file system metadata stays below.
 pub(crate) const SERVER_READ_BYTES_MAX: u64 = 4 * 1024 * 1024;
-/// Their major faults before a warning. A program has a few when it first runs rare code.
+/// The open files of a server in which its disks are looked for. Its data comes before its connections.
+pub(crate) const DESCRIPTORS_EXAMINED: usize = 256;
+/// The servers' major faults before a warning. A program has a few when it first runs rare code.
 pub(crate) const MAJOR_FAULTS_MAX: u64 = 100;
 /// The sleep of the timer probe, which can miss this much of a pause. A shorter one would add load.
 pub(crate) const TIMER_PERIOD: Duration = Duration::from_millis(5);
@@ -279,8 +281,10 @@ pub(crate) const BACKOFF_FIRST: Duration = Duration::from_millis(800);
 pub(crate) const BACKOFF_MAX: Duration = Duration::from_secs(30);
 /// See [`BACKOFF_FIRST`].
 pub(crate) const BACKOFF_RESET: Duration = Duration::from_secs(120);
-/// The first backoff of a kubelet that cannot renew its Lease. It doubles with each failure.
-pub(crate) const LEASE_BACKOFF_FIRST: Duration = Duration::from_millis(200);
+/// The first backoff after a failed request, as a kubelet's for its Lease. It doubles with each failure.
+pub(crate) const RETRY_BACKOFF_FIRST: Duration = Duration::from_millis(200);
+/// The longest backoff of a request for a pod or a Deployment: a kubelet's period of status updates.
+pub(crate) const RETRY_BACKOFF_MAX: Duration = Duration::from_secs(10);
 /// Points of a simulation's timeline: about one per pixel.
 pub(crate) const TIMELINE_POINTS_MAX: u32 = 300;
 /// The shortest period of a periodic activity.

@@ -20,6 +20,7 @@ use crate::load::runtime::block_on;
 use crate::proc;
 use crate::report::{html, output};
 use crate::result::host::{HostMeter, HostRecord};
+use crate::result::metrics::FirstMetrics;
 
 /// The pause before memory is sampled: controllers start once the server is ready.
 const SETTLING: Duration = Duration::from_secs(1);
@@ -41,6 +42,8 @@ pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
         let start = Start::of(server, host)?;
         let mut entry = json!(start);
         (entry["kind"], entry["logs"]) = (json!(kind), json!(server.logs()));
+        let address = server.target().at(&server.target().endpoint);
+        entry["metrics"] = json!(FirstMetrics::before_start(vec![address]).changes());
         document["starts"].as_array_mut().expect("it is a list").push(entry);
         output::checkpoint(&options.json, &document).map(|()| start)
     };

@@ -81,7 +81,7 @@ pub(crate) enum Refusal {
     )]
     Active,
     #[error(
-        "an earlier run has kept its data there; delete that, or take it over with --no-prepare (etcd, cluster) or --keep-data"
+        "an earlier run has kept its data there; delete that, or take it over with --no-prepare (etcd, cluster with simulated controllers) or --keep-data"
     )]
     Kept,
     #[error(

@@ -380,7 +380,8 @@ async fn measure_and_clean_up<B: Backend>(
     };
     let measured = tokio::select! {
         measured = Box::pin(measure(options, &simulation, size, &injector)) => measured,
-        Some(reason) = injector.exit() => {
+        // With real controllers, the measurement notices that itself, and keeps its finished phases.
+        Some(reason) = injector.exit(), if !simulation.layout().shape.has_real_controllers() => {
             let aborted = Some(Aborted { reason, by_server: true });
             Ok(Measurement { nodes: size.nodes, aborted, ..Measurement::default() })
         }

@@ -92,11 +92,15 @@ impl RunningControllers {
         self.0.iter().map(|(_, server)| server.process()).collect()
     }
 
-    /// Fails if one has exited, with the end of its log.
+    /// Fails if one has exited, with the last line of its log.
     pub(super) fn check_running(&self) -> Result<(), String> {
         self.0.iter().try_for_each(|(name, server)| {
             crate::proc::check_running(&[server.process()]).map_err(|error| {
-                format!("{name}: {error}; the end of its log:\n{}", server.log_end())
+                let log = server.log_end();
+                format!(
+                    "{name}: {error}; it last logged: {}",
+                    log.lines().last().unwrap_or("nothing")
+                )
             })
         })
     }

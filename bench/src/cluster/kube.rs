@@ -612,7 +612,7 @@ impl Backend for KubeBackend {
                     Request::GetPod(_) | Request::Token(_) => {
                         self.after_binding(async || self.api(client).call(&sent).await).await?
                     }
-                    Request::CreateBoundPod(pod) => {
+                    Request::CreatePod(pod) | Request::CreateBoundPod(pod) => {
                         self.api(client).create_or_get(&sent, &self.pod_path(pod, "")).await?
                     }
                     _ => self.api(client).call(&sent).await?,

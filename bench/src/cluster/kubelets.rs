@@ -6,15 +6,11 @@ use super::objects::{GRACE_SECONDS, Identified};
 use super::pod_events::{PodEvent, PodState};
 use super::request::Request;
 use super::simulation::{Node, Simulation};
-use crate::load::grpc::CallError;
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
-
-/// The pause before a kubelet repeats a failed start or removal.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Dropping it ends their work.
 #[derive(Default)]
@@ -61,24 +57,17 @@ async fn work<B: Backend>(
     simulation: Rc<Simulation<B>>,
     node: Rc<Node<B>>,
     pod: Pod,
-    mut stopped: oneshot::Receiver<()>,
+    stopped: oneshot::Receiver<()>,
 ) {
     let start = async {
-        while stopped.try_recv() == Err(oneshot::error::TryRecvError::Empty) {
-            let read = simulation.send(&node, Request::GetPod(pod), Instant::now()).await;
-            if read.is_ok() && simulation.run_pod(&node, pod).await.is_ok() {
-                return drop(stopped.await);
-            }
-            tokio::time::sleep(RETRY_PAUSE).await;
-        }
+        simulation.send_required(&node, Request::GetPod(pod), Instant::now()).await?;
+        simulation.run_pod(&node, pod).await
     };
-    tokio::join!(Box::pin(start), simulation.send_start_events(&node, pod));
-    simulation.stop_pod(&node, pod, Instant::now() + Duration::from_secs(GRACE_SECONDS)).await;
-    while !matches!(
-        simulation.remove_pod(&node, pod).await,
-        Ok(()) | Err(CallError::Refused { status: 404, .. })
-    ) {
-        tokio::time::sleep(RETRY_PAUSE).await;
+    // It fails only if someone else has removed the pod.
+    if tokio::join!(Box::pin(start), simulation.send_start_events(&node, pod)).0.is_ok() {
+        let _deleted = stopped.await;
+        simulation.stop_pod(&node, pod, Instant::now() + Duration::from_secs(GRACE_SECONDS)).await;
+        simulation.remove_pod(&node, pod).await;
     }
     simulation.objects.forget(pod);
 }

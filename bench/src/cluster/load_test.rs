@@ -97,29 +97,46 @@ impl<B: Backend> Simulation<B> {
         workload: Rc<Mutex<Workload>>,
         due: Instant,
     ) {
+        let waited_since = due;
         // A wait for the previous step includes the time that its pods take to stop.
         let (mut workload, due) = match workload.try_lock() {
             Ok(workload) => (workload, due),
             Err(_) => (workload.lock().await, Instant::now()),
         };
         if self.is_draining.get() {
+            if phase != LoadPhase::Delete && waited_since.elapsed() > self.timeouts[0] {
+                self.fail_starts(
+                    step,
+                    &workload,
+                    waited_since,
+                    "its Deployment's previous step had not ended",
+                );
+            }
             return;
         }
         if phase != LoadPhase::Delete
             && let Err(error) = Box::pin(self.submit(step, &mut workload, due)).await
         {
-            for _ in workload.pods.len() as u64..step.replicas {
-                self.recorder.failure(POD_STARTUP, due, &error.to_string());
-            }
-            return;
+            return self.fail_starts(step, &workload, due, &error.to_string());
         }
         Box::pin(self.converge(phase, step, &mut workload)).await;
-        if phase == LoadPhase::Delete && std::mem::take(&mut workload.exists) {
+        // After the window, some of its pods may be left.
+        if phase == LoadPhase::Delete
+            && !self.is_draining.get()
+            && std::mem::take(&mut workload.exists)
+        {
             workload.events = 0;
             for object in [Object::ReplicaSet, Object::Deployment] {
-                self.send_optional(&self.any_node(), Request::Delete(object(step.deployment)))
-                    .await;
+                let request = Request::Delete(object(step.deployment));
+                drop(self.send_required(&self.any_node(), request, Instant::now()).await);
             }
+        }
+    }
+
+    /// Counts the pods that a step would have started.
+    fn fail_starts(&self, step: Step, workload: &Workload, due: Instant, reason: &str) {
+        for _ in workload.pods.len() as u64..step.replicas {
+            self.recorder.failure(POD_STARTUP, due, reason);
         }
     }
 
@@ -144,8 +161,8 @@ impl<B: Backend> Simulation<B> {
             ],
         };
         let node = self.any_node();
-        self.send(&node, of_user, due).await?;
-        self.send(&node, of_controller, Instant::now()).await?;
+        self.send_required(&node, of_user, due).await?;
+        self.send_required(&node, of_controller, Instant::now()).await?;
         workload.exists = true;
         self.update_status(&node, Object::Deployment(deployment)).await;
         Ok(())
@@ -214,7 +231,7 @@ impl<B: Backend> Simulation<B> {
         if phase == LoadPhase::Delete {
             self.send_optional(&node, Request::GetDependent(pod)).await;
         }
-        self.send_optional(&node, Request::EvictPod(pod)).await;
+        drop(self.send_required(&node, Request::EvictPod(pod), Instant::now()).await);
         progress.tell_slices(PodChange::Terminating(pod));
         let replica_set = async {
             if phase != LoadPhase::Delete {
@@ -224,7 +241,7 @@ impl<B: Backend> Simulation<B> {
         let kubelet = async {
             self.stop_pod(&node, pod, Instant::now() + Duration::from_secs(GRACE_SECONDS)).await;
             progress.tell_slices(PodChange::Stopped(pod));
-            drop(self.remove_pod(&node, pod).await);
+            self.remove_pod(&node, pod).await;
         };
         tokio::join!(replica_set, kubelet);
         self.objects.forget(pod);
@@ -274,7 +291,7 @@ impl<B: Backend> Simulation<B> {
                     SliceWrite::Update(_) => Request::Update(slice, self.next_change()),
                     SliceWrite::Delete(_) => Request::Delete(slice),
                 };
-                self.send_optional(&self.any_node(), request).await;
+                drop(self.send_required(&self.any_node(), request, Instant::now()).await);
             }
         }
     }

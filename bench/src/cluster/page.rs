@@ -17,9 +17,9 @@ const WINDOW_METHOD: &str = "Requests are sent on a fixed schedule, and latency 
     as slower than any limit, and no event may be lost. Kubernetes sets no limit for watch \
     delivery; that of pod startup is used. CPU time per request includes the watch events.";
 const PHASES_METHOD: &str = "A phase lasts from the user's first request until its watch shows that \
-    each Deployment has its pods, all running, and no others. Pods a second are starts and stops \
+    each Deployment has its pods, all running, and no others. Pods/s are starts and stops \
     together. Startup counts from the first event of a pod until the one in which it runs, so it \
-    includes the wait for the scheduler. CPU time, memory and disk are those of the API servers \
+    includes the wait for the scheduler. CPU time, peak memory and disk are those of the API servers \
     and their store. The rows of requests are those of the nodes and the user.";
 
 /// Renders a report. `violations` are the thresholds that it missed.

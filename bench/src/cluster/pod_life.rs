@@ -6,7 +6,6 @@ use super::layout::{Object, Pod};
 use super::request::{POD_STARTUP, Phase, Request, Watched};
 use super::simulation::{Node, Simulation};
 use crate::load::grpc::CallError;
-use crate::load::runtime::within;
 use std::time::Instant;
 
 impl<B: Backend> Simulation<B> {
@@ -17,7 +16,7 @@ impl<B: Backend> Simulation<B> {
         pod: Pod,
         due: Instant,
     ) -> Result<(), CallError> {
-        let send = |request, due| Box::pin(self.send(node, request, due));
+        let send = |request, due| self.send_required(node, request, due);
         let failed =
             |error: &CallError| self.recorder.failure(POD_STARTUP, due, &error.to_string());
         let created = send(Request::CreatePod(pod), due).await.inspect_err(failed)?;
@@ -49,11 +48,15 @@ impl<B: Backend> Simulation<B> {
 
     /// Waits until the kubelet has an event that is newer than `revision`.
     async fn await_pod_event(&self, node: &Node<B>, revision: u64) -> Result<(), CallError> {
-        let received = async {
-            node.topics[Watched::Pods as usize].beyond(revision).await;
-            Ok(())
-        };
-        within(self.timeouts[1], received).await
+        loop {
+            let received = node.topics[Watched::Pods as usize].beyond(revision);
+            match tokio::time::timeout(self.timeouts[1], received).await {
+                Ok(()) => return Ok(()),
+                // The load test gives up no pod within the window.
+                Err(_) if self.layout().shape.is_load_test() && !self.is_draining.get() => {}
+                Err(_) => return Err(CallError::Timeout),
+            }
+        }
     }
 
     pub(super) async fn send_start_events(&self, node: &Node<B>, pod: Pod) {
@@ -64,7 +67,7 @@ impl<B: Backend> Simulation<B> {
 
     /// The kubelet starts a pod that it has just read.
     pub(super) async fn run_pod(&self, node: &Node<B>, pod: Pod) -> Result<(), CallError> {
-        let send = |request| Box::pin(self.send(node, request, Instant::now()));
+        let send = |request| self.send_required(node, request, Instant::now());
         send(Request::PodStatus(pod, Phase::Creating)).await?;
         // It mounts the volumes.
         if let Some(deployment) = self.layout().deployment_of(pod) {
@@ -92,9 +95,9 @@ impl<B: Backend> Simulation<B> {
     }
 
     /// The kubelet completes the deletion of a stopped pod.
-    pub(super) async fn remove_pod(&self, node: &Node<B>, pod: Pod) -> Result<(), CallError> {
+    pub(super) async fn remove_pod(&self, node: &Node<B>, pod: Pod) {
         self.send_optional(node, Request::GetPod(pod)).await;
         self.send_optional(node, Request::GetPod(pod)).await;
-        Box::pin(self.send(node, Request::RemovePod(pod), Instant::now())).await.map(drop)
+        drop(self.send_required(node, Request::RemovePod(pod), Instant::now()).await);
     }
 }

@@ -154,6 +154,15 @@ impl Request {
         }
     }
 
+    /// The status with which a server refuses it if an earlier attempt has succeeded.
+    pub(super) fn status_if_done(self) -> Option<u16> {
+        match self {
+            Self::Bind(_) => Some(409),
+            Self::EvictPod(_) | Self::RemovePod(_) | Self::Delete(_) => Some(404),
+            _ => None,
+        }
+    }
+
     /// The watched resource that it writes, and whether its node's own watches get the event too.
     pub(super) fn writes(self) -> Option<(Watched, bool)> {
         match self {

@@ -34,7 +34,7 @@ impl<B: Backend> Simulation<B> {
         update(deployment, None).await;
         self.stop_pod(node, old, Instant::now()).await;
         update(slice, None).await;
-        drop(self.remove_pod(node, old).await);
+        self.remove_pod(node, old).await;
         self.objects.forget(old);
     }
 }

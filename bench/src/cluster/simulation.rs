@@ -7,6 +7,7 @@ use super::objects::Objects;
 use super::recorder::Recorder;
 use super::request::{Change, Request, Watched};
 use super::result::Class;
+use crate::kube::client::tolerate;
 use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::runtime::within;
@@ -155,10 +156,7 @@ impl<B: Backend> Simulation<B> {
         request: Request,
         due: Instant,
     ) -> Result<Option<u64>, CallError> {
-        let timeout = self.timeouts[usize::from(request.row().1 == Class::List)];
-        let sender = self.backend.sender(&node.session, request);
-        let result = within(timeout, self.backend.send_by(&sender, &node.session, request)).await;
-        self.recorder.request(self.backend.endpoint(&sender), request.row(), due, &result);
+        let result = self.attempt(node, request, due, None).await;
         if request == Request::RenewLease {
             // Before its first renewal, a node counts as one that has kept its schedule.
             let scheduled = due.checked_sub(self.layout().shape.lease_interval).unwrap_or(due);
@@ -169,6 +167,47 @@ impl<B: Backend> Simulation<B> {
         }
         if let Ok(Some(revision)) = result {
             self.expect_events(node, request, revision, due);
+        }
+        result
+    }
+
+    /// Sends a request once, and records it. A refusal with the status `tolerated` is a success.
+    async fn attempt(
+        &self,
+        node: &Node<B>,
+        request: Request,
+        due: Instant,
+        tolerated: Option<u16>,
+    ) -> Result<Option<u64>, CallError> {
+        let timeout = self.timeouts[usize::from(request.row().1 == Class::List)];
+        let sender = self.backend.sender(&node.session, request);
+        let sent = within(timeout, self.backend.send_by(&sender, &node.session, request)).await;
+        let result = tolerate(tolerated.as_slice(), sent).map(Option::flatten);
+        self.recorder.request(self.backend.endpoint(&sender), request.row(), due, &result);
+        result
+    }
+
+    /// Sends a request that a pod or a Deployment cannot do without. In the load test it is repeated,
+    /// as controllers and kubelets do, until it succeeds, its object is gone or the window ends.
+    ///
+    /// A repeated request has no revision and expects no event: an earlier attempt may have made the
+    /// write, and its event may have arrived long ago.
+    pub(super) async fn send_required(
+        &self,
+        node: &Node<B>,
+        request: Request,
+        due: Instant,
+    ) -> Result<Option<u64>, CallError> {
+        let mut result = Box::pin(self.send(node, request, due)).await;
+        let mut backoff = limits::RETRY_BACKOFF_FIRST;
+        while self.layout().shape.is_load_test()
+            && !self.is_draining.get()
+            && !matches!(result, Ok(_) | Err(CallError::Refused { status: 404, .. }))
+        {
+            tokio::time::sleep(backoff).await;
+            backoff = (backoff * 2).min(limits::RETRY_BACKOFF_MAX);
+            let again = self.attempt(node, request, Instant::now(), request.status_if_done());
+            result = Box::pin(again).await.map(|_| None);
         }
         result
     }
@@ -204,7 +243,7 @@ impl<B: Backend> Simulation<B> {
     /// next renewal is due or the window ends. Each attempt is measured as a request.
     pub(super) async fn renew_lease(&self, node: &Node<B>, mut due: Instant, end: Instant) {
         let deadline = end.min(due + self.layout().shape.lease_interval);
-        let mut backoff = limits::LEASE_BACKOFF_FIRST;
+        let mut backoff = limits::RETRY_BACKOFF_FIRST;
         while self.send(node, Request::RenewLease, due).await.is_err() {
             due = Instant::now() + backoff;
             if due >= deadline {

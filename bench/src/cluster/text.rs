@@ -237,12 +237,12 @@ pub(super) fn phases(report: &ClusterReport) -> Table {
         "Server",
         "Phase",
         "Time",
-        "Pods a second",
+        "Pods/s",
         "Startup p50",
         "Startup p99",
         "CPU time",
-        "Peak memory",
-        "Written to disk",
+        "Memory",
+        "To disk",
         "Controllers' CPU",
     ];
     let row = |colour, server: &ServerResult, name: &str, phase: &PhaseResult| {

@@ -107,7 +107,9 @@ impl<B: Backend> User<'_, B> {
             pods_stopped: std::mem::take(&mut self.progress.borrow_mut().stopped),
             pod_startup: Latencies::of(&startups.latencies),
             cpu_seconds: server.map(|server| server.cpu_us_per_operation / 1e6),
-            resident_peak_bytes: server.map(|server| server.resident_bytes.max(peak as f64)),
+            resident_peak_bytes: server
+                .filter(|_| peak > 0) // `/metrics` is read only at both ends
+                .map(|server| server.resident_bytes.max(peak as f64)),
             written_bytes: costs.written_bytes_per_operation,
             controllers_cpu_seconds: last_cpu
                 .zip(first_cpu)

@@ -151,18 +151,23 @@ impl<B: Backend> Simulation<B> {
         // The controller manager must see heartbeats before the window too.
         let (start, never) = (Instant::now(), deadline + limits::DURATION_MAX);
         let mut activities = self.start_activities(start, start..never, Duration::ZERO)?;
-        self.await_ready_nodes().await?;
-        measurement.unsettled = settle(to_settle).await?;
+        let prepare = async {
+            self.await_ready_nodes().await?;
+            settle(to_settle).await
+        };
+        match unless_stopped(Box::pin(prepare), servers, deadline).await {
+            Ok(unsettled) => measurement.unsettled = unsettled,
+            Err(aborted) => {
+                measurement.aborted = Some(aborted);
+                return Ok(());
+            }
+        }
         let (_before_the_window, clock) = (self.backend.take_read_waits(), Clock::now());
         self.recorder.open(clock.instant..never);
         measurement.began_unix_seconds = clock.unix_us as f64 / 1e6;
         let meter = CostMeter::begin(servers.cost_source());
-        measurement.aborted = tokio::select! {
-            finished = Box::pin(self.run_phases(servers, &mut measurement.phases)) => {
-                finished.err().map(|reason| Aborted { reason, by_server: !interrupt::requested() })
-            }
-            reason = must_stop(deadline) => Some(Aborted { reason, by_server: false }),
-        };
+        let phases = Box::pin(self.run_phases(servers, &mut measurement.phases));
+        measurement.aborted = unless_stopped(phases, servers, deadline).await.err();
         let (end, ended) = (Instant::now(), meter.end());
         self.recorder.shorten(end);
         activities.abort_all();
@@ -390,6 +395,20 @@ impl Activity {
             Self::PodReplacements => 0.23,
             Self::Leases => 0.0,
         }
+    }
+}
+
+/// Runs `work` until it ends, a started process exits, or the command must stop.
+async fn unless_stopped<T>(
+    work: impl Future<Output = Result<T, String>>,
+    servers: &FaultInjector,
+    deadline: Instant,
+) -> Result<T, Aborted> {
+    tokio::select! {
+        biased;
+        Some(reason) = servers.exit() => Err(Aborted { reason, by_server: true }),
+        reason = must_stop(deadline) => Err(Aborted { reason, by_server: false }),
+        result = work => result.map_err(|reason| Aborted { reason, by_server: !interrupt::requested() }),
     }
 }
 

@@ -33,12 +33,14 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
         rewritten: Vec::new(),
     };
     let (mut document, mut warnings) = (json!(report), Vec::new());
-    let mut save = |list: &str, name: &str, mut entry: Value, Observations { log, host }| {
-        warnings.extend(host.warnings_of(&format!("{name}, {list}")));
-        (entry["logs"], entry["host"]) = (json!({"m0": log}), json!(host));
-        document[list].as_array_mut().expect("the report has this list").push(entry);
-        output::checkpoint(&options.json, &document)
-    };
+    let mut save =
+        |list: &str, name: &str, mut entry: Value, Observations { log, host, metrics }| {
+            warnings.extend(host.warnings_of(&format!("{name}, {list}")));
+            (entry["logs"], entry["host"]) = (json!({"m0": log}), json!(host));
+            entry["metrics"] = json!(metrics);
+            document[list].as_array_mut().expect("the report has this list").push(entry);
+            output::checkpoint(&options.json, &document)
+        };
     for peer in &peers {
         eprintln!("{}: writing {} keys, restarting twice", peer.name, fill.key_space);
         let (filled, seen) = measure::observed_fill(peer, &fill, options.settle, &options.dir)?;

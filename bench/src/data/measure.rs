@@ -14,6 +14,8 @@ use crate::load::recorder::Metrics;
 use crate::load::run::{self, Observer, Plan};
 use crate::proc::{self, Sample};
 use crate::result::host::{HostMeter, HostRecord};
+use crate::result::metrics::{FirstMetrics, ServerMetrics};
+use crate::result::written::WrittenMeter;
 
 /// A server's memory and disk use at one moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
@@ -86,6 +88,8 @@ pub struct Rewritten {
 pub(super) struct Observations {
     pub(super) log: String,
     pub(super) host: HostRecord,
+    /// Of the writes, before any restart.
+    pub(super) metrics: ServerMetrics,
 }
 
 /// Fills a fresh server with `plan`'s keys and restarts it.
@@ -106,20 +110,23 @@ pub(super) fn observed_fill(
     let server = Server::start(peer, directory)?;
     let mut plan = plan.clone();
     plan.endpoints = vec![server.endpoint().clone()];
-    let before = sample(&server)?;
+    let first_metrics = FirstMetrics::scrape(plan.endpoints.clone());
+    let (before, written) = (sample(&server)?, WrittenMeter::begin(&[server.process()], &[]));
     proc::reset_resident_peak(server.process());
     let (mut host, started) = (HostMeter::begin(&[server.process()]), Instant::now());
     load(peer, &plan, &server, &mut ())?;
     let (fill_seconds, filled) = (started.elapsed().as_secs_f64(), sample(&server)?);
     std::thread::sleep(settle);
     let (quiet, settled) = (sample(&server)?, moment(&server)?);
+    let (written_bytes, _) = written.bytes(quiet.written_bytes - before.written_bytes);
 
     host.sample(&[]);
+    let metrics = first_metrics.changes();
     let (server, after_stop) = restart(peer, &plan, server, libc::SIGTERM)?;
     host.sample(&[server.process()]);
     let (server, after_kill) = restart(peer, &plan, server, libc::SIGKILL)?;
     host.sample(&[server.process()]);
-    let observations = Observations { host: host.end(), log: server.log() };
+    let observations = Observations { host: host.end(), log: server.log(), metrics };
     server.stop();
     let keys = plan.key_space as f64;
     let key_bytes = crate::load::worker::key_shape(&plan).length();
@@ -128,7 +135,7 @@ pub(super) fn observed_fill(
         live_bytes: keys * (key_bytes + plan.value_size_bytes) as f64,
         fill_seconds,
         cpu_us_per_key: filled.cpu.saturating_sub(before.cpu).as_secs_f64() * 1e6 / keys,
-        written_bytes_per_key: (quiet.written_bytes - before.written_bytes) as f64 / keys,
+        written_bytes_per_key: written_bytes as f64 / keys,
         peak_bytes: filled.resident_peak_bytes as f64,
         settled,
         after_stop,
@@ -176,9 +183,11 @@ pub(super) fn observed_rewrite(
     let mut plan = plan.clone();
     plan.endpoints = vec![server.endpoint().clone()];
     let mut memory = Memory { process: server.process(), operations: 0.0, points: Vec::new() };
+    let first_metrics = FirstMetrics::scrape(plan.endpoints.clone());
     let host = HostMeter::begin(&[server.process()]);
     load(peer, &plan, &server, &mut memory)?;
-    let observations = Observations { host: host.end(), log: server.log() };
+    let observations =
+        Observations { host: host.end(), log: server.log(), metrics: first_metrics.changes() };
     let disk_bytes = moment(&server)?.disk_bytes;
     server.stop();
     let rewritten = Rewritten {

@@ -1,6 +1,7 @@
 //! CPU time, memory and disk traffic of the servers and of the load generator during a measuring window.
 
 use super::host::{HostMeter, HostRecord};
+use super::written::WrittenMeter;
 use crate::conditions::delay;
 use crate::conditions::disk::DiskCounters;
 use crate::load::grpc::Endpoint;
@@ -36,10 +37,11 @@ impl CostSource {
         }
     }
 
-    /// `/proc` counts a page each time that it becomes dirty, so the devices are preferred.
-    fn device_bytes(&self) -> Option<u64> {
-        let Self::Processes(_, disks) = self else { return None };
-        disks.iter().map(|disk| disk.written_bytes()).reduce(u64::saturating_add)
+    fn delayed_disks(&self) -> &[Arc<DiskCounters>] {
+        match self {
+            Self::Processes(_, disks) => disks,
+            Self::Metrics(_) => &[],
+        }
     }
 }
 
@@ -91,7 +93,7 @@ pub(crate) struct CostMeter {
     /// The first and the latest sample of each process.
     processes: BTreeMap<u32, [proc::Sample; 2]>,
     first_scrape: Option<JoinHandle<Scraped>>,
-    first_device_bytes: Option<u64>,
+    written: WrittenMeter,
     host: HostMeter,
 }
 
@@ -125,7 +127,7 @@ impl CostMeter {
         let processes = source.processes().iter().filter_map(sample).collect();
         Self {
             host: HostMeter::observed(source.processes(), observe),
-            first_device_bytes: source.device_bytes(),
+            written: WrittenMeter::begin(source.processes(), source.delayed_disks()),
             first_scrape: spawn_scrape(&source, scrape_all),
             source,
             began: Instant::now(),
@@ -170,10 +172,7 @@ impl CostMeter {
         };
         let delays = delay::cpu_time().saturating_sub(self.delays);
         let (written_bytes, written_bytes_source) =
-            match self.source.device_bytes().zip(self.first_device_bytes) {
-                Some((last, first)) => (last.saturating_sub(first), "device"),
-                None => (self.processes.values().map(written).sum(), "/proc"),
-            };
+            self.written.bytes(self.processes.values().map(written).sum());
         EndedWindow {
             seconds: self.began.elapsed().as_secs_f64().max(1e-9),
             own: proc::own_cpu_time().saturating_sub(self.own + delays),

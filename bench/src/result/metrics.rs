@@ -16,7 +16,7 @@ pub(crate) type ServerMetrics = BTreeMap<String, Changes>;
 pub(crate) struct Changes {
     /// The values before and after the run. A new series has none before.
     series: BTreeMap<String, (Option<f64>, f64)>,
-    /// Why series are missing.
+    /// Why series are missing, or do not cover the whole run.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<String>,
 }
@@ -38,6 +38,11 @@ impl FirstMetrics {
         })
     }
 
+    /// Of servers that have yet to start, whose every series is new.
+    pub(crate) fn before_start(endpoints: Vec<Endpoint>) -> Self {
+        Self(endpoints.into_iter().map(|endpoint| (endpoint, Ok(String::new()))).collect())
+    }
+
     /// Scrapes again.
     pub(crate) fn changes(self) -> ServerMetrics {
         let changes = |(endpoint, first): (Endpoint, Result<String, String>)| {
@@ -51,15 +56,36 @@ impl FirstMetrics {
 
 impl Changes {
     fn of(first: &str, last: &str) -> Self {
-        let first: BTreeMap<_, _> = samples(first).collect();
+        let mut first: BTreeMap<_, _> = samples(first).collect();
+        let has_restarted = has_restarted(&first, last);
+        if has_restarted {
+            first.clear();
+        }
         let mut changed = samples(last)
             .map(|(name, value)| (name, first.get(name).copied(), value))
             .filter(|(_, before, after)| before.unwrap_or(0.0) != *after)
             .map(|(name, before, after)| (name.to_owned(), (before, after)));
         let series = changed.by_ref().take(limits::SAVED_SERIES_MAX).collect();
         let omitted = changed.count();
-        Self { series, error: (omitted > 0).then(|| format!("{omitted} more series changed")) }
+        let errors = [
+            has_restarted
+                .then(|| "the server restarted, and its series count from then".to_owned()),
+            (omitted > 0).then(|| format!("{omitted} more series changed")),
+        ];
+        Self {
+            series,
+            error: errors.into_iter().flatten().reduce(|one, other| format!("{one}; {other}")),
+        }
     }
+}
+
+fn has_restarted(first: &BTreeMap<&str, f64>, last: &str) -> bool {
+    samples(last).any(|(name, after)| match (name, first.get(name)) {
+        // It is derived from the time of the boot, which can move by a second.
+        ("process_start_time_seconds", Some(before)) => after > before + 1.0,
+        ("process_cpu_seconds_total", Some(before)) => after < *before,
+        _ => false,
+    })
 }
 
 /// The series of a page in Prometheus' text format, except those whose value JSON cannot hold.
@@ -84,6 +110,16 @@ mod tests {
             "puts": [1.0, 5.0], "slow{path=\"a b\"}": [2.0, 0.0], "new": [null, 1000.0],
         }});
         assert_eq!(serde_json::json!(Changes::of(first, last)), expected);
+    }
+
+    #[test]
+    fn the_values_of_an_earlier_process_are_dropped() {
+        let changes = Changes::of(
+            "process_start_time_seconds 5\nputs 9",
+            "process_start_time_seconds 8\nputs 9",
+        );
+        assert_eq!(changes.series["puts"], (None, 9.0));
+        assert!(changes.error.unwrap().contains("restarted"));
     }
 
     #[test]

@@ -16,3 +16,4 @@ pub(crate) mod roles;
 pub(crate) mod saved;
 pub mod summary;
 pub(crate) mod warnings;
+pub(crate) mod written;

@@ -171,16 +171,23 @@ fn measure_steps(
             let warnings = crate::report::page::warnings(&one.result.saved());
             load.warnings
                 .extend(warnings.iter().map(|warning| format!("--cores {count}, {warning}")));
-            load.logs.insert(
-                format!("--cores {count}, round {}", round + 1),
-                one.result.details.logs.clone(),
-            );
+            let (name, details) =
+                (format!("--cores {count}, round {}", round + 1), &one.result.details);
+            load.logs.insert(name.clone(), details.logs.clone());
+            load.host.insert(name.clone(), details.costs.host.clone());
+            load.metrics.insert(name, details.metrics.clone());
             measured.push(one);
             if (2..=cpus.min(job.plan.connections).min(job.plan.clients)).contains(&count.into()) {
                 let separate =
                     control::measure(&Request { peer: &single, ..request }, job, count.into())?;
                 interrupt::check()?;
                 eprintln!("{}, {count} separate servers: {:.0}/s", job.name, total_rate(&separate));
+                for (number, server) in (1..).zip(&separate) {
+                    let name = format!("separate server {number} of {count}, round {}", round + 1);
+                    let host = &server.result.details.costs.host;
+                    load.warnings.extend(host.warnings_of(&name));
+                    load.host.insert(name, host.clone());
+                }
                 controls.push(separate);
             }
         }

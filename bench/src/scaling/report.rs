@@ -7,6 +7,8 @@ use crate::compare::server::Logs;
 use crate::compare::statistics::Spread;
 use crate::report::html::{self, Cell};
 use crate::report::plot::{Axis, Plot, Series};
+use crate::result::host::HostRecord;
+use crate::result::metrics::ServerMetrics;
 use crate::result::summary::{grouped, printable};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -49,6 +51,10 @@ pub(super) struct LoadResult {
     pub(super) warnings: Vec<String>,
     /// By run.
     pub(super) logs: BTreeMap<String, Logs>,
+    /// By run.
+    pub(super) host: BTreeMap<String, HostRecord>,
+    /// By run.
+    pub(super) metrics: BTreeMap<String, ServerMetrics>,
 }
 
 /// All rounds with one number of executors.

@@ -151,13 +151,8 @@ pub(crate) fn sections(out: &mut String, runs: &[SavedRun]) {
         let warning = busiest.and_then(|costs| costs.other_processes_warning());
         html::alarms(out, warning.map(|text| format!("In the worst phase, {text}.")).as_slice());
         let disturbed = runs.iter().filter(|run| run.details.costs.host.disturbed);
-        let disturbed = distinct(disturbed.map(|run| run.name())).join("; ");
-        if !disturbed.is_empty() {
-            html::alarms(
-                out,
-                &[format!("The host disturbed these phases, as their warnings say: {disturbed}.")],
-            );
-        }
+        let disturbed = disturbed.flat_map(|run| run.details.costs.host.warnings_of(&run.name()));
+        html::alarms(out, &distinct(disturbed));
         html::paragraph(
             out,
             "A request counts for the phase in which it was due. Counts are sums over the rounds, and \

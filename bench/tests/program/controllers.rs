@@ -34,7 +34,7 @@ fn each_phase_is_timed_until_its_pods_have_changed() {
     }
     let read = |name| std::fs::read_to_string(files.path().join(name)).unwrap();
     for output in [printed, read("run.html"), bench_in(&files, 0, "report run.json")] {
-        assert!(output.contains("Pods a second") && !output.contains("SLOs"), "{output}");
+        assert!(output.contains("Pods/s") && !output.contains("SLOs"), "{output}");
     }
     assert!(read("dash.json").contains("phase_time"));
     assert!(
@@ -58,4 +58,18 @@ fn a_controller_that_is_missing_or_exits_is_named() {
         printed.contains("exited with code 7") && printed.contains("no such flag"),
         "{printed}"
     );
+}
+
+#[test]
+fn the_time_limit_ends_the_wait_for_idle_controllers_and_their_logs_are_saved() {
+    let Some(mainstay) = mainstay() else { return };
+    let files = scratch("test-idle-controller");
+    write_script(&files, "echo waiting; [ $1 = --version ] || exec sleep 600");
+    let programs = "--controller-manager-bin ./server --scheduler-bin ./server";
+    let rest =
+        format!("--peer one=mainstay:{} --time-limit 10s --json run.json", mainstay.display());
+    let printed = bench_in(&files, 1, &format!("{REAL} {programs} {rest}"));
+    assert!(printed.contains("--time-limit was reached"), "{printed}");
+    let run = &read_json(&files.path().join("run.json"))["servers"][0]["measurements"][0];
+    assert_eq!(run["logs"]["kube-scheduler"], "waiting\n");
 }

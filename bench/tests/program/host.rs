@@ -59,6 +59,7 @@ fn a_pause_of_the_host_is_reported_by_each_command_that_starts_servers() {
             assert!(text.contains("a timer of the load generator was"), "{arguments}: {text}");
         }
         assert!(read("run.json").contains(r#""disturbed": true"#), "{arguments}");
+        assert!(read("run.json").contains("mvcc_put_total"), "{arguments} saves no metrics");
     }
 }
 

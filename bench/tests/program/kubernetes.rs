@@ -114,6 +114,24 @@ fn a_restart_is_timed_until_all_are_in_sync() {
 }
 
 #[test]
+fn the_load_test_repeats_what_an_outage_failed_and_the_metrics_say_that_they_restarted() {
+    let (files, Some(mainstay)) = (scratch("test-repeated"), mainstay()) else { return };
+    let late = slow_to_restart(&files, &mainstay, 2.0);
+    // 60 pods are created in the first 12 s, and the server is killed at 6.75 s.
+    let arguments =
+        "cluster --nodes 2 --pod-churn 2500 --warmup 0s --duration 27s --scenario restart";
+    let run = &run_on(&late, &files, arguments, "")["servers"][0]["measurements"][0];
+    let rows = run["rows"].as_array().unwrap();
+    let count = |name: &str, key: &str| {
+        rows.iter().find(|row| row["name"] == name).unwrap()[key].as_u64().unwrap()
+    };
+    assert!(count("create deployments", "failed") > 0, "{run}");
+    assert_eq!((count("create deployments", "completed"), count("pod startup", "failed")), (12, 0));
+    let metrics = run["metrics"].as_object().unwrap();
+    assert!(metrics.values().all(|page| page["error"].to_string().contains("restarted")));
+}
+
+#[test]
 fn a_gap_that_outlasts_the_window_is_a_lower_bound() {
     let (files, Some(mainstay)) = (scratch("test-late-restart"), mainstay()) else { return };
     let late = slow_to_restart(&files, &mainstay, 4.0);

@@ -113,7 +113,7 @@ fn a_frozen_member_shows_at_its_endpoint() {
 }
 
 #[test]
-fn start_and_scaling_save_the_version_and_the_log() {
+fn start_and_scaling_save_the_version_the_log_the_host_and_the_metrics() {
     let Some(mainstay) = crate::kubernetes::mainstay() else { return };
     for (command, log) in [
         (
@@ -132,6 +132,9 @@ fn start_and_scaling_save_the_version_and_the_log() {
         for pointer in ["/peer/version", log] {
             assert_ne!(saved.pointer(pointer).unwrap().as_str().unwrap(), "");
         }
+        let beside = |name| saved.pointer(&log.replace("logs", name).replace("/m0", "")).unwrap();
+        assert!(beside("host")["disturbed"].is_boolean(), "{command}");
+        assert!(beside("metrics").to_string().contains("process_cpu_seconds_total"), "{command}");
     }
 }
 
