@@ -273,7 +273,7 @@ pub(crate) const RELIST_TIMEOUT: Duration = Duration::from_secs(120);
 pub(crate) const MEMORY_RESERVE_BYTES: u64 = 512 * 1024 * 1024;
 /// Waiting operations of one activity: the Leases of ten seconds of the largest single process.
 pub(crate) const OPERATIONS_IN_FLIGHT_MAX: usize = 200_000;
-/// How long an event waits for the response to its write: longer than any write's timeout.
+/// How long an event waits for the response to its write. A later response leaves it unchecked.
 pub(crate) const UNCLAIMED_EVENT_AGE_MAX: Duration = Duration::from_secs(90);
 /// The first and the longest backoff of client-go's reflector, and when it forgets failures.
 pub(crate) const BACKOFF_FIRST: Duration = Duration::from_millis(800);

@@ -127,6 +127,12 @@ pub(crate) fn available_memory() -> Option<u64> {
     Some(labelled(&std::fs::read_to_string("/proc/meminfo").ok()?, "MemAvailable:")? * 1024)
 }
 
+/// The machine's pages that are dirty or on their way to a disk.
+pub(crate) fn unwritten_bytes() -> Option<u64> {
+    let text = std::fs::read_to_string("/proc/meminfo").ok()?;
+    Some((labelled(&text, "Dirty:")? + labelled(&text, "Writeback:")?) * 1024)
+}
+
 fn labelled(text: &str, label: &str) -> Option<u64> {
     let line = text.lines().find_map(|line| line.strip_prefix(label))?;
     line.split_whitespace().next()?.parse().ok()

@@ -339,7 +339,7 @@ impl Backend for EtcdBackend {
                     .await
                     .map(|_| None);
             }
-            Request::Get(object) => {
+            Request::Get(_, object) => {
                 return self
                     .get(client, &self.key(object.kind().2, object.location()), 0)
                     .await

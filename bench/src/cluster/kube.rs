@@ -340,7 +340,7 @@ impl KubeBackend {
             Request::Register
             | Request::Create(_)
             | Request::RenewLease
-            | Request::Get(_)
+            | Request::Get(..)
             | Request::List(_)
             | Request::Compact => {
                 unreachable!("{request:?} is not a single request to an API server")
@@ -594,7 +594,7 @@ impl Backend for KubeBackend {
         let stored = match request {
             Request::Register => return Box::pin(self.register(session)).await.map(|()| None),
             Request::List(list) => return Box::pin(self.list(client, list)).await.map(|()| None),
-            Request::Get(object) => {
+            Request::Get(_, object) => {
                 return Box::pin(self.mount(session, object)).await.map(|()| None);
             }
             Request::Create(object) => return Box::pin(self.create_object(client, object)).await,

@@ -32,6 +32,9 @@ pub(super) struct Topic {
     acknowledged: BTreeMap<u64, Instant>,
     /// Arrival times of events whose write is unacknowledged or someone else's.
     unclaimed: BTreeMap<u64, Arrivals>,
+    /// The newest revision that was dropped from `unclaimed` for its age. Whether an earlier write has
+    /// reached the watchers that are past it is no longer known.
+    forgotten: u64,
     cursors: Vec<Cursor>,
     unused: Vec<usize>,
     /// Kept during a window if other shards write or watch too.
@@ -106,7 +109,9 @@ impl Topic {
             found(Finding::Delivered { due, at }, count);
             lost = lost.saturating_sub(count);
         }
-        found(Finding::Lost { due }, lost);
+        if revision > self.forgotten {
+            found(Finding::Lost { due }, lost);
+        }
         if let Some((journal, clock)) = self.journal.as_deref_mut() {
             journal.writes.push([revision, clock.unix_us(due)]);
         }
@@ -167,6 +172,7 @@ impl Topic {
             && at.saturating_duration_since(oldest.get().0[0].0) > limits::UNCLAIMED_EVENT_AGE_MAX
         {
             let (revision, arrivals) = oldest.remove_entry();
+            self.forgotten = self.forgotten.max(revision);
             self.record_foreign(revision, &arrivals);
         }
     }
@@ -277,6 +283,23 @@ mod tests {
             assert!(micros == earlier + count - 1 && count <= micros / 32 + 1);
             earlier += count;
         }
+    }
+
+    #[test]
+    fn an_event_that_arrived_long_before_its_write_was_known_is_not_lost() {
+        let (mut topic, start) = (Topic::default(), Instant::now());
+        let watcher = topic.subscribe();
+        topic.list(watcher, 1, start, |_, _| ());
+        topic.event(watcher, 2, start, |_, _| ());
+        topic.event(watcher, 4, start + limits::UNCLAIMED_EVENT_AGE_MAX * 2, |_, _| ());
+        let lost = [2, 3].map(|revision| {
+            let mut lost = 0;
+            topic.acknowledge(revision, start, |finding, count| {
+                lost += count * u64::from(finding == Finding::Lost { due: start });
+            });
+            lost
+        });
+        assert_eq!(lost, [0, 1]);
     }
 
     #[test]

@@ -71,8 +71,8 @@ impl<B: Backend> Simulation<B> {
         send(Request::PodStatus(pod, Phase::Creating)).await?;
         // It mounts the volumes.
         if let Some(deployment) = self.layout().deployment_of(pod) {
-            send(Request::Get(Object::ConfigMap(deployment))).await?;
-            send(Request::Get(Object::Secret(deployment))).await?;
+            send(Request::Get(pod, Object::ConfigMap(deployment))).await?;
+            send(Request::Get(pod, Object::Secret(deployment))).await?;
         }
         if !self.layout().shape.token_interval.is_zero() {
             send(Request::Token(pod)).await?;

@@ -66,7 +66,7 @@ pub(super) enum Request {
     /// The kubelet requests the pod's service account token.
     Token(Pod),
     /// The kubelet reads a ConfigMap or Secret that a pod mounts.
-    Get(Object),
+    Get(Pod, Object),
     /// The user creates a Deployment, or a controller its ReplicaSet or an EndpointSlice.
     Create(Object),
     /// The same deletes it.
@@ -143,14 +143,26 @@ impl Request {
             Self::Update(Object::Deployment(_), _) => write("update deployments/status"),
             Self::Update(Object::ReplicaSet(_), _) => write("update replicasets/status"),
             Self::Update(..) => write("update endpointslices"),
-            Self::Get(Object::Secret(_)) => ("get secrets", Class::Read),
-            Self::Get(_) => ("get configmaps", Class::Read),
+            Self::Get(_, Object::Secret(_)) => ("get secrets", Class::Read),
+            Self::Get(..) => ("get configmaps", Class::Read),
             // Like a list, it may take long.
             Self::Compact => ("compact", Class::List),
             Self::GetPod(_) | Self::GetDependent(_) => ("get pods", Class::Read),
             Self::List(List::PodPage) => ("list pods, one page", Class::List),
             Self::List(List::Pods) => ("list pods", Class::List),
             Self::List(List::Nodes) => ("list nodes", Class::List),
+        }
+    }
+
+    /// The pod that must exist for a kubelet to be allowed this request.
+    pub(super) fn authorizing_pod(self) -> Option<Pod> {
+        match self {
+            Self::GetPod(pod)
+            | Self::PodStatus(pod, _)
+            | Self::RemovePod(pod)
+            | Self::Token(pod)
+            | Self::Get(pod, _) => Some(pod),
+            _ => None,
         }
     }
 

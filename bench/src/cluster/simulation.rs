@@ -190,8 +190,8 @@ impl<B: Backend> Simulation<B> {
     /// Sends a request that a pod or a Deployment cannot do without. In the load test it is repeated,
     /// as controllers and kubelets do, until it succeeds, its object is gone or the window ends.
     ///
-    /// A repeated request has no revision and expects no event: an earlier attempt may have made the
-    /// write, and its event may have arrived long ago.
+    /// A repeated request has no revision and expects no event, because an earlier attempt may have
+    /// made the write.
     pub(super) async fn send_required(
         &self,
         node: &Node<B>,
@@ -202,7 +202,8 @@ impl<B: Backend> Simulation<B> {
         let mut backoff = limits::RETRY_BACKOFF_FIRST;
         while self.layout().shape.is_load_test()
             && !self.is_draining.get()
-            && !matches!(result, Ok(_) | Err(CallError::Refused { status: 404, .. }))
+            && let Err(error) = &result
+            && !Box::pin(self.is_gone(node, request, error)).await
         {
             tokio::time::sleep(backoff).await;
             backoff = (backoff * 2).min(limits::RETRY_BACKOFF_MAX);
@@ -210,6 +211,20 @@ impl<B: Backend> Simulation<B> {
             result = Box::pin(again).await.map(|_| None);
         }
         result
+    }
+
+    /// Whether a request failed because its object no longer exists.
+    async fn is_gone(&self, node: &Node<B>, request: Request, error: &CallError) -> bool {
+        let is_not_found =
+            |error: &CallError| matches!(error, CallError::Refused { status: 404, .. });
+        match (error, request.authorizing_pod()) {
+            // The Node authorizer does not tell a kubelet that, so another user asks.
+            (CallError::Refused { status: 403, .. }, Some(pod)) => {
+                let read = self.backend.send(&node.session, Request::GetDependent(pod));
+                within(self.timeouts[0], read).await.is_err_and(|error| is_not_found(&error))
+            }
+            _ => is_not_found(error),
+        }
     }
 
     /// Sends a request whose failure stops nothing, unless the window has ended.

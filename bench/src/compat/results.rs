@@ -2,7 +2,7 @@
 
 use crate::cluster::shape::{Shape, ShapeName};
 use crate::load::job::Variation;
-use crate::result::identity::{differing, fields, of_run};
+use crate::result::identity::{Settings, differing, fields, of_run};
 use crate::result::saved::SavedRun;
 use serde_json::{Value, json};
 
@@ -13,7 +13,7 @@ pub(crate) const UNRECORDED: &str = "unrecorded_flags";
 fn flags(run: &SavedRun) -> Value {
     let command = run.details.machine.as_ref().map_or("", |machine| &machine.command);
     let mut words = command.split([' ', '=', '\'']).filter(|word| !word.is_empty());
-    let mut flags = std::collections::BTreeSet::new();
+    let mut flags = std::collections::BTreeSet::from_iter(connection_settings(command).into_keys());
     while let Some(word) = words.next() {
         flags.insert(match word {
             "--serializable" | "--no-prepare" => word.to_owned(),
@@ -29,6 +29,21 @@ fn flags(run: &SavedRun) -> Value {
         });
     }
     json!(flags)
+}
+
+/// TLS and a login, which were not among the settings up to 0.3.0, as far as a command line shows them.
+pub(crate) fn connection_settings(command: &str) -> Settings {
+    let words: Vec<_> = command.split([' ', '=', '\'']).filter(|word| !word.is_empty()).collect();
+    let is_for_etcd =
+        words.get(1) == Some(&"etcd") || words.windows(2).any(|pair| pair == ["--api", "etcd"]);
+    let setting = |pair: &[&str]| match pair {
+        ["--endpoints", urls] if urls.contains("https://") => Some("tls"),
+        ["--cacert" | "--cert", _] => Some("tls"),
+        ["--user", _] => Some("login"),
+        _ => None,
+    };
+    let found = words.windows(2).filter(|_| is_for_etcd).filter_map(setting);
+    found.map(|name| (name.to_owned(), true.into())).collect()
 }
 
 /// Up to 0.3.0, the storm of rollouts had the load test's name. It batches no EndpointSlice updates.

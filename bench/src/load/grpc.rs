@@ -105,14 +105,19 @@ impl From<WireError> for CallError {
 }
 
 /// A server's error message as a kind of error: bounded, without control characters, and with each
-/// long number masked, so that failures which differ only in an object's name count together.
+/// long number, each amount of a quota and each name of ours masked, so that failures which differ only
+/// in their object count together.
 pub(crate) fn error_text(message: &[u8]) -> String {
     let message = &message[..message.len().min(4 * limits::ERROR_MESSAGE_CHARS_MAX)];
     let text = crate::result::summary::printable(String::from_utf8_lossy(message).trim_end());
+    let parts =
+        text.split('"').map(|part| if part.starts_with("bench-") { "bench-#" } else { part });
+    let (text, mut follows_equals) = (parts.collect::<Vec<_>>().join("\""), false);
     let mask = |word: &str| {
         let end = word.trim_end_matches(|last: char| !last.is_alphanumeric());
         let digits = end.bytes().filter(u8::is_ascii_digit).count();
-        if digits > 4 { ["#", &word[end.len()..]].concat() } else { word.to_owned() }
+        let is_amount = std::mem::replace(&mut follows_equals, word.ends_with('=')) && digits > 0;
+        if digits > 4 || is_amount { ["#", &word[end.len()..]].concat() } else { word.to_owned() }
     };
     let words = text.split_inclusive(|letter: char| !letter.is_alphanumeric());
     words.map(mask).collect::<String>().chars().take(limits::ERROR_MESSAGE_CHARS_MAX).collect()
@@ -376,6 +381,10 @@ mod tests {
         assert_eq!(
             error_text(b"pods \"bench-0000017\" of v1: 3 left"),
             "pods \"bench-#\" of v1: 3 left"
+        );
+        assert_eq!(
+            error_text(b"\"bench-app-0-2mlqm\": used: pods=43, a=b"),
+            "\"bench-#\": used: pods=#, a=b"
         );
         assert_eq!(error_text(b"a\x1b[2Jb\n"), "a\u{fffd}[2Jb");
     }

@@ -2,7 +2,9 @@
 
 use super::page::{distinct_labels, load_title};
 use crate::cluster::result::ClusterReport;
-use crate::compat::results::{correct_shape_name, infer_settings, mark_unrecorded};
+use crate::compat::results::{
+    connection_settings, correct_shape_name, infer_settings, mark_unrecorded,
+};
 use crate::conditions::Record;
 use crate::limits;
 use crate::result::cost::ServerCost;
@@ -41,6 +43,9 @@ pub(super) fn read(paths: &[PathBuf], is_gate: bool) -> Result<Saved, String> {
             let mut report =
                 ClusterReport::deserialize(&document).map_err(|error| failed(error.to_string()))?;
             correct_shape_name(&mut report.shape);
+            if !report.settings.is_empty() {
+                report.settings.extend(connection_settings(&report.machine.command));
+            }
             if let Some(reason) = document["unfinished"].as_str() {
                 for server in &mut report.servers {
                     server.unfinished = Some(reason.to_owned());
@@ -141,6 +146,8 @@ fn runs_of(document: &Value, name: &str) -> Result<Vec<SavedRun>, String> {
         }
         if entry.get("figures").unwrap_or(entry).get("settings").is_none() {
             mark_unrecorded(&mut run);
+        } else if let Some(machine) = &run.details.machine {
+            run.details.settings.extend(connection_settings(&machine.command));
         }
         // Older versions did not count unsent requests as errors.
         if run.unsent > run.failed() {

@@ -1,11 +1,12 @@
 //! The bytes that local servers send to storage.
 //!
 //! `/proc` counts a page, or a whole large folio, each time that it becomes dirty, which can be many
-//! times what is written. A block device counts what arrives, but from all processes. Each is an upper
-//! bound, so the smaller one is taken. A delayed disk has only its server's writes, and is exact.
+//! times what is written. A block device counts what arrives, but from all processes; the machine's
+//! dirty pages are what has yet to arrive. Each is an upper bound, so the smaller one is taken.
+//! A delayed disk has only its server's writes, and is exact.
 
 use crate::conditions::disk::DiskCounters;
-use crate::limits;
+use crate::{limits, proc};
 use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt;
 use std::sync::Arc;
@@ -38,11 +39,16 @@ impl WrittenMeter {
     /// The bytes so far and their source, given what `/proc` has counted in the same time.
     pub(crate) fn bytes(&self, by_proc: u64) -> (u64, &'static str) {
         let counts = self.devices.written_bytes().zip(self.first);
-        match (counts.and_then(|(last, first)| last.checked_sub(first)), &self.devices) {
-            (Some(bytes), Devices::Delayed(_)) => (bytes, "device"),
-            (Some(bytes), Devices::Shared(_)) if bytes < by_proc => (bytes, "device"),
-            _ => (by_proc, "/proc"),
-        }
+        let arrived = counts.and_then(|(last, first)| last.checked_sub(first));
+        let by_device = match self.devices {
+            Devices::Delayed(_) => arrived,
+            Devices::Shared(_) => {
+                let all =
+                    arrived.zip(proc::unwritten_bytes()).map(|(arrived, more)| arrived + more);
+                all.filter(|bytes| *bytes < by_proc)
+            }
+        };
+        by_device.map_or((by_proc, "/proc"), |bytes| (bytes, "device"))
     }
 }
 
@@ -79,7 +85,7 @@ mod tests {
     use std::io::Write;
 
     #[test]
-    fn the_device_counts_where_proc_is_higher() {
+    fn the_device_and_the_dirty_pages_count_where_proc_is_higher() {
         let beside = std::env::current_exe().unwrap().with_file_name("");
         let mut file = tempfile::tempfile_in(beside).or_else(|_| tempfile::tempfile()).unwrap();
         file.write_all(&[1; 4096]).and_then(|()| file.sync_all()).unwrap();
@@ -90,9 +96,10 @@ mod tests {
         let meter = WrittenMeter::begin(&[holder.id()], &[]);
         holder.kill().and_then(|()| holder.wait()).unwrap();
         file.write_all(&vec![1; 1 << 20]).and_then(|()| file.sync_all()).unwrap();
+        file.write_all(&vec![1; 64 << 20]).unwrap();
         assert_eq!(meter.bytes(5), (5, "/proc"));
         let (bytes, source) = meter.bytes(u64::MAX);
         let has_device = written_to(file.metadata().unwrap().dev()).is_some();
-        assert!(bytes >= 1 << 20 && (source == "device") == has_device, "{bytes} from {source}");
+        assert!(bytes >= 60 << 20 && (source == "device") == has_device, "{bytes} from {source}");
     }
 }

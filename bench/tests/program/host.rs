@@ -86,6 +86,12 @@ fn a_refused_token_is_renewed_and_a_login_is_a_parameter() {
     assert_eq!(run["settings"], serde_json::json!({"login": true}));
     let printed = bench_in(&files, 1, "report plain.json login.json --max-regression 10");
     assert!(printed.contains("no counterpart"), "{printed}");
+    // Release 0.3.0 saved the login only in the command line.
+    let mut earlier = run;
+    earlier["settings"] = serde_json::json!({});
+    std::fs::write(files.path().join("earlier.json"), earlier.to_string()).unwrap();
+    bench_in(&files, 0, "report earlier.json login.json --max-regression 10");
+    bench_in(&files, 1, "report earlier.json plain.json --max-regression 1000");
 }
 
 #[test]

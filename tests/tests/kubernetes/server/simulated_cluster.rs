@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay, mainstay_bench};
@@ -93,6 +94,38 @@ fn the_load_test_has_all_phases_and_batches_slices_also_after_a_run_that_left_po
     );
     let pods = ApiServer::new(directory.path()).get("/api/v1/pods").json();
     assert_eq!(pods["items"].as_array().map(Vec::len), Some(40), "leftovers are removed");
+}
+
+#[test]
+fn a_pod_that_someone_else_removes_does_not_hold_up_its_deployment() {
+    let directory = Directory::new();
+    let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
+    let api = ApiServer::new(directory.path());
+    // The Deployments are created in the first 9 s, and again from 20 s on.
+    let load = "cluster --nodes=1 --pod-churn=10000 --warmup=0s --duration=25s --json=result.json";
+    let mut run = Command::new(mainstay_bench());
+    run.args(load.split(' ')).current_dir(directory.path());
+    let mut run = run.env("KUBECONFIG", directory.path().join("admin.kubeconfig")).spawn().unwrap();
+    let (pods, mut connection) =
+        ("/api/v1/namespaces/mainstay-bench-cluster-1/pods", api.connect());
+    // The setup is over when a Deployment beyond its own appears.
+    let deployments = "/apis/apps/v1/namespaces/mainstay-bench-cluster-1/deployments";
+    api.until(|list| list.text().contains("bench-app-1000"), |api| api.get(deployments));
+    let (began, mut removed) = (Instant::now(), 0);
+    while began.elapsed() < Duration::from_secs(6) {
+        let starting =
+            connection.get(&format!("{pods}?fieldSelector=status.phase%3DPending")).json();
+        for pod in starting["items"].as_array().unwrap() {
+            let path = format!(
+                "{pods}/{}?gracePeriodSeconds=0",
+                pod["metadata"]["name"].as_str().unwrap()
+            );
+            removed += u64::from(connection.ask("DELETE", &path, "", None).status == 200);
+        }
+    }
+    run.wait().unwrap();
+    let run = measurement(directory.path());
+    assert!(removed > 0 && !run.to_string().contains("previous step had not ended"), "{run}");
 }
 
 #[test]
