@@ -31,7 +31,7 @@ show inside dpkg --path-include='*' --no-triggers --install "$package"
 show inside systemd-analyze verify --man=no mainstay.service mainstay-renew.{service,timer}
 inside systemd-analyze security --threshold=25 mainstay.service | tail -n1
 inside zgrep -q 'advertise\\-address' /usr/share/man/man1/mainstay.1.gz || fail "the manual lacks the flags"
-inside ls /usr/share/doc/mainstay/{CHANGELOG.md,how-to/status-page.png,reports/cluster.html}
+inside ls /usr/share/doc/mainstay/{CHANGELOG.md,how-to/status-page.png,reports/controllers.html}
 inside bash -ec '. /usr/share/bash-completion/completions/mainstayctl; complete -p mainstayctl'
 show inside /usr/lib/mainstay/kube-apiserver --version
 

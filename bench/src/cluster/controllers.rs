@@ -62,6 +62,8 @@ impl Program {
             let batch = SLICE_BATCH.as_millis();
             flags.extend([
                 "--use-service-account-credentials".to_owned(),
+                // A simulated kubelet does not undo what follows when its node is found unreachable.
+                "--node-monitor-grace-period=24h".to_owned(),
                 format!("--root-ca-file={}", ca.display()),
                 // It creates this directory, which by default is below /usr.
                 format!("--flex-volume-plugin-dir={}", directory.path().join("plugins").display()),

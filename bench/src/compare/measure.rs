@@ -113,6 +113,14 @@ pub(crate) fn measure_job(
     if let [Some(before), Some(after)] = peer_bytes {
         result.details.peer_bytes_per_operation = Some((after - before) as f64 / operations);
     }
+    // The figures that the text and `report` use, so that the page agrees with them.
+    let (cpu_us_per_operation, cpu_cores) = match &result.details.costs.server {
+        Some(cost) => (cost.cpu_us_per_operation, cost.cpu_cores),
+        None => {
+            let seconds = server_cpu.as_secs_f64();
+            (seconds * 1e6 / operations, seconds / window_seconds)
+        }
+    };
     let run = Run {
         peer: request.peer.name.clone(),
         workload: job.name.to_owned(),
@@ -123,8 +131,8 @@ pub(crate) fn measure_job(
         idle_cpu_percent,
         resident_bytes: end.resident_bytes as f64,
         resident_peak_bytes: end.resident_peak_bytes as f64,
-        cpu_us_per_operation: server_cpu.as_secs_f64() * 1e6 / operations,
-        cpu_cores: server_cpu.as_secs_f64() / window_seconds,
+        cpu_us_per_operation,
+        cpu_cores,
         other_cores: result.details.costs.other_cores.unwrap_or_default(),
         written_bytes_per_operation: result
             .details

@@ -42,7 +42,8 @@ pub(crate) fn connection_settings(command: &str) -> Settings {
         ["--user", _] => Some("login"),
         _ => None,
     };
-    let found = words.windows(2).filter(|_| is_for_etcd).filter_map(setting);
+    let unverified = words.contains(&"--insecure-skip-tls-verify").then_some("tls");
+    let found = words.windows(2).filter_map(setting).chain(unverified).filter(|_| is_for_etcd);
     found.map(|name| (name.to_owned(), true.into())).collect()
 }
 

@@ -186,7 +186,8 @@ fn measure_steps(
                     let name = format!("separate server {number} of {count}, round {}", round + 1);
                     let host = &server.result.details.costs.host;
                     load.warnings.extend(host.warnings_of(&name));
-                    load.host.insert(name, host.clone());
+                    load.host.insert(name.clone(), host.clone());
+                    load.metrics.insert(name, server.result.details.metrics.clone());
                 }
                 controls.push(separate);
             }
