@@ -84,7 +84,7 @@ pub(super) trait Backend: 'static {
         None
     }
 
-    /// Whether a controller manager has yet to find one of the nodes ready.
+    /// Whether one of the nodes is tainted as not ready or as unreachable.
     async fn has_unready_nodes(&self) -> Result<bool, CallError> {
         Ok(false)
     }

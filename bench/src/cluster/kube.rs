@@ -690,7 +690,9 @@ impl Backend for KubeBackend {
             let selector = "labelSelector=mainstay-bench%2Fsimulated";
             let path = format!("{NODES}?{selector}&limit={}&continue={token}", limits::LIST_PAGE);
             let page = admin.fetch(ApiRequest::get(&path), limits::SETUP_REQUEST_TIMEOUT).await?;
-            let is_tainted = memchr::memmem::find(&page, b"node.kubernetes.io/not-ready").is_some();
+            let taints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+            let is_tainted =
+                taints.iter().any(|key| memchr::memmem::find(&page, key.as_bytes()).is_some());
             protobuf::list_metadata(&page).ok_or(NO_VERSION)?.1.clone_into(&mut token);
             if is_tainted || token.is_empty() {
                 return Ok(is_tainted);

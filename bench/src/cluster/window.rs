@@ -174,6 +174,13 @@ impl<B: Backend> Simulation<B> {
         self.finish_activities(activities).await?;
         self.await_events(plan.drain).await;
         self.conclude(end, ended, measurement);
+        if measurement.aborted.is_none()
+            && Box::pin(self.backend.has_unready_nodes()).await == Ok(true)
+        {
+            let reason =
+                "the controller manager marked nodes as unreachable, so fewer nodes ran the pods";
+            measurement.aborted = Some(Aborted { reason: reason.to_owned(), by_server: true });
+        }
         // The intervals are those of a window that never ends.
         (measurement.write_timeline, measurement.watch_timeline) = Default::default();
         let controllers = measurement.phases.iter().filter_map(|one| one.controllers_cpu_seconds);
@@ -190,7 +197,7 @@ impl<B: Backend> Simulation<B> {
         while Box::pin(self.backend.has_unready_nodes()).await.map_err(failed)? {
             if started.elapsed() > limits::PROGRESS_TIMEOUT {
                 return Err(format!(
-                    "nodes still have the taint not-ready after {:?}; is kube-controller-manager running?",
+                    "nodes are still tainted as not ready or unreachable after {:?}; is kube-controller-manager running?",
                     limits::PROGRESS_TIMEOUT
                 ));
             }
