@@ -36,7 +36,7 @@ struct ScopeSpans {
     spans: Vec<Span>,
 }
 
-/// A span. Its attributes include those of its service.
+/// A span. Its attributes include those of its service, and its export's headers as `header.NAME`.
 #[derive(Clone, PartialEq, Message)]
 pub struct Span {
     #[prost(bytes = "vec", tag = "1")]
@@ -126,7 +126,14 @@ async fn export(
 ) -> Outcome {
     let export: Export = requests.next().await?.ok_or("no request")?;
     for ResourceSpans { resource, scopes } in export.resources {
-        let shared = resource.unwrap_or_default().attributes;
+        let mut shared = resource.unwrap_or_default().attributes;
+        shared.extend(requests.headers.iter().map(|(name, value)| Attribute {
+            key: format!("header.{name}"),
+            value: Some(AttributeValue {
+                text: value.to_str().ok().map(str::to_owned),
+                integer: None,
+            }),
+        }));
         for mut span in scopes.into_iter().flat_map(|scope| scope.spans) {
             span.attributes.extend(shared.clone());
             spans.lock().expect("no panic while held").push(span);

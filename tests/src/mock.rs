@@ -52,7 +52,9 @@ pub(crate) async fn serve_grpc<F: Future<Output = Outcome> + Send + 'static>(
     while let Some(call) = connection.accept().await {
         let (request, respond): (Request<_>, _) = call?;
         if let Some(method) = request.uri().path().strip_prefix(prefix).map(str::to_owned) {
-            let requests = Requests { method, body: request.into_body(), buffer: BytesMut::new() };
+            let (head, body) = request.into_parts();
+            let requests =
+                Requests { method, headers: head.headers, body, buffer: BytesMut::new() };
             tokio::spawn(handle(requests, Responses { respond, body: None }));
         }
     }
@@ -62,6 +64,7 @@ pub(crate) async fn serve_grpc<F: Future<Output = Outcome> + Send + 'static>(
 pub(crate) struct Requests {
     /// The rest of the path.
     pub(crate) method: String,
+    pub(crate) headers: HeaderMap,
     body: RecvStream,
     buffer: BytesMut,
 }

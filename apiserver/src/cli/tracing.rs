@@ -51,7 +51,8 @@ impl TracingFlags {
             .map_err(|reason| format!("--distributed-tracing-sampling-rate: {reason}"))?;
         let service = &self.distributed_tracing_service_name;
         let instance = self.distributed_tracing_instance_id.as_deref().unwrap_or_default();
-        Ok(Some(Tracer::new(collector, None, rate, service, instance)))
+        let collector = (collector, mainstay_net::trace::headers_of_environment()?);
+        Ok(Some(Tracer::with_headers(collector, None, rate, service, instance)))
     }
 }
 

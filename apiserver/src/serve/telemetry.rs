@@ -8,7 +8,7 @@ use http::{Request, Response};
 use mainstay_etcd::EtcdServer;
 use mainstay_kube::config_file::{self, Shape};
 use mainstay_kube::egress::{Egress, Selection};
-use mainstay_net::trace::{Collector, Span, Tracer};
+use mainstay_net::trace::{Collector, Span, Tracer, headers_of_environment};
 use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody};
 
 use crate::cli::tracing::sampling_rate;
@@ -50,7 +50,9 @@ pub(super) fn kubernetes(
         None => default_collector().map_err(refuse)?,
     };
     let (tunnel, instance) = (egress.tunnel(Selection::ControlPlane), host::name());
-    Ok(Some(Tracer::new(collector, tunnel, rate, "apiserver", &instance.unwrap_or_default())))
+    let (collector, instance) =
+        ((collector, headers_of_environment()?), instance.unwrap_or_default());
+    Ok(Some(Tracer::with_headers(collector, tunnel, rate, "apiserver", &instance)))
 }
 
 fn default_collector() -> Result<Collector, String> {

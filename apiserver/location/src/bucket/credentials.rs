@@ -11,8 +11,9 @@ use serde_json::Value;
 use time::OffsetDateTime;
 use time::format_description::well_known::{Iso8601, Rfc3339};
 
+use super::endpoints::Service;
 use super::settings::{Settings, read_text};
-use super::{Failed, element, reason_of};
+use super::{Failed, element, is_transient, reason_of};
 use crate::limits::{CREDENTIALS_BYTES, CREDENTIALS_MARGIN, PROCESS_POLL, PROCESS_TIMEOUT};
 
 /// Where credentials come from.
@@ -104,8 +105,9 @@ fn parse_time(text: &str) -> Result<OffsetDateTime, time::error::Parse> {
 fn assume_role(settings: &Settings, token_file: &str, role: &str) -> Result<Issued, Failed> {
     let token = read_text(token_file.as_ref())
         .map_err(|error| denied(format!("the web identity token {token_file}: {error}")))?;
-    let server = settings.endpoint("sts");
-    let server = server.unwrap_or_else(|| settings.default_endpoint("sts"));
+    let server = settings.endpoint(Service::Sts);
+    let server =
+        server.map_or_else(|| settings.default_endpoint(Service::Sts), Ok).map_err(denied)?;
     let session = settings.get(&["AWS_ROLE_SESSION_NAME"], "role_session_name");
     let failed = |reason: String, may_pass| {
         (denied(format!("assuming the role {role} at {server}: {reason}")).0, may_pass)
@@ -126,10 +128,9 @@ fn assume_role(settings: &Settings, token_file: &str, role: &str) -> Result<Issu
         status if status.is_success() => {
             Issued::from_fields(|name| element(&body, name)).map_err(|reason| failed(reason, false))
         }
-        status => Err(failed(
-            format!("{status}: {}", reason_of(&body)),
-            status.is_server_error() || status == 429,
-        )),
+        status => {
+            Err(failed(format!("{status}: {}", reason_of(&body)), is_transient(status, &body)))
+        }
     }
 }
 

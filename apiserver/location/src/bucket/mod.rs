@@ -1,10 +1,12 @@
 //! Requests to an S3 bucket, with retries. No metadata service is asked for credentials.
 
 mod credentials;
+mod endpoints;
 mod settings;
 mod transfer;
 
 use std::io::{self, ErrorKind};
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use http::{Method, Request, Response, StatusCode};
@@ -13,6 +15,7 @@ use rusty_s3::{Credentials, S3Action as _, UrlStyle};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
+use self::endpoints::{Service, Variant};
 use self::settings::Settings;
 pub(crate) use self::settings::read_text;
 pub(crate) use self::transfer::Parts;
@@ -24,7 +27,7 @@ use crate::limits::{
 #[derive(Debug)]
 pub(crate) struct Bucket {
     signer: rusty_s3::Bucket,
-    /// An unusable proxy fails the requests, and not the start of a server.
+    /// An unusable proxy, CA bundle or variant fails the requests, and not the start of a server.
     agent: Result<ureq::Agent, String>,
     credentials: credentials::Provider,
 }
@@ -34,6 +37,31 @@ type Sign<'a> = &'a dyn Fn(Option<&Credentials>) -> String;
 
 /// A failed attempt, and whether another may succeed.
 type Failed = (io::Error, bool);
+
+/// The error codes of S3 and STS after which AWS's SDKs try again, although the status is below 500.
+/// STS gives the first two while it cannot reach the issuer of a web identity.
+const TRANSIENT_CODES: [&str; 14] = [
+    "IDPCommunicationError",
+    "InvalidIdentityToken",
+    "BadDigest",
+    "BandwidthLimitExceeded",
+    "PriorRequestNotComplete",
+    "RequestLimitExceeded",
+    "RequestThrottled",
+    "RequestThrottledException",
+    "RequestTimeout",
+    "RequestTimeoutException",
+    "SlowDown",
+    "Throttling",
+    "ThrottlingException",
+    "TooManyRequestsException",
+];
+
+/// Whether a request that got this error response may succeed when it is repeated.
+fn is_transient(status: StatusCode, body: &[u8]) -> bool {
+    matches!(status.as_u16(), 408 | 429 | 500..)
+        || TRANSIENT_CODES.contains(&element(body, "Code").as_str())
+}
 
 impl Bucket {
     pub(crate) fn new(name: &str) -> Result<Bucket, String> {
@@ -47,7 +75,12 @@ impl Bucket {
             eprintln!("warning: the static AWS keys are used, although {reason}");
         }
         let region = settings.region();
-        let endpoint = settings.endpoint("s3");
+        let endpoint = settings.endpoint(Service::S3);
+        if endpoint.is_some() && settings.variant() != Ok(Variant::default()) {
+            eprintln!(
+                "warning: AWS's FIPS and dual-stack settings have no effect, since an endpoint URL is set"
+            );
+        }
         let style = match settings.get(&[], "addressing_style").as_deref() {
             Some("virtual") => UrlStyle::VirtualHost,
             // A wildcard certificate covers no name with dots.
@@ -56,16 +89,15 @@ impl Bucket {
             }
             _ => UrlStyle::Path,
         };
-        let endpoint = endpoint.unwrap_or_else(|| settings.default_endpoint("s3")).parse().ok();
+        let variant = if endpoint.is_some() { Ok(Variant::default()) } else { settings.variant() };
+        let own = || endpoints::url(Service::S3, &region, variant.clone().unwrap_or_default());
+        let endpoint = endpoint.unwrap_or_else(own).parse().ok();
         let signer = endpoint.and_then(|endpoint| {
             rusty_s3::Bucket::new(endpoint, style, name.to_owned(), region).ok()
         });
         let signer =
             signer.ok_or("AWS_ENDPOINT_URL must be a URL such as https://s3.example.com")?;
-        let agent = match crate::http_agent::proxy_for(signer.base_url().as_str()) {
-            Ok(_) => Ok(settings.agent(signer.base_url().as_str())?),
-            Err(reason) => Err(reason),
-        };
+        let agent = variant.and_then(|_| settings.agent(signer.base_url().as_str()));
         Ok(Bucket { signer, agent, credentials: Default::default() })
     }
 
@@ -135,8 +167,10 @@ impl Bucket {
             region.map(|region| format!(" (set AWS_REGION to {region:?})")).unwrap_or_default();
         let (kind, may_pass) = match head.status.as_u16() {
             404 if code != "NoSuchBucket" => (ErrorKind::NotFound, false),
-            200 | 408 | 429 | 500.. => (ErrorKind::ConnectionAborted, true),
-            _ => (ErrorKind::PermissionDenied, matches!(&*code, "RequestTimeout" | "BadDigest")),
+            status if status == 200 || is_transient(head.status, &body) => {
+                (ErrorKind::ConnectionAborted, true)
+            }
+            _ => (ErrorKind::PermissionDenied, false),
         };
         Err((
             io::Error::new(kind, format!("{server} responded {}: {reason}{hint}", head.status)),
@@ -160,15 +194,44 @@ impl Bucket {
         })
     }
 
-    /// By a listing, because the refusal of a HEAD has no reason.
+    /// Visits the pages of a listing until `visit` has a result. Any page may be empty, as when a
+    /// versioned bucket has many deleted objects, so only a page without a token is the last.
+    fn visit_pages<T>(
+        &self,
+        prefix: &str,
+        mut visit: impl FnMut(ListObjectsV2Response) -> ControlFlow<T>,
+    ) -> io::Result<Option<T>> {
+        let mut token = None;
+        for _ in 0..LIST_PAGES {
+            let mut page = self.page(prefix, token.as_deref())?;
+            token = page.next_continuation_token.take().filter(|token| !token.is_empty());
+            let result = visit(page).break_value();
+            if result.is_some() || token.is_none() {
+                return Ok(result);
+            }
+        }
+        Err(io::Error::other(format!("the listing has more than {LIST_PAGES} pages")))
+    }
+
+    /// The first page of a listing that has entries.
+    fn first_entries(&self, prefix: &str) -> io::Result<Option<ListObjectsV2Response>> {
+        self.visit_pages(prefix, |page| {
+            match page.contents.is_empty() && page.common_prefixes.is_empty() {
+                true => ControlFlow::Continue(()),
+                false => ControlFlow::Break(page),
+            }
+        })
+    }
+
+    /// By a listing, because the refusal of a HEAD has no reason. A key comes before all that extend it.
     pub(crate) fn has(&self, key: &str) -> io::Result<bool> {
-        Ok(self.page(key, None)?.contents.iter().any(|object| object.key == key))
+        let page = self.first_entries(key)?;
+        Ok(page.is_some_and(|page| page.contents.iter().any(|object| object.key == key)))
     }
 
     /// Whether any object lies below `folder`.
     pub(crate) fn has_below(&self, folder: &str) -> io::Result<bool> {
-        let page = self.page(&format!("{folder}/"), None)?;
-        Ok(!page.contents.is_empty() || !page.common_prefixes.is_empty())
+        Ok(self.first_entries(&format!("{folder}/"))?.is_some())
     }
 
     pub(crate) fn list(&self, folder: &str) -> io::Result<Vec<Entry>> {
@@ -177,9 +240,8 @@ impl Bucket {
             Some(key.strip_prefix(&prefix)?.trim_end_matches('/').to_owned())
                 .filter(|name| !name.is_empty())
         };
-        let (mut entries, mut token) = (Vec::new(), None);
-        for _ in 0..LIST_PAGES {
-            let page = self.page(&prefix, token.as_deref())?;
+        let mut entries = Vec::new();
+        self.visit_pages(&prefix, |page| {
             let folders = page.common_prefixes.iter().filter_map(|folder| name(&folder.prefix));
             entries.extend(folders.map(|name| Entry {
                 name,
@@ -199,12 +261,9 @@ impl Bucket {
                     modified,
                 }));
             }
-            token = page.next_continuation_token;
-            if token.is_none() {
-                return Ok(entries);
-            }
-        }
-        Err(io::Error::other(format!("the listing has more than {LIST_PAGES} pages")))
+            ControlFlow::<()>::Continue(())
+        })?;
+        Ok(entries)
     }
 
     pub(crate) fn delete(&self, key: &str) -> io::Result<()> {

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use rusty_s3::Credentials;
 
 use super::credentials::Source;
+use super::endpoints::{self, Service, Variant};
 use crate::http_agent;
 
 /// The variables, and the profile as it was when this was read.
@@ -117,8 +118,9 @@ impl Settings {
         settings
     }
 
-    /// The server that is configured for `service`, such as `s3`.
-    pub(super) fn endpoint(&self, service: &str) -> Option<String> {
+    /// The server that is configured for `service`.
+    pub(super) fn endpoint(&self, service: Service) -> Option<String> {
+        let service = service.name();
         let own = format!("AWS_ENDPOINT_URL_{}", service.to_uppercase());
         let below = self.services.iter().skip_while(|(key, _)| key != service).skip(1);
         let nested =
@@ -143,8 +145,25 @@ impl Settings {
     }
 
     /// Amazon's own endpoint of a service.
-    pub(super) fn default_endpoint(&self, service: &str) -> String {
-        format!("https://{service}.{}.amazonaws.com", self.region())
+    pub(super) fn default_endpoint(&self, service: Service) -> Result<String, String> {
+        Ok(endpoints::url(service, &self.region(), self.variant()?))
+    }
+
+    pub(super) fn variant(&self) -> Result<Variant, String> {
+        let is_on = |key: &str| {
+            let variable = format!("AWS_{}", key.to_uppercase());
+            match self.get(&[&variable], key).map(|text| text.to_lowercase()).as_deref() {
+                None | Some("false") => Ok(false),
+                Some("true") => Ok(true),
+                Some(_) => {
+                    Err(format!("{variable}, or {key} in the profile, must be true or false"))
+                }
+            }
+        };
+        Ok(Variant {
+            fips: is_on("use_fips_endpoint")?,
+            dual_stack: is_on("use_dualstack_endpoint")?,
+        })
     }
 
     /// A client for the URL `server`.
@@ -209,6 +228,18 @@ impl Settings {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_variant_of_an_endpoint_comes_from_variables_and_the_profile() {
+        let variable = |name: &str| (name == "AWS_USE_FIPS_ENDPOINT").then(|| "TRUE".to_owned());
+        let endpoint = |config| Settings::of(variable, "", config).default_endpoint(Service::S3);
+        assert_eq!(
+            endpoint("[default]\nuse_fips_endpoint = false\ns3 =\n  use_dualstack_endpoint = true"),
+            Ok("https://s3-fips.dualstack.us-east-1.amazonaws.com".to_owned())
+        );
+        let error = endpoint("[default]\nuse_dualstack_endpoint = yes").unwrap_err();
+        assert!(error.contains("must be true or false"), "{error}");
+    }
 
     #[test]
     fn variables_precede_the_profile_and_credentials_are_never_mixed() {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::{FutureExt as _, LocalBoxFuture, Shared};
-use http::{HeaderName, HeaderValue};
+use http::{HeaderMap, HeaderName, HeaderValue};
 use http::{Request, Uri, header};
 use http_body_util::BodyExt as _;
 use hyper::client::conn::http2::SendRequest;
@@ -28,7 +28,7 @@ type Connection = Shared<LocalBoxFuture<'static, Result<(usize, SendRequest<Boxe
 
 /// A gRPC client for one core. Clones are cheap and share the connection.
 #[derive(Clone)]
-pub struct Calls(Rc<Inner>, Option<(HeaderName, HeaderValue)>);
+pub struct Calls(Rc<Inner>, Option<Rc<HeaderMap>>);
 
 struct Inner {
     connector: Connector,
@@ -94,12 +94,17 @@ impl Calls {
         Ok(calls)
     }
 
-    pub(crate) fn to_collector(collector: &Collector, tunnel: Option<Arc<Tunnel>>) -> Calls {
+    pub(crate) fn to_collector(
+        collector: &Collector,
+        tunnel: Option<Arc<Tunnel>>,
+        metadata: &HeaderMap,
+    ) -> Calls {
         let server = match collector {
             Collector::Tcp { host, port } => Destination::tcp(host, *port),
             Collector::Unix(path) => Destination::unix(path),
         };
-        Inner { pings: Pings::Off, ..Inner::new(vec![server], tunnel) }.into_calls()
+        let inner = Inner { pings: Pings::Off, ..Inner::new(vec![server], tunnel) };
+        Calls(Rc::new(inner), Some(Rc::new(metadata.clone())))
     }
 
     /// Calls to the same servers whose connections use the current contents of `files`.
@@ -115,7 +120,7 @@ impl Calls {
 
     /// Calls on the same connection that carry one metadata entry.
     pub fn with_metadata(&self, name: HeaderName, value: HeaderValue) -> Calls {
-        Calls(self.0.clone(), Some((name, value)))
+        Calls(self.0.clone(), Some(Rc::new(HeaderMap::from_iter([(name, value)]))))
     }
 
     /// One `Calls` per server, each with a connection of its own, starting with the preferred server.
@@ -208,7 +213,9 @@ impl Calls {
         if let Some(span) = span {
             span.propagate(request.headers_mut());
         }
-        request.headers_mut().extend(self.1.clone());
+        for (name, value) in self.1.iter().flat_map(|metadata| metadata.iter()) {
+            request.headers_mut().insert(name, value.clone());
+        }
         let response = sender.send_request(request).await.map_err(|error| {
             self.fail_over(server);
             Status::new(Code::Unknown, format!("the connection broke: {error}"))

@@ -7,6 +7,7 @@ use std::str::FromStr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
+use http::HeaderMap;
 use http::uri::Authority;
 use mainstay_runtime::timer;
 
@@ -82,6 +83,7 @@ impl fmt::Display for Collector {
 pub struct Tracer {
     collector: Collector,
     tunnel: Option<Arc<Tunnel>>,
+    headers: HeaderMap,
     pub(super) rate_per_million: u32,
     resource: Resource,
     /// Encoded spans, oldest first.
@@ -97,12 +99,30 @@ impl Tracer {
         service: &str,
         instance: &str,
     ) -> Arc<Tracer> {
+        Tracer::with_headers(
+            (collector, HeaderMap::new()),
+            tunnel,
+            rate_per_million,
+            service,
+            instance,
+        )
+    }
+
+    /// Like [`new`](Tracer::new), for a collector that needs headers, such as credentials.
+    #[doc(hidden)]
+    pub fn with_headers(
+        (collector, headers): (Collector, HeaderMap),
+        tunnel: Option<Arc<Tunnel>>,
+        rate_per_million: u32,
+        service: &str,
+        instance: &str,
+    ) -> Arc<Tracer> {
         let mut attributes = vec![KeyValue::text("service.name", service)];
         if !instance.is_empty() {
             attributes.push(KeyValue::text("service.instance.id", instance));
         }
         let (resource, queue) = (Resource { attributes }, Mutex::default());
-        Arc::new(Tracer { collector, tunnel, rate_per_million, resource, queue })
+        Arc::new(Tracer { collector, tunnel, headers, rate_per_million, resource, queue })
     }
 
     pub(super) fn queue(&self) -> MutexGuard<'_, VecDeque<Bytes>> {
@@ -148,7 +168,7 @@ impl Tracer {
 
     /// The connection is made by the first export.
     fn connect(&self) -> Calls {
-        Calls::to_collector(&self.collector, self.tunnel.clone())
+        Calls::to_collector(&self.collector, self.tunnel.clone(), &self.headers)
     }
 
     /// Sends batches until the queue is empty or one fails.

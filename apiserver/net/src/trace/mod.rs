@@ -6,6 +6,7 @@
 
 mod context;
 mod export;
+mod headers;
 mod otlp;
 
 use std::sync::{Arc, Mutex, PoisonError};
@@ -13,6 +14,8 @@ use std::time::UNIX_EPOCH;
 
 use context::SpanContext;
 pub use export::{Collector, Tracer};
+#[doc(hidden)]
+pub use headers::headers_of_environment;
 use http::{HeaderMap, Method, StatusCode, Uri};
 use mainstay_runtime::timer;
 use otlp::KeyValue;

@@ -18,7 +18,8 @@ struct Mock {
     home: Directory,
 }
 
-/// A token is the year in which its credentials expire.
+/// A token is the year in which its credentials expire, or an error code. Below the prefix `late`, a
+/// listing has an entry only on its second page.
 fn serve(mut client: &TcpStream, requests: &Sender<String>) -> io::Result<()> {
     let mut reader = BufReader::new(client);
     let (mut request, length) = read_head(&mut reader)?;
@@ -28,13 +29,37 @@ fn serve(mut client: &TcpStream, requests: &Sender<String>) -> io::Result<()> {
         return client.write_all(b"HTTP/1.1 403 Forbidden\r\n\r\n");
     }
     let (status, body) = match request.split_once("WebIdentityToken=") {
-        Some((_, "wrong")) => (400, "<Error><Code>InvalidIdentityToken</Code></Error>".to_owned()),
-        Some((_, year)) => (200, format!(
-            "<Credentials><AccessKeyId>assumed</AccessKeyId><SecretAccessKey>s</SecretAccessKey>\
+        Some((_, code)) if code.starts_with(char::is_alphabetic) => {
+            (400, format!("<Error><Code>{code}</Code></Error>"))
+        }
+        Some((_, year)) => (
+            200,
+            format!(
+                "<Credentials><AccessKeyId>assumed</AccessKeyId><SecretAccessKey>s</SecretAccessKey>\
              <SessionToken>{}end</SessionToken><Expiration>{year}-01-01T00:00:00Z</Expiration></Credentials>",
-            "t".repeat(2_000)
-        )),
-        None => (200, r#"<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><IsTruncated>false</IsTruncated></ListBucketResult>"#.to_owned()),
+                "t".repeat(2_000)
+            ),
+        ),
+        None => {
+            let page = match (
+                request.contains("prefix=late"),
+                request.contains("continuation-token"),
+            ) {
+                (false, _) => "<IsTruncated>false</IsTruncated>",
+                (true, false) => {
+                    "<IsTruncated>true</IsTruncated><NextContinuationToken>2</NextContinuationToken>"
+                }
+                (true, true) => {
+                    "<IsTruncated>false</IsTruncated><CommonPrefixes><Prefix>late/a/</Prefix></CommonPrefixes>"
+                }
+            };
+            (
+                200,
+                format!(
+                    r#"<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">{page}</ListBucketResult>"#
+                ),
+            )
+        }
     };
     write!(
         client,
@@ -89,8 +114,46 @@ fn a_web_identity_is_exchanged_again_only_when_its_credentials_expire() {
             .map(|part| requests.matches(part).count());
         assert_eq!(counts, [exchanges, 3, 3], "{requests}");
     }
-    mock.write("token", "wrong");
-    mock.list(&variables, "InvalidIdentityToken");
+}
+
+#[test]
+fn sts_is_asked_again_after_the_errors_that_the_sdks_retry() {
+    std::thread::scope(|scope| {
+        for (code, attempts) in [
+            ("IDPCommunicationError", 6),
+            ("InvalidIdentityToken", 6),
+            ("Throttling", 6),
+            ("ExpiredTokenException", 1),
+        ] {
+            scope.spawn(move || {
+                let mock = Mock::start();
+                mock.write("token", code);
+                let variables =
+                    [("AWS_WEB_IDENTITY_TOKEN_FILE", "token"), ("AWS_ROLE_ARN", "role")];
+                assert_eq!(
+                    mock.list(&variables, code).matches("RoleArn").count(),
+                    attempts,
+                    "{code}"
+                );
+            });
+        }
+    });
+}
+
+#[test]
+fn an_empty_first_page_does_not_make_a_prefix_look_absent() {
+    let mock = Mock::start();
+    let data = mock.home.path().join("data");
+    Mainstay::store(&data, &[]).stop();
+    let mut command = Command::new(mainstayctl());
+    command.env_clear().env("AWS_ENDPOINT_URL", &mock.url);
+    command.envs([("AWS_ACCESS_KEY_ID", "a"), ("AWS_SECRET_ACCESS_KEY", "b")]);
+    let output =
+        command.args(["backup", "s3://backups/late", "--data-dir"]).arg(data).output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&output.stderr).contains("exists as a folder or prefix"),
+        "{output:?}"
+    );
 }
 
 #[test]

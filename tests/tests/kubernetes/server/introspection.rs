@@ -82,7 +82,11 @@ fn etcd_calls_are_traced() {
         &address,
         "--distributed-tracing-instance-id=a",
     ];
-    let store = Mainstay::store(directory.path(), &flags);
+    let mut command = std::process::Command::new(mainstay_tests::process::binary());
+    command.args(["store", "--listen-client-urls=http://127.0.0.1:0", "--data-dir"]);
+    command.arg(directory.path()).args(flags);
+    command.env("OTEL_EXPORTER_OTLP_HEADERS", "authorization=Bearer%20a,tenant=b");
+    let store = Mainstay::spawn(command);
     grpc::block_on(async {
         let (client, parent) = (Client::connect(&store.etcd).await, traceparent(7));
         let headers = [("content-type", "application/grpc"), ("traceparent", parent.as_str())];
@@ -96,6 +100,8 @@ fn etcd_calls_are_traced() {
     );
     let attributes = ["service.name", "service.instance.id", "rpc.grpc.status_code"];
     assert_eq!(attributes.map(|key| span.attribute(key)), ["etcd", "a", "3"]);
+    let headers = ["header.authorization", "header.tenant"];
+    assert_eq!(headers.map(|key| span.attribute(key)), ["Bearer a", "b"]);
 }
 
 #[test]
