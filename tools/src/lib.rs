@@ -10,6 +10,7 @@ mod backup;
 mod ca;
 mod components;
 mod credentials;
+mod decryption;
 mod doctor;
 mod export;
 mod failure;

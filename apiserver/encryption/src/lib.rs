@@ -13,6 +13,8 @@ mod compat;
 pub mod config;
 pub mod envelope;
 pub mod kms;
+#[doc(hidden)]
+pub mod plugin;
 pub mod providers;
 pub mod secretbox;
 mod seed;

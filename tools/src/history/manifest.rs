@@ -1,17 +1,13 @@
 //! Turns a stored Kubernetes object into YAML that `kubectl apply` accepts.
 
-use std::borrow::Cow;
-use std::path::Path;
-
-use mainstay_encryption::config::EncryptionConfiguration;
-use mainstay_encryption::providers::{ENCRYPTED, Opened};
 use mainstay_engine::Record;
 use mainstay_json::Value;
-use mainstay_machinery::codec::{protobuf, yaml, yaml_text};
+use mainstay_machinery::codec::{protobuf, yaml_text};
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::schema::{GroupVersionKind, Schema};
 use mainstay_machinery::value;
 
+use crate::decryption::Decryptor;
 use crate::failure::Failure;
 
 /// What the server sets, and refuses or ignores in a new object.
@@ -32,10 +28,11 @@ const JOB_UID_LABELS: [&str; 2] = ["batch.kubernetes.io/controller-uid", "contro
 /// What `kubectl apply` can keep in its annotation.
 const APPLIED_BYTES: usize = 256 << 10;
 
-/// The object of `record`. `config` is the server's encryption configuration.
-pub(crate) fn object_of(record: &Record, config: Option<&Path>) -> Result<Object, Failure> {
+/// The object of `record`.
+pub(crate) fn object_of(record: &Record, decryptor: &Decryptor<'_>) -> Result<Object, Failure> {
     let (key, revision) = (record.key().escape_ascii(), record.mod_revision());
-    let stored = decrypt(record, config)
+    let stored = decryptor
+        .decrypt(record)
         .map_err(|reason| Failure::other(format!("{key} is encrypted: {reason}")))?;
     decode(record.key(), &stored).map_err(|reason| {
         Failure::other(format!(
@@ -46,8 +43,8 @@ pub(crate) fn object_of(record: &Record, config: Option<&Path>) -> Result<Object
 }
 
 /// The manifest of `record`.
-pub(super) fn yaml(record: &Record, config: Option<&Path>) -> Result<String, Failure> {
-    let mut object = object_of(record, config)?;
+pub(super) fn yaml(record: &Record, decryptor: &Decryptor<'_>) -> Result<String, Failure> {
+    let mut object = object_of(record, decryptor)?;
     if !object::list_at(&object, &["metadata", "ownerReferences"]).is_empty() {
         eprintln!(
             "warning: ownerReferences are left out, since the object would be deleted again if its \
@@ -67,42 +64,6 @@ pub(super) fn yaml(record: &Record, config: Option<&Path>) -> Result<String, Fai
         );
     }
     Ok(yaml_text::write(&object))
-}
-
-fn decrypt<'a>(record: &'a Record, config: Option<&Path>) -> Result<Cow<'a, [u8]>, String> {
-    if !record.value().starts_with(ENCRYPTED) {
-        return Ok(record.value().into());
-    }
-    let path = config.ok_or("give the server's --encryption-provider-config")?;
-    let invalid = |reason: String| format!("{}: {reason}", path.display());
-    let text = std::fs::read(path).map_err(|error| invalid(error.to_string()))?;
-    let document = yaml::parse_untyped(&text).map_err(|error| invalid(error.to_string()))?;
-    let configuration: EncryptionConfiguration =
-        mainstay_json::from_value(document).map_err(|error| invalid(error.to_string()))?;
-    let plan = configuration.plan().map_err(invalid)?;
-    let mut reason = invalid("it has no key for this object; it may have been rotated".to_owned());
-    // The value names its provider and key, so the providers of any resource may try.
-    for name in configuration.resources.iter().flat_map(|rule| &rule.resources) {
-        let (resource, group) = name.split_once('.').unwrap_or((name, ""));
-        match plan.providers(group, resource).map(|it| it.open(record.value(), record.key())) {
-            Some(Ok(Opened::Value { value, .. })) if is_encoded(&value) => return Ok(value.into()),
-            Some(Ok(Opened::Asks(_))) => {
-                reason = format!(
-                    "only a server can ask its KMS plugin. Restore --to-revision {} into another \
-                     directory, start a server on that, and use kubectl get",
-                    record.mod_revision()
-                );
-            }
-            _ => {}
-        }
-    }
-    Err(reason)
-}
-
-/// Whether a decrypted value looks like an object. `aescbc` does not always notice a wrong key.
-fn is_encoded(value: &[u8]) -> bool {
-    let prefixes = [&b"{\""[..], value::PROTOBUF_PREFIX, &mainstay_machinery::codec::cbor::PREFIX];
-    prefixes.iter().any(|prefix| value.starts_with(prefix))
 }
 
 fn decode(key: &[u8], stored: &[u8]) -> Result<Object, String> {
@@ -241,6 +202,8 @@ pub(crate) fn remove(object: &mut Object, path: &[&str], names: &[&str]) {
 
 #[cfg(test)]
 mod tests {
+    use mainstay_machinery::codec::yaml;
+
     use super::*;
 
     /// What `yaml` prints for an object that is stored as protobuf, as kube-apiserver stores it.
@@ -250,7 +213,7 @@ mod tests {
         let schema = Schema::builtin();
         let type_id = schema.type_named(&format!("io.k8s.api.core.v1.{kind}")).unwrap();
         let stored = protobuf::encode_object(schema, type_id, &object);
-        yaml(&Record::new(b"/registry/a", &stored, 2, 2, 1, 0), None).unwrap()
+        yaml(&Record::new(b"/registry/a", &stored, 2, 2, 1, 0), &Decryptor::new(None)).unwrap()
     }
 
     #[test]

@@ -19,6 +19,7 @@ use subject::Subject;
 use versions::{Change, Versions};
 
 use crate::archive::{self, format_time};
+use crate::decryption::Decryptor;
 use crate::failure::Failure;
 use crate::remote::Access;
 
@@ -52,7 +53,8 @@ pub(crate) struct History {
     /// Output format
     #[arg(long, short = 'o', value_name = "FORMAT", default_value = "text")]
     output: Output,
-    /// The version that -o yaml and -o value print [default: the last one that is not a deletion]
+    /// The version that -o yaml and -o value print [default: the last one before the last
+    /// deletion, or the newest if there was none]
     #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
     revision: Option<Revision>,
     /// The server's file of this name, with which -o yaml decrypts an object
@@ -112,11 +114,15 @@ impl History {
         let record = versions.chosen(self.revision)?;
         let bytes = match self.output {
             Output::Yaml => {
-                manifest::yaml(record, self.encryption_provider_config.as_deref())?.into_bytes()
+                let decryptor = Decryptor::new(self.encryption_provider_config.as_deref());
+                manifest::yaml(record, &decryptor)?.into_bytes()
             }
             _ => record.value().to_vec(),
         };
         versions.problems.iter().for_each(|problem| eprintln!("warning: {}", problem.text));
+        if let Some(others) = versions.describe_others(record).filter(|_| self.revision.is_none()) {
+            eprintln!("warning: {others}");
+        }
         print(|out| out.write_all(&bytes))
     }
 

@@ -9,6 +9,9 @@ use super::subject::Subject;
 use crate::archive::{Copies, Problem, read_backup, scan};
 use crate::failure::Failure;
 
+/// How many other objects of one name a warning names. The list of versions has all.
+const NAMED_OBJECTS: usize = 5;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Change {
     /// The version is from a backup, or from before a compaction.
@@ -30,9 +33,47 @@ pub(super) struct Origin {
 pub(super) struct Version {
     pub(super) origin: Origin,
     pub(super) revision: Revision,
+    /// The revision at which its object was created; 0 for a deletion.
+    created: Revision,
     pub(super) change: Change,
     pub(super) key: Bytes,
     pub(super) bytes: usize,
+}
+
+/// The newest versions of the last two objects that had one key.
+#[derive(Default)]
+struct Candidates {
+    /// By the revision at which the object was created.
+    records: BTreeMap<Revision, Record>,
+    last_deletion: Option<Revision>,
+}
+
+impl Candidates {
+    fn add(&mut self, record: &Record) {
+        if record.is_tombstone() {
+            self.last_deletion = self.last_deletion.max(Some(record.mod_revision()));
+            return;
+        }
+        let known = self.records.entry(record.create_revision()).or_insert_with(|| record.clone());
+        if known.mod_revision() < record.mod_revision() {
+            *known = record.clone();
+        }
+        if self.records.len() > 2 {
+            self.records.pop_first();
+        }
+    }
+
+    /// The object that was deleted last, or else the only one. A deletion may lie between two backups,
+    /// and then shows only in that another object has the key.
+    fn chosen(&self) -> Option<&Record> {
+        let mut newest_first = self.records.values().rev();
+        let newest = newest_first.next()?;
+        match self.last_deletion {
+            Some(revision) if revision > newest.mod_revision() => Some(newest),
+            Some(_) => newest_first.next(),
+            None => newest_first.next().or(Some(newest)),
+        }
+    }
 }
 
 pub(super) struct Versions<'a> {
@@ -41,8 +82,8 @@ pub(super) struct Versions<'a> {
     wanted: Option<Option<Revision>>,
     pub(super) list: Vec<Version>,
     pub(super) problems: Vec<Problem>,
-    /// The version of each key that may be printed, by history. Only these keep their values.
-    candidates: BTreeMap<(Option<u64>, Bytes), Record>,
+    /// The versions of each key that may be printed, by history. Only these keep their values.
+    candidates: BTreeMap<(Option<u64>, Bytes), Candidates>,
     /// A version may be in the archive and in several backups.
     seen: HashSet<(Revision, Bytes)>,
 }
@@ -113,13 +154,11 @@ impl Versions<'_> {
             return;
         }
         let is_wanted = self.wanted.is_some_and(|wanted| wanted.is_none_or(|it| it == revision));
-        let place = (origin.history, key.clone());
-        let is_newest =
-            self.candidates.get(&place).is_none_or(|known| known.mod_revision() < revision);
-        if is_wanted && is_newest && change != Change::Deleted {
-            self.candidates.insert(place, record.clone());
+        if is_wanted {
+            self.candidates.entry((origin.history, key.clone())).or_default().add(record);
         }
-        self.list.push(Version { origin, revision, change, key, bytes: record.value().len() });
+        let (created, bytes) = (record.create_revision(), record.value().len());
+        self.list.push(Version { origin, revision, created, change, key, bytes });
     }
 
     /// Puts the oldest of each history first.
@@ -130,16 +169,43 @@ impl Versions<'_> {
         }
     }
 
-    /// The version at `revision`, or else the last one that has a value.
+    /// Says which other objects have had the key of `chosen`, if any.
+    pub(super) fn describe_others(&self, chosen: &Record) -> Option<String> {
+        let is_other = |it: &&Version| {
+            it.key == chosen.key() && ![0, chosen.create_revision()].contains(&it.created)
+        };
+        let last_versions: BTreeMap<_, _> =
+            self.list.iter().filter(is_other).map(|it| (it.created, it.revision)).collect();
+        let named = last_versions.values().rev().take(NAMED_OBJECTS).map(Revision::to_string);
+        (!last_versions.is_empty()).then(|| {
+            format!(
+                "this is revision {}, the last before the last deletion. For the other objects that \
+                 had or have this name, give --revision {}",
+                chosen.mod_revision(),
+                Vec::from_iter(named).join(" or ")
+            )
+        })
+    }
+
+    /// The version at `revision`, or else the last one before the last deletion.
     pub(super) fn chosen(&self, revision: Option<Revision>) -> Result<&Record, Failure> {
-        let mut candidates: Vec<_> = self.candidates.values().collect();
+        let mut candidates: Vec<_> =
+            self.candidates.values().filter_map(Candidates::chosen).collect();
         // A history begins with its parent's versions.
         candidates.dedup_by(|left, right| {
             (left.key(), left.mod_revision(), left.value())
                 == (right.key(), right.mod_revision(), right.value())
         });
         match (&candidates[..], revision) {
-            ([], None) => Err(Failure::other("only the deletion is known, and no earlier version")),
+            ([], None) => {
+                let later = self.list.iter().rfind(|it| it.change != Change::Deleted);
+                let hint =
+                    later.map(|it| format!(". --revision {} is a later object", it.revision));
+                Err(Failure::other(format!(
+                    "only the deletion is known, and no earlier version{}",
+                    hint.unwrap_or_default()
+                )))
+            }
             ([], Some(revision)) => {
                 let is_earlier =
                     |it: &&Version| it.revision < revision && it.change != Change::Deleted;
@@ -168,6 +234,34 @@ impl Versions<'_> {
                 "{} versions match, of different keys or histories. Give one key or name, --revision or --history",
                 several.len()
             ))),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_object_that_was_deleted_is_chosen_over_its_successor() {
+        // The revision of creation and that of each version. The first is 0 for a deletion.
+        for (changes, expected) in [
+            (&[(2, 2), (2, 3)][..], Some(3)),
+            (&[(2, 2), (2, 3), (0, 4)], Some(3)),
+            (&[(2, 2), (2, 3), (0, 4), (5, 5), (5, 6)], Some(3)),
+            (&[(0, 4), (5, 5), (2, 3)], Some(3)),
+            (&[(2, 2), (0, 3), (4, 4), (0, 5), (6, 6)], Some(4)),
+            (&[(2, 3), (5, 6)], Some(3)),
+            (&[(0, 4), (5, 5)], None),
+        ] {
+            let mut candidates = Candidates::default();
+            for &(created, revision) in changes {
+                candidates.add(&match created {
+                    0 => Record::tombstone(b"key", revision),
+                    _ => Record::new(b"key", b"value", created, revision, 1, 0),
+                });
+            }
+            assert_eq!(candidates.chosen().map(Record::mod_revision), expected, "{changes:?}");
         }
     }
 }

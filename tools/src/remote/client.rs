@@ -12,7 +12,7 @@ use mainstay_proto::auth::{AuthenticateRequest, AuthenticateResponse};
 use prost::Message;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, UnixStream};
 use tokio::time::timeout;
 use tokio_util::compat::{FuturesAsyncReadCompatExt, TokioAsyncReadCompatExt};
 
@@ -138,6 +138,17 @@ impl Client {
         Ok(Client { sender, base, token: token.filter(|(_, value)| !value.is_empty()) })
     }
 
+    /// Connects to a plugin's Unix socket. A name that begins with `@` is abstract.
+    pub(crate) async fn connect_to_socket(path: &str) -> Result<Client, Failure> {
+        let path = path.strip_prefix('@').map_or(path.to_owned(), |name| format!("\0{name}"));
+        let socket = with_timeout(UnixStream::connect(path)).await?.map_err(Failure::other)?;
+        Ok(Client {
+            sender: handshake(socket).await?,
+            base: "http://localhost".to_owned(),
+            token: None,
+        })
+    }
+
     fn head(&self, path: &str) -> Result<Request<()>, CallError> {
         let head = Request::get(format!("{}{path}", self.base));
         let head = head.header("user-agent", concat!("mainstayctl/", mainstay_version::version!()));
@@ -191,7 +202,7 @@ impl Client {
     }
 
     /// A call of one message each way.
-    pub(super) async fn unary<Q: Message, A: Message + Default>(
+    pub(crate) async fn unary<Q: Message, A: Message + Default>(
         &self,
         path: &str,
         request: &Q,

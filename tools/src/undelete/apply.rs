@@ -107,6 +107,12 @@ impl Run<'_> {
         }
         if self.is_dry || metadata["annotations"][UNFINISHED] != item.uid() {
             println!("{item} exists, and is left as it is");
+            if item.is_replaced_by(&current) {
+                eprintln!(
+                    "warning: {item} is another object than the deleted one, and has other content. To get \
+                     the deleted one back, delete this one and run the command again"
+                );
+            }
             return Ok(None);
         }
         // Without a status subresource, a custom object has its status already.

@@ -13,10 +13,10 @@ mod source;
 use std::path::PathBuf;
 
 use clap::Args;
-use mainstay_engine::Record;
 use mainstay_machinery::object;
 
 use crate::archive::{SourceFlags, TargetFlags};
+use crate::decryption::Decryptor;
 use crate::failure::Failure;
 use crate::history::manifest::object_of;
 
@@ -46,19 +46,21 @@ pub(crate) struct Undelete {
 impl Undelete {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let (api, name) = (api::Api::new(&self.kubeconfig)?, self.namespace.as_str());
-        let rebuilt = self.state(&api)?;
+        let decryptor = Decryptor::new(self.encryption_provider_config.as_deref());
+        let rebuilt = self.state(&api, &decryptor)?;
         println!("{rebuilt}");
         let revision = rebuilt.state.reached.revision;
         let (mut namespace, mut objects, own_key) = (None, Vec::new(), self.key());
         for record in rebuilt.state.into_records() {
             let key = record.key();
             if key == own_key.as_bytes() {
-                namespace = Some(self.decode(&record)?);
+                namespace = Some(object_of(&record, &decryptor)?);
             } else if key.starts_with(b"/registry/")
                 && key.rsplit(|byte| *byte == b'/').nth(1) == Some(name.as_bytes())
             {
                 objects.extend(
-                    Some(self.decode(&record)?).filter(|one| object::namespace(one) == name),
+                    Some(object_of(&record, &decryptor)?)
+                        .filter(|one| object::namespace(one) == name),
                 );
             }
         }
@@ -72,9 +74,5 @@ impl Undelete {
 
     fn key(&self) -> String {
         format!("/registry/namespaces/{}", self.namespace)
-    }
-
-    fn decode(&self, record: &Record) -> Result<object::Object, Failure> {
-        object_of(record, self.encryption_provider_config.as_deref())
     }
 }

@@ -31,6 +31,14 @@ pub(super) fn list(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 
+/// Whether `whole` has every field of `part`. The server adds others. The parser has bounded the depth.
+fn contains(whole: &Value, part: &Value) -> bool {
+    match part.as_object() {
+        Some(fields) => fields.iter().all(|(name, value)| contains(&whole[name.as_str()], value)),
+        None => whole == part,
+    }
+}
+
 impl fmt::Display for Item {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}/{}", self.kind().1.to_lowercase(), self.name().escape_debug())
@@ -71,6 +79,17 @@ impl Item {
 
     pub(super) fn owners(&self) -> impl Iterator<Item = &Value> {
         list(&self.old["metadata"]["ownerReferences"])
+    }
+
+    /// Whether `current` is another object of this name, and lacks some of this one's content.
+    pub(super) fn is_replaced_by(&self, current: &Value) -> bool {
+        let is_content = |name: &str| !["apiVersion", "kind", "metadata", "status"].contains(&name);
+        let mut fields = self.new.as_object().into_iter().flat_map(|fields| fields.iter());
+        current["metadata"]["uid"] != self.uid()
+            && current["apiVersion"] == self.old["apiVersion"]
+            && !self.is_finished_job()
+            && fields
+                .any(|(name, value)| is_content(name) && !contains(&current[name.as_str()], value))
     }
 
     pub(super) fn is_finished_job(&self) -> bool {

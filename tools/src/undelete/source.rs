@@ -10,7 +10,9 @@ use super::Undelete;
 use super::api::{Api, Error};
 use super::plan::{list, text};
 use crate::archive::{Copies, Rebuilt, Target, scan};
+use crate::decryption::Decryptor;
 use crate::failure::Failure;
+use crate::history::manifest::object_of;
 
 /// How long to wait for the archive to reach the cluster's revision: two of its writes to a bucket.
 const ARCHIVE_WAIT: Duration = Duration::from_secs(10);
@@ -49,11 +51,15 @@ fn fresh_lease(api: &Api) -> Result<(Revision, Value), Error> {
         .ok_or_else(|| Error::Other("no Lease in kube-system is being renewed".to_owned()))
 }
 
+fn is_deleted(record: &Record, decryptor: &Decryptor<'_>) -> Result<bool, Failure> {
+    Ok(record.is_tombstone() || object::is_being_deleted(&object_of(record, decryptor)?))
+}
+
 impl Undelete {
-    pub(super) fn state(&self, api: &Api) -> Result<Rebuilt, Failure> {
+    pub(super) fn state(&self, api: &Api, decryptor: &Decryptor<'_>) -> Result<Rebuilt, Failure> {
         let is_named = self.source.history_id.is_some();
         let own = match api.history().map_err(Failure::other)? {
-            None if !is_named => Some(self.recognize_history(api)?),
+            None if !is_named => Some(self.recognize_history(api, decryptor)?),
             told => told,
         };
         let mut copies = self.copies(own)?;
@@ -73,7 +79,7 @@ impl Undelete {
                         Ok::<_, Failure>((reached(&copies) >= needed).then_some(()))
                     })?;
                 }
-                let rebuilt = self.before_deletion(&copies)?;
+                let rebuilt = self.before_deletion(&copies, decryptor)?;
                 if reached(&copies) < needed {
                     return Err(Failure::other(format!(
                         "the archive ends at revision {}, and the cluster has reached {needed}, so the last \
@@ -109,7 +115,7 @@ impl Undelete {
 
     /// For a role without `/metrics`, or kube-apiserver on `mainstay store`: finds the history that has
     /// a current write of the cluster. A clone has the same uids, but renews its Leases at other times.
-    fn recognize_history(&self, api: &Api) -> Result<u64, Failure> {
+    fn recognize_history(&self, api: &Api, decryptor: &Decryptor<'_>) -> Result<u64, Failure> {
         let histories = self.source.catalog(&self.backup_dir)?.describe();
         let unknown = |reason: String| {
             Failure::other(format!(
@@ -126,7 +132,7 @@ impl Undelete {
                 else {
                     continue;
                 };
-                let stored = self.decode(&record)?;
+                let stored = object_of(&record, decryptor)?;
                 let is_equal = |path: &[&str; 2]| {
                     object::at(&stored, path).map(text) == lease[path[0]][path[1]].as_str()
                 };
@@ -142,24 +148,28 @@ impl Undelete {
     }
 
     /// The state before the namespace was last marked as terminating.
-    fn before_deletion(&self, copies: &Copies) -> Result<Rebuilt, Failure> {
-        let mut revision = self.last_deletion(copies)?;
+    fn before_deletion(
+        &self,
+        copies: &Copies,
+        decryptor: &Decryptor<'_>,
+    ) -> Result<Rebuilt, Failure> {
+        let mut revision = self.last_deletion(copies, decryptor)?;
         // The deletion may have begun before the backup after which it was found.
         loop {
             let rebuilt = Target::Revision(revision - 1).rebuild(copies, Default::default())?;
             match rebuilt.state.get(self.key().as_bytes()) {
-                Some(record) if self.is_deleted(record)? => revision = record.mod_revision(),
+                Some(record) if is_deleted(record, decryptor)? => revision = record.mod_revision(),
                 _ => return Ok(rebuilt),
             }
         }
     }
 
-    fn is_deleted(&self, record: &Record) -> Result<bool, Failure> {
-        Ok(record.is_tombstone() || object::is_being_deleted(&self.decode(record)?))
-    }
-
     /// A revision of the last deletion. The log is searched backwards, from one backup to the next.
-    fn last_deletion(&self, copies: &Copies) -> Result<Revision, Failure> {
+    fn last_deletion(
+        &self,
+        copies: &Copies,
+        decryptor: &Decryptor<'_>,
+    ) -> Result<Revision, Failure> {
         let (key, mut to) = (self.key(), None);
         // A new backup may be ahead of the archive. The caller checks how far that reaches.
         let end = copies.end().map_or(u64::MAX, |end| end.index);
@@ -173,7 +183,7 @@ impl Undelete {
             });
             let mut found = None;
             for record in versions.iter().rev() {
-                match self.is_deleted(record)? {
+                match is_deleted(record, decryptor)? {
                     true => found = Some(record.mod_revision()),
                     false if found.is_some() => break,
                     false => {}

@@ -7,6 +7,7 @@ mod faults;
 mod histories;
 mod marker;
 mod model;
+mod replaced;
 mod restore;
 mod retention;
 mod runbook;

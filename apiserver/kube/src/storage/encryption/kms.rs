@@ -1,6 +1,5 @@
 //! A KMS v2 client: gRPC over a Unix socket.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -9,6 +8,9 @@ use mainstay_encryption::CipherError;
 use mainstay_encryption::config::Service;
 use mainstay_encryption::envelope::check_key_id;
 use mainstay_encryption::kms::{DecryptRequest as Question, Encrypted};
+use mainstay_encryption::plugin::{
+    DecryptRequest, DecryptResponse, EncryptRequest, EncryptResponse, SERVICE, StatusResponse,
+};
 use mainstay_engine::runtime::timer;
 use mainstay_engine::runtime::timing::{self, Stage};
 use prost::Message;
@@ -16,55 +18,6 @@ use prost::Message;
 use crate::random::Random;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
-
-#[derive(Clone, PartialEq, Message)]
-struct StatusRequest {}
-
-#[derive(Clone, PartialEq, Message)]
-struct StatusResponse {
-    #[prost(string, tag = "1")]
-    version: String,
-    #[prost(string, tag = "2")]
-    healthz: String,
-    #[prost(string, tag = "3")]
-    key_id: String,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct DecryptRequest {
-    #[prost(bytes = "vec", tag = "1")]
-    ciphertext: Vec<u8>,
-    #[prost(string, tag = "2")]
-    uid: String,
-    #[prost(string, tag = "3")]
-    key_id: String,
-    #[prost(btree_map = "string, bytes", tag = "4")]
-    annotations: BTreeMap<String, Vec<u8>>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct DecryptResponse {
-    #[prost(bytes = "vec", tag = "1")]
-    plaintext: Vec<u8>,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct EncryptRequest {
-    #[prost(bytes = "vec", tag = "1")]
-    plaintext: Vec<u8>,
-    #[prost(string, tag = "2")]
-    uid: String,
-}
-
-#[derive(Clone, PartialEq, Message)]
-struct EncryptResponse {
-    #[prost(bytes = "vec", tag = "1")]
-    ciphertext: Vec<u8>,
-    #[prost(string, tag = "2")]
-    key_id: String,
-    #[prost(btree_map = "string, bytes", tag = "3")]
-    annotations: BTreeMap<String, Vec<u8>>,
-}
 
 async fn call<A: Message + Default>(
     service: &Service,
@@ -75,7 +28,7 @@ async fn call<A: Message + Default>(
     let path = PathBuf::from(&service.path);
     let timeout = service.timeout.as_deref().and_then(|text| duration::parse(text).ok());
     let timeout = timeout.filter(|timeout| !timeout.is_zero()).unwrap_or(TIMEOUT);
-    let method = format!("/v2.KeyManagementService/{method}");
+    let method = format!("{SERVICE}/{method}");
     let response = crate::plugin::call(&path, &method, request, timeout).await;
     response.map_err(|reason| CipherError(format!("KMS provider {}: {reason}", service.kms.name)))
 }
@@ -86,12 +39,7 @@ pub(super) async fn learn(
     query: Question,
     random: &Random,
 ) -> Result<(), CipherError> {
-    let request = DecryptRequest {
-        ciphertext: query.ciphertext.clone(),
-        uid: random.uuid(),
-        key_id: query.key_id.clone(),
-        annotations: query.annotations.clone(),
-    };
+    let request = DecryptRequest::new(&query, random.uuid());
     let response: DecryptResponse = call(service, "Decrypt", &request)
         .await
         .map_err(|error| CipherError(format!("failed to decrypt DEK, error: {error}")))?;
@@ -110,7 +58,7 @@ pub(super) async fn health(service: &Service, random: &Random) -> Result<(), Cip
 /// Probes a plugin, and has it encrypt a new seed if its key ID has changed.
 pub(super) async fn probe(service: &Service, random: &Random) -> Result<(), CipherError> {
     let name = &service.kms.name;
-    let result = match call(service, "Status", &StatusRequest {}).await {
+    let result = match call(service, "Status", &()).await {
         Ok(status) => apply_status(service, status, random).await.map_err(|error| {
             CipherError(format!("kmsv2 Provider {name} is not healthy, error: {error}"))
         }),
