@@ -46,7 +46,7 @@ pub struct AuthenticationFlags {
     #[arg(long, value_name = "URL", value_parser = parse_https)]
     pub service_account_jwks_uri: Option<String>,
     /// Maximum lifetime of a requested service account token
-    #[arg(long, value_name = "DURATION", default_value = "0", value_parser = duration::parse,
+    #[arg(long, value_name = "DURATION", default_value = "0", value_parser = parse_lifetime,
           hide_default_value = true)]
     pub service_account_max_token_expiration: Duration,
     /// Extend projected pod tokens to one year, for clients that never reload them
@@ -80,6 +80,14 @@ pub struct FrontProxyFlags {
     /// Comma-separated prefixes of headers that carry extra user information
     #[arg(long, value_name = "PREFIXES", value_delimiter = ',')]
     pub requestheader_extra_headers_prefix: Vec<String>,
+}
+
+/// Tokens count in seconds, and 0 means that there is no limit.
+fn parse_lifetime(text: &str) -> Result<Duration, String> {
+    match duration::parse(text)? {
+        limit if limit.as_secs() == 0 && !limit.is_zero() => Err("must be at least 1s".to_owned()),
+        limit => Ok(limit),
+    }
 }
 
 fn parse_https(text: &str) -> Result<String, String> {

@@ -7,8 +7,9 @@ use clap::{Arg, Command};
 use mainstay_machinery::codec::yaml;
 use serde_json::Value;
 
+use super::near_miss::{self, is_critical};
 use super::settings::{self, Settings, Source};
-use super::{Program, Role, is_store_only};
+use super::{Program, Role, is_store_flag, is_store_only};
 use crate::limits::CONFIG_FILE_BYTES;
 
 /// Keys whose flag has another name, with `SECTION.` before the keys of nested sections.
@@ -37,28 +38,6 @@ const RENAMED: [(&str, &str); 23] = [
     ("discovery-config.endpoints", "discovery-endpoints"),
     ("experimental-snapshot-catch-up-entries", "snapshot-catchup-entries"),
 ];
-
-/// Parts of the names of settings that affect security or the location of data.
-const CRITICAL: [&str; 14] = [
-    "auth",
-    "ca-file",
-    "cert",
-    "cipher",
-    "cors",
-    "crl",
-    "dir",
-    "discovery",
-    "encryption",
-    "key",
-    "security",
-    "tls",
-    "url",
-    "whitelist",
-];
-
-fn is_critical(name: &str) -> bool {
-    CRITICAL.iter().any(|part| name.contains(part))
-}
 
 pub(super) fn read(path: &Path, command: &Command, role: Role) -> Result<Settings, String> {
     let mut content = Vec::new();
@@ -107,19 +86,46 @@ fn parse(content: &[u8], command: &Command, role: Role) -> Result<Settings, Stri
                 return Err(format!("{key} is for a store, and this command has none of its own"));
             }
             Some(flag) => {
+                settings.notices.extend(check_unit(flag, &value)?);
                 for text in texts(flag, &value).map_err(|reason| format!("{key}: {reason}"))? {
                     settings.push(settings::canonical_name(flag), text, Source::File);
                 }
             }
-            None if is_critical(&key) && value != false => {
-                return Err(format!(
-                    "unknown setting {key:?}, which may affect security or the location of data"
-                ));
-            }
-            None => settings.notices.push(format!("--config-file: unknown setting {key:?}")),
+            None => settings.notices.push(check_unknown(&key, &value, command)?),
         }
     }
     Ok(settings)
+}
+
+/// Returns a warning, or refuses a key whose absence may leave the server open.
+fn check_unknown(key: &str, value: &Value, command: &Command) -> Result<String, String> {
+    if let Some(name) = near_miss::meant(key, command, RENAMED.iter().map(|(key, _)| *key)) {
+        return Err(format!("unknown setting {key:?}; did you mean {name:?}?"));
+    }
+    match is_critical(key) && value != false {
+        true => Err(format!(
+            "unknown setting {key:?}, which may affect security or the location of data"
+        )),
+        false => Ok(format!("--config-file: unknown setting {key:?}")),
+    }
+}
+
+fn is_duration(flag: &Arg) -> bool {
+    flag.get_value_names().is_some_and(|names| names == ["DURATION"])
+}
+
+/// A number means nanoseconds, as in etcd, so a small one has surely lost its unit. etcd starts with it,
+/// and its own settings therefore get only a warning.
+fn check_unit(flag: &Arg, value: &Value) -> Result<Option<String>, String> {
+    let (name, second) = (settings::canonical_name(flag), 1e9);
+    if !is_duration(flag) || !value.as_f64().is_some_and(|it| 0.0 < it && it < second) {
+        return Ok(None);
+    }
+    let problem = format!("{name}: {value} means nanoseconds. Add a unit, as in {value}s");
+    match is_store_flag(name) && !name.starts_with("backup-") {
+        true => Ok(Some(format!("--config-file: {problem}"))),
+        false => Err(problem),
+    }
 }
 
 fn is_unset(value: &Value) -> bool {
@@ -128,7 +134,6 @@ fn is_unset(value: &Value) -> bool {
 
 /// The flag values that a YAML value stands for.
 fn texts(flag: &Arg, value: &Value) -> Result<Vec<String>, String> {
-    let is_duration = flag.get_value_names().is_some_and(|names| names == ["DURATION"]);
     // YAML reads 0660 as octal and 660 as decimal, and the spelling is lost.
     if flag.get_long() == Some("unix-socket-mode") && value.is_number() {
         return Err("must be in quotes, as in \"0660\"".to_owned());
@@ -136,7 +141,7 @@ fn texts(flag: &Arg, value: &Value) -> Result<Vec<String>, String> {
     let scalar = |value: &Value| match value {
         Value::String(text) => Ok(text.clone()),
         // etcd's file format gives durations as nanoseconds.
-        Value::Number(number) if is_duration => Ok(format!("{number}ns")),
+        Value::Number(number) if is_duration(flag) => Ok(format!("{number}ns")),
         Value::Number(number) => Ok(match number.as_f64().filter(|_| number.is_f64()) {
             Some(float) => float.to_string(),
             None => number.to_string(),

@@ -4,8 +4,8 @@ use std::ffi::OsString;
 
 use mainstay_machinery::release::Release;
 
-use super::STORE_FLAGS;
 use super::settings::{self, Settings, Source};
+use super::{STORE_FLAGS, near_miss};
 use crate::cli::emulated_version::EmulatedVersion;
 
 /// The default of `--emulated-version`. kubeadm chooses a release only by its image, which sets this.
@@ -21,12 +21,19 @@ pub(super) fn release(environment: &[(OsString, OsString)]) -> Result<Option<Rel
 }
 
 /// Adds the variables whose flag is not on the command line. As in etcd, an empty variable is unset.
-pub(super) fn merge(settings: &mut Settings, environment: &[(OsString, OsString)]) {
+pub(super) fn merge(
+    settings: &mut Settings,
+    environment: &[(OsString, OsString)],
+) -> Result<(), String> {
     for (variable, value) in environment.iter().filter(|(_, value)| !value.is_empty()) {
         let Some(variable) = variable.to_str() else { continue };
         let Some(name) = variable.strip_prefix("ETCD_") else { continue };
         let name = name.to_ascii_lowercase().replace('_', "-");
         let Some(name) = settings::find(&STORE_FLAGS, &name).map(settings::canonical_name) else {
+            if let Some(flag) = near_miss::meant(&name, &STORE_FLAGS, std::iter::empty()) {
+                let meant = flag.to_ascii_uppercase().replace('-', "_");
+                return Err(format!("unknown variable {variable}; did you mean ETCD_{meant}?"));
+            }
             settings.notices.push(format!("unrecognized environment variable {variable}"));
             continue;
         };
@@ -36,4 +43,5 @@ pub(super) fn merge(settings: &mut Settings, environment: &[(OsString, OsString)
             Some(_) => settings.notices.push(format!("{variable} is overridden by --{name}")),
         }
     }
+    Ok(())
 }

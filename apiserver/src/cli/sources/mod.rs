@@ -11,6 +11,7 @@ mod environment;
 mod flagz;
 mod go_flags;
 mod join;
+mod near_miss;
 mod settings;
 #[cfg(test)]
 mod tests;
@@ -180,7 +181,7 @@ fn resolve(
             ));
         }
     } else {
-        environment::merge(settings, environment);
+        environment::merge(settings, environment)?;
     }
     settings.settle(command, program);
     if let Some(path) = settings.last("config-file").map(OsString::from) {

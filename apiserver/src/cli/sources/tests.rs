@@ -123,6 +123,46 @@ fn the_configuration_file_has_etcds_format_and_wins() {
 }
 
 #[test]
+fn a_near_miss_of_a_protective_setting_is_refused() {
+    for (yaml, meant) in [
+        ("oidc-required-claims: a=b", "oidc-required-claim"),
+        ("backup_encrypt_to: age1", "backup-encrypt-to"),
+        ("backup: {encryptTo: age1}", "backup-encrypt-to"),
+        ("enable-admission-plugin: AlwaysPullImages", "enable-admission-plugins"),
+        ("allow-priviledged: false", "allow-privileged"),
+        ("--anonymous-auth: false", "anonymous-auth"),
+        ("audit-log-pth: log", "audit-log-path"),
+    ] {
+        let error = with_file(yaml, "mainstay serve").unwrap_err();
+        assert!(error.contains(&format!("did you mean {meant:?}")), "{yaml}: {error}");
+    }
+    let error = read("etcd", &[("ETCD_CLIENT_CERT_AUHT", "true")]).unwrap_err();
+    assert!(error.contains("did you mean ETCD_CLIENT_CERT_AUTH"), "{error}");
+    // What Kubernetes sets for a Service named etcd, and what older etcds knew.
+    let others = ["ETCD_PORT", "ETCD_SERVICE_HOST", "ETCD_CA_FILE", "ETCD_PEER_CA_FILE"];
+    assert_eq!(store("etcd", &others.map(|name| (name, "x"))).notices.len(), others.len());
+    assert!(with_file("snapshot-cont: 5", "etcd").is_ok());
+}
+
+#[test]
+fn a_duration_without_its_unit_is_refused_or_reported() {
+    let command = definitions(Role::Serve);
+    let durations = command
+        .get_arguments()
+        .filter(|flag| flag.get_value_names().is_some_and(|names| names == ["DURATION"]));
+    for name in durations.map(settings::canonical_name) {
+        let said = match with_file(&format!("{name}: 86400"), "mainstay serve") {
+            Ok(Invocation::Serve(flags)) if is_store_flag(name) => flags.store.notices.concat(),
+            other => other.unwrap_err(),
+        };
+        assert!(said.contains("Add a unit, as in 86400s"), "{name}: {said}");
+    }
+    assert!(with_file("event-ttl: 3600000000000", "mainstay serve").is_ok());
+    let error = read("mainstay --service-account-max-token-expiration=500ms", &[]).unwrap_err();
+    assert!(error.contains("at least 1s"), "{error}");
+}
+
+#[test]
 fn the_name_kube_apiserver_brings_its_defaults() {
     let flags = kubernetes("/bin/kube-apiserver --etcd-servers=127.0.0.1:2379");
     assert!(flags.serving.bind_address.is_unspecified() && !flags.api.allow_privileged);

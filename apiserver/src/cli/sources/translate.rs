@@ -104,7 +104,9 @@ impl Translation {
     fn etcd(&mut self, deployment: &Deployment) -> Settings {
         let command = definitions(Role::Store);
         let mut settings = self.scan(&command, "etcd", &deployment.etcd);
-        environment::merge(&mut settings, &deployment.etcd_environment);
+        if let Err(reason) = environment::merge(&mut settings, &deployment.etcd_environment) {
+            self.add(Severity::Error, "etcd", reason);
+        }
         // Beside a file, etcd ignores its flags and variables.
         if let Some(path) = settings.last("config-file").map(OsString::from) {
             match config_file::read(path.as_ref(), &command, Role::Store) {
