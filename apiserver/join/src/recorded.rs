@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 /// A member's key is this and its ID.
-pub const PREFIX: &str = "/mainstay/settings/";
+pub fn prefix() -> String {
+    mainstay_net::own_keys::prefix_of("settings")
+}
 
 const FORMAT: u32 = 1;
 

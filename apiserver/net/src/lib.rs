@@ -27,6 +27,8 @@ pub mod metrics;
 pub mod open_files;
 #[doc(hidden)]
 pub mod outlet;
+#[doc(hidden)]
+pub mod own_keys;
 mod pace;
 pub mod peers;
 mod percent;

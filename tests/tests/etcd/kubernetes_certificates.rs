@@ -72,6 +72,38 @@ fn only_masters_reach_kubernetes_data_unless_the_ca_is_named() {
 }
 
 #[test]
+fn every_key_that_a_server_writes_for_itself_is_closed_to_other_users() {
+    if !etcdctl::is_present() {
+        return etcdctl::skipped("Kubernetes certificates on an etcd listener");
+    }
+    let directory = Directory::new();
+    let (data, port) = (directory.path().join("data"), mainstay_tests::cluster::free_port());
+    let flags = [
+        &format!("--listen-peer-urls=https://127.0.0.1:{port}"),
+        &format!("--backup-dir={}/backups", directory.path().display()),
+        "--cluster-init",
+        "--join-port=0",
+        "--backup-archive",
+        "--etcd-compaction-interval=100ms",
+    ];
+    let server = Mainstay::serve(&data, &flags);
+    let list = ["get", "--prefix", "--keys-only", ""];
+    let keys = mainstay_tests::wait::wait_for("the server's keys", || {
+        let keys = Etcdctl::new(&server.etcd).ok(&list);
+        ["/mainstay/", "compact_rev_key"].iter().all(|key| keys.contains(key)).then_some(keys)
+    });
+    assert!(server.stop().success());
+    let flags = ["--listen-client-urls=https://127.0.0.1:0", "--client-cert-auth"];
+    let server = Mainstay::store(&data, &flags);
+    let user =
+        Etcdctl::new(&format!("https://{}", server.etcd)).with(certificate(&data, "developers"));
+    for key in keys.split_whitespace().filter(|key| !key.starts_with("/registry/")) {
+        assert!(user.run_with(&["put", key, "x"], "").stderr.contains("system:masters"), "{key}");
+    }
+    assert!(!user.run_with(&["get", "--prefix", "/mainstay/"], "").success);
+}
+
+#[test]
 fn trusting_the_ca_of_kubernetes_users_causes_a_warning() {
     let (directory, other) = (Directory::new(), Directory::new());
     let warns = |data: &Path, flag: &str| {

@@ -7,7 +7,7 @@ use std::{fs, io};
 use mainstay_engine::runtime::disk::lineage::{self, Origin};
 use mainstay_join::recorded::{self, BACKUP, Record};
 use mainstay_location::{Folder, Location};
-use mainstay_net::atomic_file;
+use mainstay_net::{atomic_file, own_keys};
 
 use super::BOOTSTRAP_TOKENS;
 use super::machine::{CONFIG_FILE, Machine};
@@ -23,7 +23,9 @@ pub(crate) struct RecordedSettings(Vec<(Vec<u8>, Record)>);
 impl RecordedSettings {
     /// Takes the versions of all keys in the order of their revisions.
     pub(crate) fn observe(&mut self, key: &[u8], value: &[u8]) {
-        if key.starts_with(recorded::PREFIX.as_bytes()) {
+        if key.starts_with(own_keys::SERVER.as_bytes())
+            && key.starts_with(recorded::prefix().as_bytes())
+        {
             self.0.retain(|(known, _)| known != key);
             self.0.extend(Record::decode(value).map(|settings| (key.to_vec(), settings)));
         }
@@ -178,7 +180,7 @@ mod tests {
             record.add("oidc-client-id", "same");
             disputed.iter().for_each(|name| record.add(name, member));
             settings.observe(
-                format!("{}{member}", recorded::PREFIX).as_bytes(),
+                format!("{}{member}", recorded::prefix()).as_bytes(),
                 record.encode().as_bytes(),
             );
         }

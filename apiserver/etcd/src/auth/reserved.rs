@@ -1,17 +1,19 @@
-//! What a client with a [`Restriction`] may not use: Kubernetes's keys, and the administrative calls
+//! What a client with a [`Restriction`] may not use: the server's own keys, and the administrative calls
 //! that would reveal or destroy them.
 
 use mainstay_engine::Store;
 use mainstay_net::grpc::{Code, Status};
+use mainstay_net::own_keys::{COMPACTION, KUBERNETES, SERVER};
 
 use super::permission::{Access, Span};
 use super::required::{RequiredPermissions, Who};
 use crate::access::Restriction;
 
-const KUBERNETES_PREFIX: &[u8] = b"/registry/";
-
-/// API servers take turns at compaction by this key, so whoever keeps writing it stops them.
-const COMPACTION_KEY: &[u8] = b"compact_rev_key";
+/// Whether a restricted client is denied this access.
+fn is_reserved(access: Access, span: &Span) -> bool {
+    [KUBERNETES, SERVER].iter().any(|prefix| span.overlaps(&Span::prefix(prefix.as_bytes())))
+        || (access == Access::Write && span.overlaps(&Span::key(COMPACTION.as_bytes())))
+}
 
 /// Checks a request of a restricted client.
 pub(super) async fn check(
@@ -19,16 +21,12 @@ pub(super) async fn check(
     restriction: Restriction,
     required: &RequiredPermissions,
 ) -> Result<(), Status> {
-    let (objects, compaction) = (Span::prefix(KUBERNETES_PREFIX), Span::key(COMPACTION_KEY));
-    let is_reserved = |(access, span): &(Access, Span)| {
-        span.overlaps(&objects) || (*access == Access::Write && span.overlaps(&compaction))
-    };
     let is_administrative = !matches!(required.who, Who::Anyone | Who::User);
-    if is_administrative || required.keys.iter().any(is_reserved) {
+    if is_administrative || required.keys.iter().any(|(access, span)| is_reserved(*access, span)) {
         return Err(denied(restriction));
     }
     super::leases::check_keys(store, required.leases.clone(), |_, key| {
-        match key.starts_with(KUBERNETES_PREFIX) || key == COMPACTION_KEY {
+        match is_reserved(Access::Write, &Span::key(key)) {
             true => Err(denied(restriction)),
             false => Ok(()),
         }
@@ -39,13 +37,13 @@ pub(super) async fn check(
 fn denied(restriction: Restriction) -> Status {
     let message = match restriction {
         Restriction::LocalUser => {
-            "permission denied: on the default listener, /registry/, compact_rev_key and \
+            "permission denied: on the default listener, /registry/, /mainstay/, compact_rev_key and \
              administration are reserved for root and the server's user; set --listen-client-urls to \
              serve everyone"
         }
         Restriction::KubernetesUser => {
             "permission denied: a certificate of the Kubernetes CA needs the group system:masters for \
-             /registry/, compact_rev_key and administration; use one with that group, such as \
+             /registry/, /mainstay/, compact_rev_key and administration; use one with that group, such as \
              pki/admin.crt"
         }
     };

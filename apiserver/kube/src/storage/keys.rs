@@ -1,10 +1,10 @@
 //! Keys, laid out as a kube-apiserver does: `/registry/<prefix>/[<namespace>/]<name>`.
 
 /// The prefix of all Kubernetes keys.
-pub const ROOT: &str = "/registry/";
+pub const ROOT: &str = mainstay_net::own_keys::KUBERNETES;
 
 /// The key through which API servers coordinate compaction.
-pub const COMPACT_REVISION_KEY: &str = "compact_rev_key";
+pub const COMPACT_REVISION_KEY: &str = mainstay_net::own_keys::COMPACTION;
 
 /// The directory of a resource, or of one of its namespaces. Ends in a slash.
 pub fn directory(storage_prefix: &str, namespace: &str) -> String {

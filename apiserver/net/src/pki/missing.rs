@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::fingerprints::{Fingerprint, Fingerprints, of_certificates, overlap};
+use crate::own_keys;
 
 const NAMESPACE: &str = "/namespaces/kube-system";
 const ROOT: &str = "/configmaps/kube-system/kube-root-ca.crt";
@@ -12,6 +13,9 @@ const CLIENTS: &str = "/configmaps/kube-system/extension-apiserver-authenticatio
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StoredTrust {
     has_objects: bool,
+    /// Whether it comes from the default prefix. Other prefixes then count for nothing, since restricted
+    /// clients may write there.
+    is_protected: bool,
     /// The CAs by which pods verify the server.
     root: Vec<Fingerprint>,
     /// The CAs of clients.
@@ -24,6 +28,15 @@ impl StoredTrust {
 
     /// Takes note of a version of any key. The value of a deletion is empty.
     pub fn observe(&mut self, key: &[u8], value: &[u8]) {
+        let Some(prefix) = Self::KEYS.iter().find_map(|it| key.strip_suffix(it.as_bytes())) else {
+            return;
+        };
+        let is_protected = prefix == own_keys::KUBERNETES.trim_end_matches('/').as_bytes();
+        match (self.is_protected, is_protected) {
+            (true, false) => return,
+            (false, true) => *self = StoredTrust { is_protected, ..StoredTrust::default() },
+            _ => {}
+        }
         if key.ends_with(NAMESPACE.as_bytes()) {
             self.has_objects = !value.is_empty();
         } else if key.ends_with(ROOT.as_bytes()) {
@@ -155,6 +168,18 @@ mod tests {
 
     use super::super::Shared;
     use super::*;
+
+    #[test]
+    fn a_key_that_any_client_may_write_does_not_change_the_authority() {
+        let [own, other] = [(); 2].map(|()| Shared::make(OffsetDateTime::now_utc()).unwrap());
+        let mut stored = StoredTrust::default();
+        for (prefix, name, keys) in
+            [("/x", ROOT, &other), ("/registry", CLIENTS, &own), ("/y", ROOT, &other)]
+        {
+            stored.observe(format!("{prefix}{name}").as_bytes(), keys.authority().as_bytes());
+        }
+        assert_eq!(stored.authorities(), own.fingerprints().authorities);
+    }
 
     #[test]
     fn the_authority_is_found_in_json_and_protobuf_and_not_in_encrypted_objects() {

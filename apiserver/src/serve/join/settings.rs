@@ -138,9 +138,9 @@ pub(in crate::serve) async fn follow_members(store: Store, serving: Arc<Serving>
 }
 
 async fn write_record(store: &Store, encoded: &str) -> Result<(), StoreError> {
-    let key_of = |id: u64| format!("{}{id:016x}", recorded::PREFIX).into_bytes();
+    let key_of = |id: u64| format!("{}{id:016x}", recorded::prefix()).into_bytes();
     let stored = store
-        .range(RangeRequest::new(KeyRange::prefix(recorded::PREFIX.as_bytes())))
+        .range(RangeRequest::new(KeyRange::prefix(recorded::prefix().as_bytes())))
         .await?
         .records;
     let (members, own) = (store.members(true).await?, key_of(store.member_id()));
