@@ -44,7 +44,6 @@ use mainstay_engine::runtime::disk::{catching_up, place_guards, wal_dir};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Opened, Options, Recovered, Settings, StartError};
 use mainstay_etcd::alarm::Alarms;
-use mainstay_etcd::backup::Backups;
 use mainstay_etcd::{AuthOptions, EtcdServerOptions, metrics};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::PortError;
@@ -175,10 +174,6 @@ fn run(
     let tracer = telemetry::unless_invalid(flags.tracing.tracer());
     let backups =
         flags.backup.schedule(&flags.archive, &flags.data_dir).map_err(ServeError::Flag)?;
-    backups
-        .iter()
-        .try_for_each(Backups::prepare)
-        .map_err(|error| ServeError::Flag(format!("--backup-dir: cannot write there: {error}")))?;
     for (name, reason) in flags.ignored.reasons() {
         tracing::warn!("--{name} has no effect: {reason}");
     }

@@ -21,8 +21,8 @@ pub(crate) struct Backup {
     /// quorum [env: ETCDCTL_ENDPOINTS]
     #[arg(long, value_name = "URL", group = "origin")]
     endpoints: Option<String>,
-    /// Data directory of a stopped server. With --endpoints, only its keys are read and the server
-    /// may be running
+    /// Data directory of a stopped server. With --endpoints, the server may be running: only its keys are
+    /// read, and the backup leaves room on its disk
     #[arg(long, value_name = "DIR", group = "origin")]
     data_dir: Option<PathBuf>,
     /// Include the certificate authority and the service account key, so that kubeconfigs and
@@ -42,7 +42,10 @@ pub(crate) struct Backup {
 
 impl Backup {
     pub(crate) fn run(self) -> Result<(), Failure> {
-        let file = self.encoding.location(&self.file)?;
+        let mut file = self.encoding.location(&self.file)?;
+        if let (Some(_), Some(running)) = (&self.endpoints, &self.data_dir) {
+            file = file.beside_store(running);
+        }
         if self.include_keys && file.is_exposed() && !self.allow_unencrypted_keys {
             return Err(Failure::other(
                 "--include-keys would send the cluster's private keys to the bucket unencrypted: add \

@@ -176,9 +176,6 @@ pub(super) const ARCHIVE_READ_BYTES: usize = 4 << 20;
 /// The size at which a new segment starts. A restart reads the newest one.
 pub(super) const ARCHIVE_SEGMENT_BYTES: u64 = 64 << 20;
 
-/// Free space that an archive leaves on the store's file system, for WAL segments and snapshots.
-pub(super) const ARCHIVE_RESERVE_BYTES: u64 = 512 << 20;
-
 /// The polling interval and number of polls until a committed entry is durable here: 10 s in total.
 pub(super) const ARCHIVE_DURABLE_WAIT: Duration = Duration::from_millis(20);
 pub(super) const ARCHIVE_DURABLE_WAITS: usize = 500;
@@ -193,6 +190,9 @@ pub(super) const ARCHIVE_START: Duration = Duration::from_secs(10);
 /// Repeated gaps would otherwise push all older backups out of the retention.
 pub(super) const ARCHIVE_BACKUP_SPACING: Duration = Duration::from_secs(1);
 pub(super) const ARCHIVE_BACKUP_SPACING_FACTOR: u32 = 4;
+
+/// How often a member looks whether its keys or the members have changed, which leads to a backup.
+pub(super) const BACKUP_IDENTITY_CHECK: Duration = Duration::from_secs(1);
 
 /// How often a member lists the location for the backups of others: this many times in an interval, and
 /// at least once in `BACKUP_RETRY`.

@@ -54,6 +54,11 @@ impl Folder {
         File::open(self.parent().path)?.sync_all()
     }
 
+    /// Fails if `bytes` more would take the room of the [store](crate::Location::beside_store) on this disk.
+    pub fn check_room(&self, bytes: u64) -> io::Result<()> {
+        self.local().map_or(Ok(()), |path| self.room.check(path, bytes))
+    }
+
     /// Removes a folder that has only files.
     pub fn remove_all(&self) -> io::Result<()> {
         self.list()?.iter().try_for_each(|entry| self.object(&entry.name).remove())?;

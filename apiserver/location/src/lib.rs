@@ -23,6 +23,7 @@ use std::sync::Arc;
 use bucket::Bucket;
 pub use codec::{Codec, Recipient, is_encoded, without_suffix};
 pub use folder::Entry;
+use mainstay_net::disk_room::Room;
 pub use upload::Upload;
 
 /// A file or folder, with the encoding of its files.
@@ -32,6 +33,7 @@ pub struct Location<Kind = kind::Unresolved> {
     /// In a bucket, the key or prefix.
     path: PathBuf,
     codec: Arc<Codec>,
+    room: Room,
     kind: Kind,
 }
 
@@ -79,6 +81,7 @@ impl<P: AsRef<Path> + ?Sized, Kind: Default> From<&P> for Location<Kind> {
             medium: Medium::Disk,
             path: path.as_ref().to_owned(),
             codec: Arc::default(),
+            room: Room::default(),
             kind: Kind::default(),
         }
     }
@@ -168,12 +171,18 @@ impl<Kind> Location<Kind> {
             medium: self.medium.clone(),
             path,
             codec: self.codec.clone(),
+            room: self.room.clone(),
             kind: Other::default(),
         }
     }
 
     pub fn with_codec(self, codec: Codec) -> Self {
         Location { codec: codec.into(), ..self }
+    }
+
+    /// The same location, whose uploads fail rather than fill the disk of the store in `data_dir`.
+    pub fn beside_store(self, data_dir: &Path) -> Self {
+        Location { room: Room::for_backups(data_dir), ..self }
     }
 
     /// The same location, for files that are neither compressed nor encrypted.

@@ -109,7 +109,10 @@ impl Write for Upload {
 impl Write for Stored {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let length = match &mut self.sink {
-            Sink::Disk(file, _) => file.write(bytes),
+            Sink::Disk(file, Draft(draft)) => {
+                draft.room.spend(&draft.path, bytes.len() as u64)?;
+                file.write(bytes)
+            }
             Sink::Bucket(parts) => parts.write(bytes),
             Sink::Pipe => io::stdout().write(bytes),
         }?;

@@ -13,6 +13,8 @@ pub mod build_info;
 pub mod client;
 pub mod client_memory;
 mod compat;
+#[doc(hidden)]
+pub mod disk_room;
 pub mod grpc;
 mod head_limit;
 pub mod http;

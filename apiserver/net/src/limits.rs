@@ -505,3 +505,14 @@ pub(crate) const LOGGED_WEBHOOKS: usize = 32;
 
 /// A larger buffered response is timed until it is sent. A smaller one fits HTTP/2's initial window.
 pub(crate) const UNTIMED_SEND_BYTES: usize = 64 << 10;
+
+/// What backups leave free on the store's disk besides the size of its files: half of the disk, within
+/// these bounds. The audit log leaves half as much, which still exceeds the store's own reserve.
+pub(crate) const DISK_ROOM_BYTES: std::ops::RangeInclusive<u64> = 192 << 20..=512 << 20;
+
+/// The part of the WAL's files that does not count towards that size: four segments, which even an empty
+/// store prepares.
+pub(crate) const DISK_ROOM_SPARE_WAL_BYTES: u64 = 256 << 20;
+
+/// What is written to the store's disk between two checks for that room.
+pub(crate) const DISK_ROOM_CHECK_BYTES: u64 = 1 << 20;

@@ -65,7 +65,7 @@ impl BackupFlags {
             );
         }
         Ok(Some(Backups {
-            location: location.to_folder(),
+            location: location.to_folder().beside_store(data_dir),
             interval: self.backup_interval,
             retention: self.backup_retention.into(),
             keys_of: self.backup_include_keys.then(|| data_dir.to_owned()),

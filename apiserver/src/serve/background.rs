@@ -72,10 +72,8 @@ pub(super) fn start_backups(core: &Core, config: &CoreConfig) -> Option<Archiver
     let (backups, recorded, flags) =
         (config.backups.clone(), config.recorded_settings.clone(), &config.plan.flags);
     let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
-    let archiver = backups.as_ref().filter(|_| flags.archive.backup_archive).map(|backups| {
-        let store_dirs = flags.storage.wal_dir.iter().chain([&flags.data_dir]).cloned().collect();
-        Archiver::start(store.clone(), backups.location.clone(), store_dirs)
-    });
+    let archived = backups.as_ref().filter(|_| flags.archive.backup_archive);
+    let archiver = archived.map(|backups| Archiver::start(store.clone(), backups.location.clone()));
     let (link, options) = (archiver.as_ref().map(Archiver::link), config.options.clone());
     let serving = config.serving.clone();
     spawn_local(async move {

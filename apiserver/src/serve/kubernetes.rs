@@ -147,7 +147,7 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
         terms: requests::serving_options(flags)?,
         fairness: requests::fairness(&flags.requests),
         authorization: access::authorization(&flags.authorization)?,
-        audit: requests::audit(&flags.audit)?,
+        audit: requests::audit(&flags.audit, &flags.store.data_dir)?,
         encryption: requests::encryption(&flags.encryption)?,
     };
     let limiter = ConnectionLimiter::new(flags.store.bounds.max_connections);

@@ -110,7 +110,7 @@ fn check(mut flags: ServeConfig, translation: &mut Translation) {
         outbound::egress(&flags.aggregation).map(drop),
         admission::Settings::read(&flags.admission).map(drop).map_err(ServeError::Admission),
         access::authorization(&flags.authorization).map(drop),
-        requests::audit(&flags.audit).map(drop),
+        requests::audit(&flags.audit, &flags.store.data_dir).map(drop),
         requests::encryption(&flags.encryption).map(drop),
         if has_keys { kubernetes::kube_port(&flags, None).map(drop) } else { Ok(()) },
     ];

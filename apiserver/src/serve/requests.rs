@@ -1,5 +1,6 @@
 //! Builds the request handling, audit and encryption settings from flags.
 
+use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,6 +15,7 @@ use mainstay_kube::options::ServingOptions;
 use mainstay_kube::server::DrainOptions;
 use mainstay_kube::storage::encryption::reload::Configured;
 use mainstay_kube::{Kube, audit};
+use mainstay_net::disk_room::Room;
 use mainstay_net::{Bounds, Server};
 
 use super::ServeError;
@@ -66,7 +68,10 @@ pub(super) fn fairness(flags: &RequestFlags) -> Arc<Shared> {
 }
 
 /// The auditor, or `None` without a policy or a backend.
-pub(super) fn audit(flags: &AuditFlags) -> Result<Option<Arc<Auditor>>, ServeError> {
+pub(super) fn audit(
+    flags: &AuditFlags,
+    data_dir: &Path,
+) -> Result<Option<Arc<Auditor>>, ServeError> {
     let Some(policy) = &flags.audit_policy_file else { return Ok(None) };
     let policy = Policy::read(policy).map_err(ServeError::Flag)?;
     let log = flags.audit_log_path.as_ref().map(|path| {
@@ -81,7 +86,7 @@ pub(super) fn audit(flags: &AuditFlags) -> Result<Option<Arc<Auditor>>, ServeErr
         };
         let failed =
             |error| ServeError::Flag(format!("--audit-log-path: {}: {error}", path.display()));
-        Log::open(settings).map_err(failed)
+        Log::open_with_room(settings, Room::for_log(data_dir)).map_err(failed)
     });
     let webhook = flags.audit_webhook_config_file.as_ref().map(|path| {
         let first_pause = flags.audit_webhook_initial_backoff;

@@ -2,7 +2,6 @@
 //! archive. The WAL has no times, so the commit index is sampled. Nothing here waits for a disk.
 
 use std::collections::VecDeque;
-use std::path::PathBuf;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -109,12 +108,11 @@ pub struct Archiver {
 
 impl Archiver {
     /// Starts on core 0. The archive leaves room on the file systems of `store_dirs`.
-    pub fn start(store: Store, backup_dir: Folder, store_dirs: Vec<PathBuf>) -> Archiver {
+    pub fn start(store: Store, backup_dir: Folder) -> Archiver {
         metrics::archive().is_enabled.set(1);
         let link = BackupLink { shared: Arc::default(), wal: ArchiveSource::of(&store) };
         let ids = (store.cluster_id(), store.member_id());
-        let writer =
-            Writer::new(link.shared.clone(), link.wal.clone(), ids, backup_dir, store_dirs);
+        let writer = Writer::new(link.shared.clone(), link.wal.clone(), ids, backup_dir);
         let (has_stopped, stopped) = oneshot::channel();
         spawn_local(async move {
             // Not on the core's pool, whose threads a stalled archive would take from reads.

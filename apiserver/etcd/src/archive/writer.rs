@@ -5,7 +5,6 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -14,7 +13,6 @@ use mainstay_engine::runtime::archive_source::ArchiveSource;
 use mainstay_engine::runtime::disk::EntriesRead;
 use mainstay_engine::sequencer::LogEntry;
 use mainstay_location::{Folder, Object};
-use mainstay_net::metrics::process::available_bytes;
 
 use super::archiver::{Mark, Shared, now_ms};
 use super::directory::{SegmentFile, seals};
@@ -31,7 +29,6 @@ pub(super) struct Writer {
     /// Of the cluster and the member.
     ids: (u64, u64),
     backup_dir: Folder,
-    store_dirs: Vec<PathBuf>,
     tail: Option<Tail>,
 }
 
@@ -76,9 +73,8 @@ impl Writer {
         wal: ArchiveSource,
         ids: (u64, u64),
         backup_dir: Folder,
-        store_dirs: Vec<PathBuf>,
     ) -> Writer {
-        Writer { shared, wal, ids, backup_dir, store_dirs, tail: None }
+        Writer { shared, wal, ids, backup_dir, tail: None }
     }
 
     pub(super) fn run(mut self) {
@@ -260,7 +256,8 @@ impl Writer {
                 false if segment.is_none() && sealed.is_none() => Vec::new(),
                 false => return Ok(()),
             };
-            self.check_room(entries.iter().map(|entry| entry.payload.len() as u64).sum())?;
+            let bytes = entries.iter().map(|entry| entry.payload.len() as u64).sum();
+            self.backup_dir.check_room(bytes)?;
             let Some(tail) = &mut self.tail else { return Ok(()) };
             tail.append(&entries, marks)?;
             // The last archived entry stays too, for the comparison in `resume`.
@@ -272,21 +269,6 @@ impl Writer {
                 return Ok(());
             }
         }
-    }
-
-    /// Refuses to take the last space of a file system that the store writes to.
-    fn check_room(&self, bytes: u64) -> io::Result<()> {
-        let Some(folder) = self.backup_dir.local() else { return Ok(()) };
-        let device = |path: &Path| fs::metadata(path).ok().map(|metadata| metadata.dev());
-        let own = device(folder);
-        let is_shared = self.store_dirs.iter().any(|path| device(path) == own);
-        let needed = limits::ARCHIVE_RESERVE_BYTES + bytes;
-        if is_shared && available_bytes(folder).is_some_and(|free| free < needed) {
-            let mebibytes = limits::ARCHIVE_RESERVE_BYTES >> 20;
-            let reason = format!("the last {mebibytes} MiB of its disk are left to the store");
-            return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
-        }
-        Ok(())
     }
 }
 

@@ -1,5 +1,6 @@
 //! The released schedule, which knows only folders.
 
+use std::fs::{self, File};
 use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -37,7 +38,9 @@ impl Schedule {
 
     /// Creates the directory and checks that files can be written to it.
     pub fn prepare(&self) -> io::Result<()> {
-        self.backups().prepare()
+        self.backups().create_folder()?;
+        let probe = self.directory.join(format!(".probe-{}", std::process::id()));
+        File::create(&probe).and_then(|_| fs::remove_file(&probe))
     }
 
     /// Takes backups until shutdown, continuing the schedule of the newest file. Runs on one core.

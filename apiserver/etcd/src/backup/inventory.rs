@@ -278,11 +278,12 @@ impl Inventory {
         Ok(())
     }
 
-    /// Deletes the backups of `history` that those of its newest `retention` rounds supersede.
+    /// Deletes the backups of `history` that those of its newest `retention` rounds supersede. Those
+    /// from the time `kept_from` on stay in any case.
     pub(super) fn retain(
         &self,
         history: u64,
-        retention: usize,
+        (retention, kept_from): (usize, i64),
         remove: impl Fn(&Object) -> io::Result<()>,
     ) -> io::Result<()> {
         let mut firsts: Vec<_> =
@@ -294,7 +295,8 @@ impl Inventory {
             return Ok(());
         };
         for (name, records) in &self.records {
-            let is_older = parse_file_name(name).is_some_and(|(_, own, _)| own < time);
+            let is_older =
+                parse_file_name(name).is_some_and(|(_, own, _)| own < time.min(kept_from));
             if is_older
                 && records
                     .iter()
@@ -341,7 +343,7 @@ mod tests {
                         == is_verified
             );
         }
-        read().retain(7, 1, Object::remove).unwrap();
+        read().retain(7, (1, i64::MAX), Object::remove).unwrap();
         assert_eq!(
             read().backups.iter().map(|one| one.time).collect::<Vec<_>>(),
             [1, 2, 5, 6, 7, 8]

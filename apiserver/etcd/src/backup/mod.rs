@@ -1,17 +1,18 @@
 //! Scheduled backups: files like those of `mainstayctl backup`, written by the server itself.
 //!
 //! `history` says whose backups they are, `inventory` names, lists and deletes them, `rounds` decides
-//! when one is due, `retention` how many stay, and `task` takes it. The location is used
-//! only from a thread of its own, so a slow one delays nothing else.
+//! when one is due, `identity` what makes one due at once, `retention` how many stay, and `task` takes it.
+//! The location is used only from a thread of its own, so a slow or broken one delays nothing else.
 
 mod compat;
 mod history;
+mod identity;
 mod inventory;
 mod retention;
 mod rounds;
 mod task;
 
-use std::fs::{self, DirBuilder, File};
+use std::fs::DirBuilder;
 use std::io;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
@@ -46,12 +47,10 @@ pub struct Backups {
 }
 
 impl Backups {
-    /// Creates a folder and checks that files can be written to it. A server starts without its bucket.
-    pub fn prepare(&self) -> io::Result<()> {
-        let Some(directory) = self.location.local() else { return Ok(()) };
-        DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
-        let probe = directory.join(format!(".probe-{}", std::process::id()));
-        File::create(&probe).and_then(|_| fs::remove_file(&probe))
+    /// Creates the folder, if the location is one. Blocks.
+    fn create_folder(&self) -> io::Result<()> {
+        let create = |path| DirBuilder::new().recursive(true).mode(0o700).create(path);
+        self.location.local().map_or(Ok(()), create)
     }
 
     /// Takes backups until shutdown, continuing the schedule of the newest one, and whenever a WAL archive

@@ -3,7 +3,7 @@
 //! A *round* is one interval's backups of a history at a location, and the retention counts rounds. The
 //! member with the newest backup begins the next one, and the others do so only if it is late. Each
 //! measures the time since it saw a round begin, so their wall clocks need not agree. A backup for a new
-//! archive or for new flags joins the current round, and so displaces no older one.
+//! archive, new flags or new keys joins the current round, and so displaces no older one.
 
 use std::time::Duration;
 
@@ -32,6 +32,15 @@ pub(super) enum Step {
 impl Rounds {
     pub(super) fn new(interval: Duration, flags: u32) -> Rounds {
         Rounds { interval, flags, current: None, own: None, has_peers: false }
+    }
+
+    /// Backups with other flags, or from before these, no longer take the place of this member's.
+    pub(super) fn set_flags(&mut self, flags: u32) {
+        (self.flags, self.current) = (flags, None);
+    }
+
+    pub(super) fn flags(&self) -> u32 {
+        self.flags
     }
 
     pub(super) fn current(&self) -> Option<u64> {

@@ -3,8 +3,10 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::io::{self, Write as _};
+use std::pin::pin;
 use std::time::Duration;
 
+use futures_util::future::select;
 use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Store;
 use mainstay_engine::log::frame::payload_crc;
@@ -18,8 +20,8 @@ use time::OffsetDateTime;
 
 use super::retention::Retention;
 use super::rounds::{Rounds, Step};
-use super::{Backup, Backups, History, Inventory, Record, history, inventory};
-use crate::archive::{self, BackupLink};
+use super::{Backup, Backups, History, Inventory, Record, history, identity, inventory};
+use crate::archive::{self, Archive, BackupLink};
 use crate::{EtcdServerOptions, limits, metrics, snapshot_file};
 
 pub(super) struct Task<'a> {
@@ -49,12 +51,23 @@ impl Task<'_> {
         if !self.serving.wait_for(Service::Background).await {
             return;
         }
-        let (mut progress, mut retry) = (self.begin(None), limits::BACKUP_FIRST_RETRY);
+        let (mut progress, mut retry) = (self.begin(None).await, limits::BACKUP_FIRST_RETRY);
+        let mut has_folder = false;
         loop {
-            match self.step(&mut progress).await {
+            let step = async {
+                // A folder that disappears later is not made again, since its disk may be unmounted.
+                if !has_folder {
+                    let backups = self.backups.clone();
+                    run_blocking(move || backups.create_folder()).await??;
+                    has_folder = true;
+                }
+                self.step(&mut progress).await
+            };
+            match step.await {
                 Ok(wait) => {
                     retry = limits::BACKUP_FIRST_RETRY;
-                    timer::timeout(wait, self.requested(&progress)).await;
+                    let requested = pin!(self.requested(&progress));
+                    timer::timeout(wait, select(requested, pin!(self.changed(&progress)))).await;
                 }
                 Err(error) => {
                     tracing::error!(%error, "backup to {} failed", self.backups.location);
@@ -69,8 +82,8 @@ impl Task<'_> {
         }
     }
 
-    fn begin(&self, history: Option<u64>) -> Progress {
-        let rounds = Rounds::new(self.backups.interval, self.flags());
+    async fn begin(&self, history: Option<u64>) -> Progress {
+        let rounds = Rounds::new(self.backups.interval, self.flags().await);
         Progress {
             history,
             rounds,
@@ -82,12 +95,19 @@ impl Task<'_> {
     }
 
     /// The checksum by which a member knows whether another's backup can take the place of its own.
-    fn flags(&self) -> u32 {
+    async fn flags(&self) -> u32 {
         let Backups { location, keys_of, settings, .. } = self.backups;
         let keys = location.codec().public_keys().join(",");
-        payload_crc(
-            format!("{keys} {} {} {settings}", keys_of.is_some(), self.link.is_some()).as_bytes(),
-        )
+        let (has_keys, has_archive) = (keys_of.is_some(), self.link.is_some());
+        let identity = identity::read(self.backups, self.store).await;
+        payload_crc(format!("{keys} {has_keys} {has_archive} {settings}{identity}").as_bytes())
+    }
+
+    /// Resolves when the last backup lacks the cluster's keys or members.
+    async fn changed(&self, progress: &Progress) {
+        while self.flags().await == progress.rounds.flags() {
+            timer::sleep(limits::BACKUP_IDENTITY_CHECK).await;
+        }
     }
 
     fn is_requested(&self, progress: &Progress) -> bool {
@@ -127,11 +147,17 @@ impl Task<'_> {
             self.announce(inventory.clone(), id).await?;
         }
         if progress.history != id {
-            *progress = self.begin(id);
+            *progress = self.begin(id).await;
             if let Some(history) = history {
+                // An operator lowers the retention to free a full disk.
+                self.expire(history.id).await?;
                 self.enter(inventory, history).await?;
                 return Ok(Duration::ZERO);
             }
+        }
+        let flags = self.flags().await;
+        if flags != progress.rounds.flags() {
+            progress.rounds.set_flags(flags);
         }
         let recorded = id.into_iter().flat_map(|id| inventory.of(id));
         let verified: Vec<_> = recorded
@@ -154,7 +180,12 @@ impl Task<'_> {
         match progress.rounds.next(&verified, is_requested, monotonic(), age_of) {
             Step::Take { round } => {
                 progress.is_request_open = is_requested;
-                let recorded = self.take(inventory, id, round).await?;
+                let recorded = self.take(inventory, id, (round, flags)).await;
+                // Expired backups may be what fills the disk.
+                if let (Err(_), Some(id)) = (&recorded, id) {
+                    self.expire(id).await?;
+                }
+                let recorded = recorded?;
                 progress.is_request_open = false;
                 progress.spacing = match is_requested {
                     true => (progress.spacing * limits::ARCHIVE_BACKUP_SPACING_FACTOR)
@@ -278,9 +309,12 @@ impl Task<'_> {
         &self,
         inventory: Inventory,
         id: Option<u64>,
-        round: u64,
+        (round, flags): (u64, u32),
     ) -> io::Result<Option<i64>> {
-        let (store, flags) = (self.store, self.flags());
+        let (store, location) = (self.store, inventory.location.clone());
+        // The upload checks too, but an attempt that cannot succeed should write nothing.
+        let least_bytes = if location.codec().suffix().is_empty() { store.live_bytes() } else { 0 };
+        run_blocking(move || location.check_room(least_bytes)).await??;
         let history = self.update_history(&inventory, true).await;
         let warn = |error: &io::Error| tracing::warn!(%error, "the store cannot record its next backup, which will therefore never be deleted");
         let history = history.inspect_err(warn).ok();
@@ -300,10 +334,9 @@ impl Task<'_> {
         };
         let contents = snapshot_file::File::with_quorum(store, self.options, &keys).await;
         let contents = contents.map_err(|status| io::Error::other(status.message))?;
-        let (revision, retention, shutdown) =
-            (contents.revision, self.retention(id.unwrap_or(0)), self.shutdown.clone());
+        let (revision, shutdown) = (contents.revision, self.shutdown.clone());
         let base = self.link.zip(start).map(|(link, start)| link.after_backup(start, revision));
-        let (prune, others) = (self.pruning().await?, self.other_members().await?);
+        let expire = self.expiry().await?;
         let mut job = store.backup_job();
         run_blocking(move || {
             let file = inventory.location.object(&name);
@@ -318,29 +351,48 @@ impl Task<'_> {
                 }
                 None => upload()?,
             }
-            // An older backup is not superseded while only it leads into the archive.
             if base.is_none_or(|base| base.record(&file))
                 && let Some(history) = history
             {
-                let found = Inventory::read(&inventory.location);
-                if let Err(error) = found.and_then(|found| {
-                    found.retain(history.id, retention.rounds(&found.retentions, &others), |old| {
-                        match old.local() {
-                            Some(path) if path.exists() => job.delete(path),
-                            _ => old.remove(),
-                        }
-                    })
-                }) {
-                    tracing::error!(%error, "the retention of backups failed");
-                    metrics::of_server().backup_failures.add(1);
-                }
-                prune(history.id);
+                expire(history.id, false);
             }
             record_success(now());
             tracing::info!("backup of revision {revision} written to {file}");
             Ok(history.map(|_| time))
         })
         .await?
+    }
+
+    /// Applies the retention although no backup was added.
+    async fn expire(&self, history: u64) -> io::Result<()> {
+        let (expire, has_archive) = (self.expiry().await?, self.link.is_some());
+        run_blocking(move || expire(history, has_archive)).await
+    }
+
+    /// Returns a blocking function that deletes a history's expired backups and parts of archives. Its
+    /// flag says that the newest backups may not lead into the archive, so that the last one that does stays.
+    async fn expiry(&self) -> io::Result<impl FnOnce(u64, bool) + Send + use<>> {
+        let (prune, others) = (self.pruning().await?, self.other_members().await?);
+        let (location, own, job) =
+            (self.backups.location.clone(), self.retention(0), self.store.backup_job());
+        Ok(move |history, keeps_base| {
+            let retained = Inventory::read(&location).and_then(|found| {
+                let listings =
+                    if keeps_base { Archive::of_history(&found, history)? } else { Vec::new() };
+                let bases = listings.iter().flat_map(|listing| listing.backups(&found));
+                let kept_from = bases.map(|(_, backup)| backup.time).max().unwrap_or(i64::MAX);
+                let rounds = Retention { history, ..own }.rounds(&found.retentions, &others);
+                found.retain(history, (rounds, kept_from), |old| match old.local() {
+                    Some(path) if path.exists() => job.delete(path),
+                    _ => old.remove(),
+                })
+            });
+            if let Err(error) = retained {
+                tracing::error!(%error, "the retention of backups failed");
+                metrics::of_server().backup_failures.add(1);
+            }
+            prune(history);
+        })
     }
 
     /// Returns a blocking function that deletes the expired parts of a history's archives.

@@ -12,6 +12,7 @@ use std::time::{Duration, SystemTime};
 
 use mainstay_engine::runtime::timer;
 use mainstay_net::client_memory::{Requester, Reservation};
+use mainstay_net::disk_room::Room;
 use mainstay_net::limits::CLIENT_MEMORY_BYTES_ALWAYS;
 
 use super::backups::{Backups, Retention, backup_path};
@@ -74,10 +75,16 @@ impl Log {
     /// # Errors
     /// The file can't be written.
     pub fn open(settings: Settings) -> io::Result<Log> {
+        Log::open_with_room(settings, Room::default())
+    }
+
+    /// Like [`open`](Log::open). Events that would take `room` are lost, as on a full disk.
+    #[doc(hidden)]
+    pub fn open_with_room(settings: Settings, room: Room) -> io::Result<Log> {
         let (sender, receiver) = sync_channel(settings.waiting.max(1));
         let lost = Arc::<AtomicU64>::default();
         let (mode, counter) = (settings.mode, lost.clone());
-        let mut file = LogFile::open(settings)?;
+        let mut file = LogFile { room, ..LogFile::open(settings)? };
         let thread = mainstay_engine::runtime::thread::spawn("mainstay-audit", move || {
             write_all(&receiver, &mut file, &counter)
         })?;
@@ -161,6 +168,7 @@ struct LogFile {
     bytes: u64,
     /// Started by the first rotation.
     backups: Option<Backups>,
+    room: Room,
 }
 
 fn open(path: &Path) -> io::Result<File> {
@@ -173,7 +181,13 @@ fn open(path: &Path) -> io::Result<File> {
 impl LogFile {
     fn open(mut settings: Settings) -> io::Result<LogFile> {
         if settings.path == Path::new("-") {
-            return Ok(LogFile { settings, file: None, bytes: 0, backups: None });
+            return Ok(LogFile {
+                settings,
+                file: None,
+                bytes: 0,
+                backups: None,
+                room: Room::default(),
+            });
         }
         let file = open(&settings.path)?;
         let metadata = file.metadata()?;
@@ -182,7 +196,13 @@ impl LogFile {
         if !metadata.is_file() || descriptors.iter().any(|name| settings.path.starts_with(name)) {
             settings.most_bytes = 0;
         }
-        Ok(LogFile { settings, file: Some(file), bytes: metadata.len(), backups: None })
+        Ok(LogFile {
+            settings,
+            file: Some(file),
+            bytes: metadata.len(),
+            backups: None,
+            room: Room::default(),
+        })
     }
 
     fn write(&mut self, text: &str) -> io::Result<()> {
@@ -199,7 +219,10 @@ impl LogFile {
             self.bytes = 0;
         }
         match &mut self.file {
-            Some(file) => file.write_all(text.as_bytes())?,
+            Some(file) => {
+                self.room.spend(&self.settings.path, length)?;
+                file.write_all(text.as_bytes())?;
+            }
             None => io::stdout().lock().write_all(text.as_bytes())?,
         }
         self.bytes += length;

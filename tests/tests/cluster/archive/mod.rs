@@ -10,6 +10,7 @@ mod model;
 mod replaced;
 mod restore;
 mod retention;
+mod room;
 mod runbook;
 mod s3;
 mod undelete;
