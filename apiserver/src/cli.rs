@@ -200,6 +200,9 @@ pub(crate) struct StoreConfig {
     /// Warnings about the configuration, which are logged at startup.
     #[arg(skip)]
     pub(crate) notices: Vec<String>,
+    /// The flags that the user has set, for a rebuild from a backup and for members that join.
+    #[arg(skip)]
+    pub(crate) given: mainstay_join::recorded::Record,
 }
 
 /// The store's flags plus those of the Kubernetes API.
@@ -245,9 +248,6 @@ pub(crate) struct ServeConfig {
     /// The values of all flags, without secrets, for `/flagz`.
     #[arg(skip)]
     pub(crate) values: Arc<BTreeMap<String, String>>,
-    /// The flags that the user has set, for a rebuild from a backup.
-    #[arg(skip)]
-    pub(crate) given: mainstay_join::recorded::Record,
 }
 
 impl ServeConfig {

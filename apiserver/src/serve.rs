@@ -189,7 +189,12 @@ fn run(
             ..Settings::default()
         },
     };
-    let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };
+    let failed = |error| match join::advice::message(&error).filter(|_| flags.join.is_enabled()) {
+        Some(text) => {
+            ServeError::Cluster(format!("data directory {}: {text}", flags.data_dir.display()))
+        }
+        None => ServeError::Store { data_dir: flags.data_dir.clone(), error },
+    };
     if let Some(directory) = &flags.storage.wal_dir {
         wal_dir::link(&flags.data_dir, directory).map_err(ServeError::Flag)?;
     }
@@ -206,6 +211,7 @@ fn run(
     metrics::of_server().set_data_dir(&flags.data_dir);
     let (initial, join_port) = join::prepare(flags, kubernetes, &opened)?;
     let cluster_config = cluster::cluster_config(flags, initial, &opened, &mut reserved)?;
+    let held_ports = join::former::hold_ports(flags);
     let server = etcd_options(flags, cluster_config.is_some())?;
     let opened = match cluster_config {
         Some(cluster_config) => opened.with_cluster(cluster_config),
@@ -276,6 +282,7 @@ fn run(
         kubernetes_bounds: flags.bounds.of_kubernetes(),
     };
     let (banner, serving) = (config.banner.clone(), config.serving.clone());
+    drop(held_ports);
     recovered.serve(move |core| open(core, config.clone())).map_err(failed)?;
     state::update_marker_at_stop(&serving, &flags.data_dir);
     match banner.failure.get() {

@@ -20,7 +20,14 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]
 PROGRAMS = ["mainstay", "mainstayctl", "mainstay-bench"]
-UNITS = ["mainstay.service", "mainstay-node.target", "mainstay-node@.service", "mainstay-renew.service", "mainstay-renew.timer"]
+UNITS = [
+    "mainstay.service",
+    "mainstay-node.target",
+    "mainstay-node@.service",
+    "mainstay-renew.path",
+    "mainstay-renew.service",
+    "mainstay-renew.timer",
+]
 LINKS = ["etcd", "kube-apiserver"]
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 COMPLETIONS = {

@@ -79,7 +79,7 @@ fn status(directory: &DataDir) -> Result<(), Failure> {
         println!("Keys are missing: {}.", report.missing.describe());
         println!("Put them back with: mainstayctl ca publish --from DIRECTORY");
     }
-    print_next_step(&secrets);
+    print_next_steps(&secrets);
     Ok(())
 }
 
@@ -94,7 +94,7 @@ fn rotate(directory: &DataDir, step: RotationStep) -> Result<(), Failure> {
     next.write(&directory.data_dir).map_err(Failure::other)?;
     print_keys(&next);
     println!("Restart the servers one at a time, then {advice}.");
-    print_next_step(&next);
+    print_next_steps(&next);
     Ok(())
 }
 
@@ -166,7 +166,14 @@ fn print_keys(secrets: &Shared) {
         println!("{:?} {role} until {}", expiry.subject, expiry.not_after.date());
         println!("  SHA-256 {fingerprint}");
     }
-    println!("The service account key\n  SHA-256 {}", own.service_account_key);
+    print_token_keys(&own);
+}
+
+pub(crate) fn print_token_keys(keys: &Fingerprints) {
+    println!("The service account key\n  SHA-256 {}", keys.service_account_key);
+    if let Some(other) = &keys.other_key {
+        println!("A second service account key is trusted\n  SHA-256 {other}");
+    }
 }
 
 fn print_difference(cluster: &Fingerprints) {
@@ -181,9 +188,13 @@ fn print_difference(cluster: &Fingerprints) {
     );
 }
 
-fn print_next_step(secrets: &Shared) {
-    match secrets.next_step() {
-        Step::Start => println!("No rotation is in progress."),
-        step => println!("Next step: mainstayctl ca rotate {}", step.name()),
+pub(crate) fn print_next_steps(secrets: &Shared) {
+    let next = [("ca", secrets.next_step()), ("service-account-key", secrets.next_key_step())];
+    let begun = Vec::from_iter(next.into_iter().filter(|(_, step)| *step != Step::Start));
+    for (command, step) in &begun {
+        println!("Next step: mainstayctl {command} rotate {}", step.name());
+    }
+    if begun.is_empty() {
+        println!("No rotation is in progress.");
     }
 }

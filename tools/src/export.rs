@@ -115,7 +115,7 @@ fn metadata(state: &State) -> Result<DatabaseMetadata, Failure> {
         raft_term: state.reached.term,
         leases: state.leases.entries().map(lease).collect(),
         auth,
-        members: Vec::new(),
+        members: state.members.clone(),
     })
 }
 

@@ -30,6 +30,7 @@ mod remote;
 mod restore;
 mod salvage;
 mod schema;
+mod service_account_key;
 mod setup;
 mod snapshot;
 mod staging;
@@ -68,6 +69,9 @@ enum Command {
     /// Inspect, rotate or repair the CA in a data directory.
     #[command(subcommand)]
     Ca(ca::Ca),
+    /// Rotate the key that signs service account tokens.
+    #[command(subcommand)]
+    ServiceAccountKey(service_account_key::ServiceAccountKey),
     /// Write the data of a running member or a stopped server to one file.
     Backup(backup::Backup),
     /// Make a data directory from a backup, for a single node or a member of a new cluster.
@@ -120,6 +124,7 @@ pub fn run() -> ExitCode {
         Command::Components(command) => command.run(),
         Command::JoinToken(command) => command.run(),
         Command::Ca(command) => command.run(),
+        Command::ServiceAccountKey(command) => command.run(),
         Command::Backup(backup) => backup.run(),
         Command::Restore(restore) => restore.run(),
         Command::Archive(command) => command.run(),

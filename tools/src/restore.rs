@@ -8,12 +8,13 @@ use mainstay_engine::cluster::Initial;
 use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
 use mainstay_engine::runtime::disk::offline;
 use mainstay_etcd::membership;
+use mainstay_join::restored::RECOVERY;
 use mainstay_location::Resolved;
 
 use crate::archive::{Catalog, SourceFlags, Target, TargetFlags, format_time};
 use crate::failure::Failure;
 use crate::import::{self, Database, LoadOptions, Reading};
-use crate::keys::KeySource;
+use crate::keys::{KeySource, Source};
 use crate::staging::Staging;
 
 /// The server's default for `--initial-advertise-peer-urls`.
@@ -69,6 +70,44 @@ pub(crate) struct Restore {
     keys: KeySource,
 }
 
+/// The data to restore.
+struct Found {
+    database: Database,
+    /// The name of the backup that it begins with.
+    backup: String,
+    /// `None` unless that is a scheduled one.
+    history: Option<u64>,
+    /// What else its folder has.
+    catalog: Option<Catalog>,
+}
+
+/// Adds the keys of the newest backups, which know of rotations after the restored one.
+fn offer_later_keys(
+    staging: &mut Staging,
+    catalog: &Catalog,
+    history: Option<u64>,
+    restored: &str,
+) -> Result<(), Failure> {
+    let later = match history {
+        Some(id) => catalog.later_backups(id, restored),
+        // A manual backup may lie among those of any cluster.
+        None => [None, catalog.inventory.backups.last().cloned()],
+    };
+    for (source, backup) in [Source::LaterBackup, Source::OtherHistory].into_iter().zip(later) {
+        let Some(backup) = backup else { continue };
+        let file = catalog.inventory.location.object(&backup.name);
+        let reading = Reading { skip_hash_check: false, scratch: Some(staging.folder()) };
+        match Database::of_backup(&file, reading).and_then(|database| database.keys()) {
+            Ok(keys) => staging.offer_keys(source, (file.to_string(), &keys))?,
+            Err(error) => eprintln!(
+                "warning: a newer backup may have newer keys, and cannot be read: {error}. If the \
+                 keys have been rotated, give the current ones as --keys"
+            ),
+        }
+    }
+    Ok(())
+}
+
 impl Restore {
     pub(crate) fn run(self) -> Result<(), Failure> {
         if (self.bump_revision > 0) != self.mark_compacted {
@@ -80,18 +119,22 @@ impl Restore {
         let initial = self.initial().map_err(Failure::Other)?;
         let default_dir = || PathBuf::from(format!("{}.etcd", self.name));
         let data_dir = self.data_dir.clone().unwrap_or_else(default_dir);
-        let staging = Staging::begin(&data_dir)?.with_keys(&self.keys)?;
-        let (database, parent, catalog) = self.database(&staging)?;
+        let mut staging = Staging::begin(&data_dir)?.with_keys(&self.keys)?;
+        let Found { database, backup, history: parent, catalog } = self.database(&staging)?;
         let seen_revision = match self.bump_revision {
             0 => 0,
             _ => catalog
                 .as_ref()
+                .filter(|_| parent.is_some())
                 .map_or(Ok(0), Catalog::highest_revision)?
                 .max(self.keys.last_revision()),
         };
         let options =
             LoadOptions { without_auth: false, bump_revision: self.bump_revision, seen_revision };
         let loaded = import::load(&database, &staging, options)?;
+        if let Some(catalog) = catalog.as_ref().filter(|_| staging.uses_keys()) {
+            offer_later_keys(&mut staging, catalog, parent, &backup)?;
+        }
         let newest = catalog.as_ref().zip(parent).and_then(|(all, id)| all.backups_of(id).pop());
         if !loaded.settings.is_empty() && newest.is_some_and(|it| it.has_earlier_layout()) {
             eprintln!(
@@ -106,6 +149,9 @@ impl Restore {
             .map_err(Failure::file("writing to", &member))?;
         let identity = match initial {
             Some(Initial::New { cluster_id, member_id, members }) => {
+                if members.len() > 1 {
+                    staging.set_seeded();
+                }
                 Some(offline::seed_cluster(&staging.data(), cluster_id, member_id, members)?)
             }
             _ => None,
@@ -113,8 +159,17 @@ impl Restore {
         if let Some(directory) = &self.wal_dir {
             staging.relocate_wal(directory)?;
         }
+        let had_tokens = staging.has_member_authority() || !loaded.settings.is_empty();
         staging.complete()?;
         import::report(&data_dir, &loaded);
+        if parent.is_none() && !self.keys.is_given() && data_dir.join("pki").exists() {
+            println!(
+                "A single backup knows of no later rotation. If there was one, repeat this with the current keys as --keys."
+            );
+        }
+        if had_tokens && identity.is_none() {
+            println!("{RECOVERY}.");
+        }
         if let Some(identity) = identity {
             let (member, cluster) = (identity.member_id, identity.cluster_id);
             let count = identity.members.len();
@@ -128,11 +183,7 @@ impl Restore {
         Ok(())
     }
 
-    /// The data to restore, its history, and what else its location has.
-    fn database(
-        &self,
-        staging: &Staging,
-    ) -> Result<(Database, Option<u64>, Option<Catalog>), Failure> {
+    fn database(&self, staging: &Staging) -> Result<Found, Failure> {
         let reading =
             Reading { skip_hash_check: self.skip_hash_check, scratch: Some(staging.folder()) };
         let file = self.source.decryption.location(&self.file)?;
@@ -159,7 +210,8 @@ impl Restore {
                     format_time(backup.taken_at * 1000)
                 );
             }
-            return Ok((Database::of_backup(&file, reading)?, history, history.and(beside)));
+            let (database, backup) = (Database::of_backup(&file, reading)?, file.name().to_owned());
+            return Ok(Found { database, backup, history, catalog: beside });
         }
         let catalog = self.source.catalog(&self.file)?;
         let target = self.target.given().unwrap_or(Target::Latest);
@@ -177,11 +229,13 @@ impl Restore {
         let scratch = &staging.scratch();
         crate::export::save(rebuilt.state, &rebuilt.keys, &scratch.into())?;
         // It has just been read back.
-        Ok((
-            Database::of_backup(&scratch.into(), Reading { skip_hash_check: true, ..reading })?,
-            Some(copies.history),
-            Some(catalog),
-        ))
+        let reading = Reading { skip_hash_check: true, ..reading };
+        Ok(Found {
+            database: Database::of_backup(&scratch.into(), reading)?,
+            backup: rebuilt.backup.name().to_owned(),
+            history: Some(copies.history),
+            catalog: Some(catalog),
+        })
     }
 
     /// The cluster that the flags describe, if they describe one.

@@ -4,21 +4,21 @@
 //! so it may be a mount point or a symbolic link. A server refuses it while the subdirectory exists.
 
 use std::cell::RefCell;
-use std::fs::{self, DirBuilder, File, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::fs::{self, DirBuilder, File};
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use mainstay_bbolt::keys::{self, Keys};
 use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
 use mainstay_engine::runtime::disk::{place_guards, wal_dir};
-use mainstay_net::pki::Shared;
+use mainstay_join::restored::Restored;
 use mainstay_net::pki::members::MemberAuthority;
 use mainstay_net::pki::missing::StoredTrust;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
-use crate::keys::{KeySource, warn_about_missing_keys};
+use crate::keys::{KeyOffers, KeySource, Source, warn_about_missing_keys, write_files};
 use crate::owner::Owner;
 
 /// The only entry of a newly made ext4 file system.
@@ -33,8 +33,10 @@ pub(crate) struct Staging {
     /// Set once files have been moved up; after that a failure must leave the marker in place.
     is_moving: bool,
     owner: RefCell<Owner>,
-    /// Those of `--keys`, which take the place of the source's own.
-    given_keys: Option<Shared>,
+    /// The keys that may take the place of the source's own.
+    offers: KeyOffers,
+    /// `None` once the data belongs to a cluster.
+    restored: RefCell<Option<Restored>>,
     member_authority: Option<MemberAuthority>,
     trust: RefCell<StoredTrust>,
 }
@@ -80,7 +82,8 @@ impl Staging {
             created_target: false,
             is_moving: true,
             owner: RefCell::new(Owner::of(target)),
-            given_keys: None,
+            offers: KeyOffers::default(),
+            restored: RefCell::new(Some(Restored::default())),
             member_authority: None,
             trust: RefCell::default(),
         }
@@ -88,7 +91,8 @@ impl Staging {
 
     /// Reads the keys that the flags name, so that a mistake shows before the data is copied.
     pub(crate) fn with_keys(mut self, source: &KeySource) -> Result<Staging, Failure> {
-        self.given_keys = source.read()?;
+        self.offers = source.read()?;
+        self.add_former_peers(source.peer_urls()?);
         self.member_authority = source.member_authority()?;
         Ok(self)
     }
@@ -113,19 +117,40 @@ impl Staging {
         self.staging.join("download")
     }
 
-    /// Adds the source's certificate authority and service account key, unless others were given.
-    /// Returns the number of files.
-    pub(crate) fn add_keys(&self, keys: &Keys) -> Result<usize, Failure> {
-        if self.given_keys.is_some() {
-            return Ok(0);
+    /// Adds the certificate authority and the service account key that came with the data.
+    pub(crate) fn add_keys(&self, keys: &Keys) -> Result<(), Failure> {
+        write_files(keys, &self.data())
+    }
+
+    /// Whether the data needs keys, or came with some.
+    pub(crate) fn uses_keys(&self) -> bool {
+        self.trust.borrow().has_objects() || self.data().join(keys::DIRECTORY).exists()
+    }
+
+    /// Adds the keys of another backup to those that are considered.
+    pub(crate) fn offer_keys(
+        &mut self,
+        source: Source,
+        backup: (String, &Keys),
+    ) -> Result<(), Failure> {
+        self.offers.add(source, backup, &self.staging)
+    }
+
+    /// Takes note of the peer URLs of the cluster that had the data.
+    pub(crate) fn add_former_peers(&self, urls: impl IntoIterator<Item = String>) {
+        if let Some(restored) = &mut *self.restored.borrow_mut() {
+            restored.add_former_peers(urls);
         }
-        let directory = self.data().join(keys::DIRECTORY);
-        for (name, content) in keys.files() {
-            let path = directory.join(name);
-            write_key(&directory, &path, content).map_err(Failure::file("writing", &path))?;
-            sync_parent(&path)?;
-        }
-        Ok(keys.files().count())
+    }
+
+    /// Says that the data has become one of several members of a new cluster.
+    pub(crate) fn set_seeded(&self) {
+        self.restored.take();
+    }
+
+    /// Whether the data is known to be that of members with a token.
+    pub(crate) fn has_member_authority(&self) -> bool {
+        self.member_authority.is_some()
     }
 
     /// Moves the finished log to `directory`, which must be absent or empty, and links to it.
@@ -153,8 +178,10 @@ impl Staging {
         if let Some(authority) = &self.member_authority {
             authority.write(&data).map_err(Failure::other)?;
         }
-        if let Some(keys) = &self.given_keys {
-            keys.write(&data).map_err(Failure::other)?;
+        let offers = std::mem::take(&mut self.offers);
+        let keys = offers.install(&self.trust.borrow(), (&data, &self.target))?;
+        if let Some(restored) = self.restored.take() {
+            restored.write(&data).map_err(Failure::file("writing to", &data))?;
         }
         // A log that `--wal-dir` has moved is reached through its link.
         place_guards(&data)?;
@@ -171,6 +198,7 @@ impl Staging {
         sync_parent(&self.staging)?;
         sync_parent(&self.target)?;
         self.owner.borrow().report(&self.target, owned);
+        keys.print();
         warn_about_missing_keys(&self.trust.borrow(), &self.target);
         Ok(())
     }
@@ -202,13 +230,4 @@ fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
             let _absent = fs::remove_file(to.join(name));
         }
     })
-}
-
-fn write_key(directory: &Path, path: &Path, content: &str) -> io::Result<()> {
-    DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
-    let is_public = path.extension().is_some_and(|suffix| suffix == "crt" || suffix == "pub");
-    let mode = if is_public { 0o644 } else { 0o600 };
-    let mut file: File = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
-    file.write_all(content.as_bytes())?;
-    file.sync_all()
 }

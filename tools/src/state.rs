@@ -5,12 +5,14 @@ use std::collections::{BTreeMap, HashSet};
 use std::hash::{Hash, Hasher};
 
 use bytes::Bytes;
+use mainstay_bbolt::etcd::Member;
 use mainstay_engine::effect::{Batch, Control, Item};
 use mainstay_engine::lease::LeaseTable;
 use mainstay_engine::log::replay::LogPosition;
 use mainstay_engine::runtime::disk::offline::{Snapshot, StoredState};
 use mainstay_engine::snapshot::{Document, LeaseRow, SnapshotError};
 use mainstay_engine::{LeaseId, Record};
+use mainstay_etcd::membership;
 
 use crate::progress::Progress;
 
@@ -22,6 +24,8 @@ pub(crate) struct State {
     pub(crate) leases: LeaseTable,
     pub(crate) documents: BTreeMap<Bytes, Bytes>,
     pub(crate) reached: LogPosition,
+    /// Those of the cluster that had it, as far as they are known.
+    pub(crate) members: Vec<Member>,
 }
 
 /// A record that is found by its key.
@@ -60,6 +64,7 @@ impl State {
             leases: rest.leases,
             documents: rest.documents,
             reached: stored.applied,
+            members: stored.members.iter().map(membership::to_backup).collect(),
         }
     }
 

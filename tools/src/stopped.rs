@@ -14,7 +14,7 @@ use crate::state::State;
 #[derive(Args)]
 pub(crate) struct Stopped {
     /// Include the last entries of a stopped member's WAL, which it does not know to be committed. After
-    /// a crash of the whole cluster they can hold acknowledged writes; see docs/how-to/backup.md
+    /// a crash of the whole cluster they can hold acknowledged writes; see docs/reference/backups.md
     #[arg(long, conflicts_with = "endpoints")]
     include_unconfirmed: bool,
 }

@@ -30,6 +30,9 @@ pub struct Keys(BTreeMap<String, String>);
 impl Keys {
     /// Reads the keys of a data directory. Fails if it has none.
     pub fn of_data_directory(data_dir: &Path) -> io::Result<Keys> {
+        // Whoever takes a step of a rotation holds this lock. Some network file systems have none.
+        let lock = fs::File::open(data_dir.join(DIRECTORY))?;
+        let _unsupported = lock.lock_shared();
         let mut files = BTreeMap::new();
         for entry in fs::read_dir(data_dir.join(DIRECTORY))? {
             let entry = entry?;
@@ -89,8 +92,8 @@ impl Keys {
     }
 }
 
-/// Whether `name` is a plain file name of the certificate authority, the state of its rotation,
-/// or the service account key.
+/// Whether `name` is a plain file name of the certificate authority, the service account key,
+/// or the state of their rotations.
 fn is_key_file(name: &str) -> bool {
     let is_plain = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
     let has_prefix = ["ca.", "ca-", "sa.", "sa-"].iter().any(|prefix| name.starts_with(prefix));

@@ -43,8 +43,8 @@ pub async fn check_at_start(store: &Store) -> Result<(), String> {
     match comparison {
         Some(comparison) if comparison.stands_alone() => Err(format!(
             "the initial corruption check failed: this member's keys differ from its peers' \
-             ({comparison}). Replace the member whose data is wrong: empty its data directory, and \
-             start it with --initial-cluster-state=existing"
+             ({comparison}). Replace the member whose data is wrong, as docs/how-to/backup.md \
+             describes"
         )),
         _ => Ok(()),
     }

@@ -151,6 +151,13 @@ fn sorted(urls: &[String]) -> Vec<String> {
     urls
 }
 
+/// A member as a backup lists it.
+#[doc(hidden)]
+pub fn to_backup(member: &MemberInfo) -> mainstay_bbolt::etcd::Member {
+    let MemberInfo { id, name, peer_urls, client_urls, .. } = member.clone();
+    mainstay_bbolt::etcd::Member { id, name, peer_urls, client_urls }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -17,7 +17,7 @@ use mainstay_engine::runtime::blocking;
 use mainstay_engine::{LeaseId, Record, Store, StoreError};
 use mainstay_net::grpc::{Code, Status};
 
-use super::{EtcdServerOptions, errors, limits};
+use super::{EtcdServerOptions, errors, limits, membership};
 
 /// Reads the whole state at one revision: with a quorum, or if `is_local`, what this member has applied.
 async fn collect(
@@ -39,6 +39,14 @@ async fn collect(
         }
     };
     let status = store.status();
+    let own = Member {
+        id: status.member_id,
+        name: options.name.clone(),
+        peer_urls: options.peer_urls.clone(),
+        client_urls: options.client_urls.clone(),
+    };
+    let mut others = store.members(false).await.map_err(errors::from_store)?;
+    others.retain(|member| member.id != own.id);
     let metadata = DatabaseMetadata {
         revision: read.revision,
         compacted: read.revision,
@@ -46,12 +54,7 @@ async fn collect(
         raft_term: status.raft_term,
         leases: leases.into_values().collect(),
         auth,
-        members: vec![Member {
-            id: status.member_id,
-            name: options.name.clone(),
-            peer_urls: options.peer_urls.clone(),
-            client_urls: options.client_urls.clone(),
-        }],
+        members: others.iter().map(membership::to_backup).chain([own]).collect(),
     };
     Ok((metadata, read.records))
 }

@@ -1,5 +1,7 @@
 //! Issues and verifies service account tokens.
 
+use std::sync::OnceLock;
+
 use mainstay_json::Value;
 
 use crate::jwt::{self, Unverified};
@@ -19,6 +21,9 @@ pub struct Issuer {
     /// `None` if an external service signs.
     signer: Option<Signer>,
     keys: Vec<PublicKey>,
+    /// Whose keys have replaced these. The old ones stay allocated, so readers need no lock; there is one
+    /// for each step that an operator takes.
+    successor: OnceLock<Box<Issuer>>,
 }
 
 /// The claims of a verified token.
@@ -64,7 +69,31 @@ impl Issuer {
             return Err("a service account issuer is needed".to_owned());
         }
         let audiences = if audiences.is_empty() { names } else { audiences };
-        Ok(Issuer { names: names.to_vec(), audiences: audiences.to_vec(), signer: None, keys })
+        let (names, audiences) = (names.to_vec(), audiences.to_vec());
+        Ok(Issuer { names, audiences, signer: None, keys, successor: OnceLock::new() })
+    }
+
+    /// From now on, signs and verifies with the keys of `other`.
+    #[doc(hidden)]
+    pub fn replace_keys(&self, other: Issuer) {
+        let mut other = Box::new(other);
+        while let Err(refused) = self.current().successor.set(other) {
+            other = refused;
+        }
+    }
+
+    /// How often the keys have been replaced.
+    #[doc(hidden)]
+    pub fn generation(&self) -> u64 {
+        self.successors().count() as u64
+    }
+
+    fn successors(&self) -> impl Iterator<Item = &Issuer> {
+        std::iter::successors(self.successor.get(), |it| it.successor.get()).map(|it| &**it)
+    }
+
+    fn current(&self) -> &Issuer {
+        self.successors().last().unwrap_or(self)
     }
 
     /// The issuer of new tokens.
@@ -83,12 +112,12 @@ impl Issuer {
     }
 
     pub fn keys(&self) -> &[PublicKey] {
-        &self.keys
+        &self.current().keys
     }
 
     /// Signs `claims`. Returns `None` without a private key, or if the system's random source fails.
     pub fn sign(&self, claims: &Value) -> Option<String> {
-        jwt::sign(self.signer.as_ref()?, claims)
+        jwt::sign(self.current().signer.as_ref()?, claims)
     }
 
     /// Verifies a token. Returns `None` for a token of another issuer, and an error for a bad
@@ -100,12 +129,12 @@ impl Issuer {
         if !is_legacy && !self.names.iter().any(|name| name == issuer) {
             return Ok(None);
         }
-        let key_id = unverified.key_id();
-        if !key_id.is_empty() && !self.keys.iter().any(|key| key.id == key_id) {
+        let (key_id, keys) = (unverified.key_id(), self.keys());
+        if !key_id.is_empty() && !keys.iter().any(|key| key.id == key_id) {
             return Err("invalid signature, no keys found");
         }
         let content = unverified
-            .verify(&self.keys, &ALGORITHMS)
+            .verify(keys, &ALGORITHMS)
             .ok_or("go-jose/go-jose: error in cryptographic primitive")?
             .clone();
         let mut audiences = jwt::audiences(&content);

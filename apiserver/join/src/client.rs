@@ -56,6 +56,18 @@ impl<'a> Cluster<'a> {
         Err(failure(address, &reason))
     }
 
+    /// Like [`call`](Self::call), for a request that earlier releases lack. They give the default.
+    pub fn call_if_known<T: DeserializeOwned + Default>(
+        &self,
+        path: &str,
+        message: &impl Serialize,
+    ) -> Result<T, String> {
+        match self.call(path, message) {
+            Err(reason) if reason.ends_with(crate::protocol::UNKNOWN_REQUEST) => Ok(T::default()),
+            result => result,
+        }
+    }
+
     /// Sends a message of the [protocol](crate::protocol). All of them may be repeated.
     pub fn call<T: DeserializeOwned>(
         &self,

@@ -14,4 +14,6 @@ pub mod protocol;
 #[doc(hidden)]
 pub mod recorded;
 #[doc(hidden)]
+pub mod restored;
+#[doc(hidden)]
 pub mod token;

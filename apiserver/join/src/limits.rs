@@ -31,3 +31,10 @@ pub const PROBED_URLS: usize = 4;
 
 /// How often a member looks for removed ones, whose recorded settings it then deletes.
 pub const MEMBERS_CHECK: Duration = Duration::from_secs(2);
+
+/// The peer URLs of a restored cluster that are kept, and tested at once by a thread each.
+pub(crate) const FORMER_PEER_URLS: usize = 64;
+
+/// The pause between the two tests of those. It outlasts the moments in which a server that starts at the
+/// same time does not hold its port.
+pub const FORMER_PEER_PAUSE: Duration = Duration::from_millis(500);

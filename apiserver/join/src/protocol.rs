@@ -14,6 +14,8 @@ pub const AUTHORITY: &str = "/v1/ca";
 pub const DEFAULTS: &str = "/v1/defaults";
 /// Returns the [flags](crate::recorded::Flags) of authentication and authorization, which it copies too.
 pub const ACCESS: &str = "/v1/access";
+/// Returns the names of the flags that any member has set, so that a candidate can report those it lacks.
+pub const FLAG_NAMES: &str = "/v1/flag-names";
 /// Checks a [`Candidate`], and changes nothing.
 pub const CHECK: &str = "/v1/check";
 /// Connects to a [`Candidate`]'s peer URLs, and returns those of each running voter, for the opposite test.

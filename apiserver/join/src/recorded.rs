@@ -71,16 +71,21 @@ const ACCESS: [&str; 5] =
     ["authentication-", "authorization-", "oidc-", "requestheader-", "service-account-"];
 
 /// Flags that `init` and the package choose for each machine.
-const OF_MACHINE: [&str; 8] = [
+const OF_MACHINE: [&str; 9] = [
     "advertise-address",
     "cluster-init",
     "config-file",
     "data-dir",
+    "force-new-cluster",
     "join",
     "join-token",
     "join-token-file",
     "name",
 ];
+
+/// Parts of the names of further flags in which members differ as a matter of course.
+const OWN_PARTS: [&str; 7] =
+    ["-urls", "bind-address", "cores", "emulated-version", "join-", "secure-port", "wal-dir"];
 
 /// The flags whose values are recorded, besides those of authenticators and authorizers.
 pub fn names() -> impl Iterator<Item = &'static str> {
@@ -122,6 +127,12 @@ impl Record {
         } else if !OF_MACHINE.contains(&name) {
             self.others.insert(name.to_owned());
         }
+    }
+
+    /// The flags that were set, without those that say where a machine listens or keeps its files.
+    pub fn shared_names(&self) -> impl Iterator<Item = &String> {
+        let is_own = |name: &str| OWN_PARTS.iter().any(|part| name.contains(part));
+        self.flags.keys().chain(&self.others).filter(move |name| !is_own(name))
     }
 
     pub fn encode(&self) -> String {

@@ -63,7 +63,10 @@ pub(super) fn authentication(
     let keys_url = format!("https://{address}{KEYS_PATH}");
     let longest = own.service_account_max_token_expiration.as_secs();
     let settings = Settings {
-        issuer: issuer(own, pki, flags.api.service_account_signing_endpoint.is_some())?,
+        issuer: issuer(
+            flags,
+            pki.map(|it| (&*it.service_account_key, &*it.service_account_public_key)),
+        )?,
         token_seconds_max: i64::try_from(longest).unwrap_or(i64::MAX),
         extends_tokens: own.service_account_extend_token_expiration,
         keys_url: own.service_account_jwks_uri.clone().unwrap_or(keys_url),
@@ -178,11 +181,13 @@ pub(super) fn external_signer(
     Ok(Some(Arc::new(signer)))
 }
 
-fn issuer(
-    flags: &AuthenticationFlags,
-    pki: Option<&Pki>,
-    is_external: bool,
+/// `generated` has the data directory's signing key and its trusted public keys.
+pub(super) fn issuer(
+    flags: &ServeConfig,
+    generated: Option<(&[u8], &[u8])>,
 ) -> Result<Issuer, ServeError> {
+    let is_external = flags.api.service_account_signing_endpoint.is_some();
+    let flags = &flags.authentication;
     let names = &flags.service_account_issuer;
     for (at, name) in names.iter().enumerate() {
         let reason = if name.is_empty() {
@@ -198,13 +203,17 @@ fn issuer(
         return Issuer::verifying(names, &flags.api_audiences, Vec::new())
             .map_err(ServeError::Access);
     }
-    let signing_key = match &flags.service_account_signing_key_file {
-        Some(path) => {
+    let mut verification_keys = Vec::new();
+    let signing_key = match (&flags.service_account_signing_key_file, generated) {
+        (Some(path), _) => {
             read("service-account-signing-key-file", path, |content| Ok(content.to_vec()))?
         }
-        None => pki.map(|pki| pki.service_account_key.clone()).unwrap_or_default(),
+        (None, Some((key, public_keys))) => {
+            verification_keys.push(public_keys.to_vec());
+            key.to_vec()
+        }
+        (None, None) => Vec::new(),
     };
-    let mut verification_keys = Vec::new();
     for path in &flags.service_account_key_file {
         verification_keys.push(read("service-account-key-file", path, |content| {
             mainstay_gate::key::from_pem(content).map(|_| content.to_vec())

@@ -12,6 +12,7 @@ use mainstay_net::serving::Serving;
 use time::OffsetDateTime;
 
 use super::authority::sync::{self, KeySync};
+use super::authority::tokens::{self, TokenKeys};
 use super::authority::{self, startup};
 use super::banner::{banner, certificate_flags, reachable};
 use super::kubernetes::kube_port;
@@ -93,6 +94,7 @@ impl Plan {
         let kubernetes = self.kubernetes.as_ref().map(|flags| kube_port(flags, pki)).transpose()?;
         if let Some(flags) = &self.kubernetes {
             exposure::warn_about_trusted_users(flags, pki);
+            pki.inspect(|_| tokens::record_signer(flags));
         }
         let kubeconfig = pki.map(|pki| &*pki.kubeconfig);
         let banner = banner(&self.flags, kubernetes.as_ref(), kubeconfig, &certificate_flags);
@@ -157,7 +159,12 @@ impl Plan {
             let condition = self.keys_condition.clone();
             let mut sync = KeySync::new(store.clone(), data_dir.clone(), condition, own, in_use);
             sync.check_data(&stored).await;
-            spawn_local(sync.run(serving.clone(), shutdown.clone()));
+            let signing = self.kubernetes.as_ref().filter(|flags| flags.signs_with_generated_key());
+            let tokens = signing.zip(port).map(|(flags, port)| TokenKeys {
+                flags: flags.clone(),
+                authentication: port.options.authentication.clone(),
+            });
+            spawn_local(sync.run(tokens, serving.clone(), shutdown.clone()));
         } else if let Some(in_use) = in_use {
             startup::warn(&stored.missing_from(&in_use), None);
         }

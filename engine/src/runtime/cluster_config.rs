@@ -250,8 +250,7 @@ impl RemovalShutdown {
             return;
         }
         tracing::warn!(
-            "this member has been permanently removed from the cluster, and is stopping. To rejoin, \
-             run etcdctl member add and start with an empty data directory"
+            "this member has been permanently removed from the cluster, and is stopping"
         );
         let (shutdown, file) = (self.shutdown.clone(), self.file.clone());
         spawn_local(async move {

@@ -462,3 +462,61 @@ fn settings_that_must_agree_are_handed_to_a_new_member() {
     let output = curl.args(["--oauth2-bearer", &one.ctl("member-token")]).output().unwrap();
     assert_eq!(text(&output), r#"{"anonymous-auth":["false"],"api-audiences":["a"]}"#);
 }
+
+#[test]
+fn a_new_member_names_the_settings_that_it_lacks() {
+    if !has_programs("joining with a token", PROGRAMS) {
+        return;
+    }
+    for role in ["serve", "store"] {
+        let [one, two] = Machine::all(role, ["one", "two"]);
+        let _first =
+            one.start("--cluster-init --backup-dir=backups --backup-compress --auth-token-ttl=60");
+        let second = two.start(&format!("{} --auth-token-ttl=60", one.invitation()));
+        second.wait_for_log("Set those that it needs too: backup-compress, backup-dir\n");
+    }
+}
+
+#[test]
+fn of_members_that_are_all_restored_at_most_one_starts() {
+    if !has_programs("the recovery of members with a token", PROGRAMS) {
+        return;
+    }
+    let machines = Machine::all("store", ["one", "two", "three"]);
+    let [one, two, three] = &machines;
+    let first = one.start("--cluster-init");
+    let invitation = one.invitation();
+    let others = [two, three].map(|machine| machine.start(&invitation));
+    let backup = one.directory.path().join("backup").display().to_string();
+    one.etcdctl().ok(&["snapshot", "save", &backup]);
+    drop((first, others));
+    for (machine, flags) in machines.iter().zip([
+        "",
+        "--keys old",
+        "--keys old --initial-advertise-peer-urls https://a:1",
+    ]) {
+        fs::rename(machine.data(), machine.directory.path().join("old")).unwrap();
+        machine.ctl(&format!("restore {backup} --data-dir mainstay-data {flags}"));
+        machine.is_refused(
+            &invitation,
+            "has restored data, which would start as a cluster of its own",
+        );
+    }
+
+    let started = std::thread::scope(|scope| {
+        let starts = machines.each_ref().map(|it| scope.spawn(|| it.start("--cluster-init")));
+        Vec::from_iter(starts.into_iter().filter_map(|start| start.join().ok()))
+    });
+    assert!(started.len() <= 1, "{} clusters", started.len());
+    drop(started);
+
+    let _first = one.start("--cluster-init");
+    two.is_refused("--cluster-init", "would be a second cluster");
+    fs::remove_dir_all(two.data()).unwrap();
+    let _second = two.start(&one.invitation());
+    two.sees(2, 0);
+    // The refusal names this way out.
+    fs::remove_file(three.data().join("restored.json")).unwrap();
+    let _drill = three.start("--cluster-init");
+    three.sees(1, 0);
+}

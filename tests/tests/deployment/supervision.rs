@@ -18,6 +18,10 @@ struct Supervisor(Child);
 impl Supervisor {
     /// Each program notes its process id, and ends at once while `NAME.fails` exists.
     fn start(path: &Path) -> (Mainstay, Supervisor) {
+        Supervisor::start_renewing(path, "1")
+    }
+
+    fn start_renewing(path: &Path, seconds: &str) -> (Mainstay, Supervisor) {
         let server = Mainstay::serve(&path.join("mainstay-data"), &[]);
         for name in PROGRAMS {
             let script =
@@ -27,7 +31,8 @@ impl Supervisor {
         }
         let mut run = command(mainstayctl(), path, "components node --node-name one --run");
         run.env("PATH", format!("{}:{}", path.display(), std::env::var("PATH").unwrap()));
-        run.env("MAINSTAY_RENEW_SECONDS", "1").stderr(fs::File::create(path.join("log")).unwrap());
+        run.env("MAINSTAY_RENEW_SECONDS", seconds)
+            .stderr(fs::File::create(path.join("log")).unwrap());
         let supervisor = Supervisor(run.stdout(std::process::Stdio::null()).spawn().unwrap());
         wait_for("the first starts", || starts(path) == [1; 4]);
         (server, supervisor)
@@ -95,4 +100,27 @@ fn a_credential_near_its_end_is_renewed_and_its_program_restarted() {
     wait_for("the renewal", || certificate().not_after >= first.not_after && starts(path)[2] > 1);
     assert_eq!(certificate().subject, first.subject);
     assert!(matches!(starts(path), [1, 1, _, 1]), "{:?}", starts(path));
+}
+
+#[test]
+fn the_controller_manager_follows_the_key_that_the_server_signs_with() {
+    let directory = Directory::new();
+    let path = directory.path();
+    let (server, supervisor) = Supervisor::start_renewing(path, "3600");
+    let read = |name: &str| fs::read(path.join(name)).unwrap();
+    let old = read("node/sa.key");
+    ctl(path, "service-account-key rotate start");
+    ctl(path, "service-account-key rotate switch");
+    wait_for("its restart", || starts(path) == [1, 1, 1, 2]);
+    assert!(read("node/sa.key") == read("mainstay-data/pki/sa.key") && read("node/sa.key") != old);
+    drop((supervisor, server));
+
+    fs::write(path.join("own.key"), &old).unwrap();
+    let flag = format!("--service-account-signing-key-file={}/own.key", path.display());
+    let _server = Mainstay::serve(&path.join("mainstay-data"), &[&flag]);
+    ctl(path, "components node --node-name one");
+    assert!(read("node/sa.key") == old);
+    let refusal =
+        command(mainstayctl(), path, "service-account-key rotate finish").output().unwrap();
+    assert!(super::text(&refusal.stderr).contains("signs with the key of a flag"), "{refusal:?}");
 }

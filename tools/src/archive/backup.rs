@@ -1,5 +1,6 @@
 //! Reads a backup that an archive continues.
 
+use mainstay_bbolt::etcd::Member;
 use mainstay_bbolt::etcd::read::{self, DatabaseMetadata, Version};
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader;
@@ -17,7 +18,7 @@ pub(crate) fn read_backup(
     base: Option<&Base>,
     reading: Reading<'_>,
     mut visit: impl FnMut(Record),
-) -> Result<(DatabaseMetadata, Keys), Failure> {
+) -> Result<(DatabaseMetadata, Keys, Vec<Member>), Failure> {
     let database = Database::of_backup(path, reading)?;
     let damaged = |source| Failure::Database { path: path.to_string(), source };
     let pages = reader::Database::open(&database.source).map_err(damaged)?;
@@ -38,5 +39,5 @@ pub(crate) fn read_backup(
             visit(Record::new(&kv.key, &kv.value, created, place.main, version, kv.lease));
         }
     }
-    Ok((metadata, database.keys()?))
+    Ok((metadata, database.keys()?, read::members(&pages).map_err(damaged)?))
 }

@@ -218,6 +218,15 @@ impl Catalog {
         }
     }
 
+    /// The newest backup of `history` unless that is `restored`, and the newest of the histories that
+    /// came out of it.
+    pub(crate) fn later_backups(&self, history: u64, restored: &str) -> [Option<Backup>; 2] {
+        let own = self.backups_of(history).pop().filter(|newest| newest.name != restored);
+        let descendants = self.histories().into_iter().filter(|id| self.descends(*id, history));
+        let newest = descendants.filter_map(|id| self.backups_of(id).pop());
+        [own, newest.max_by_key(|backup| backup.taken_at)]
+    }
+
     /// Oldest first.
     pub(crate) fn backups_of(&self, history: u64) -> Vec<Backup> {
         self.inventory

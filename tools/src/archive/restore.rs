@@ -69,7 +69,7 @@ pub(crate) struct Rebuilt {
     pub(crate) state: State,
     pub(crate) keys: Keys,
     pub(super) history: u64,
-    backup: Object,
+    pub(crate) backup: Object,
     uses_archive: bool,
     /// When the state was current, by some member's clock.
     pub(super) time_ms: i64,
@@ -347,7 +347,9 @@ fn load_backup(
     reading: Reading<'_>,
 ) -> Result<(State, Keys), Failure> {
     let mut state = State::default();
-    let (metadata, keys) = read_backup(path, base, reading, |record| state.install(record))?;
+    let (metadata, keys, members) =
+        read_backup(path, base, reading, |record| state.install(record))?;
+    state.members = members;
     for lease in &metadata.leases {
         state.add_lease(lease.id, lease.ttl, lease.remaining_ttl);
     }

@@ -55,6 +55,13 @@ impl Directory {
         self.write_with_mode(name, content, 0o600)
     }
 
+    /// Creates or replaces a symbolic link.
+    pub(super) fn link(&self, name: &str, target: &Path) -> Result<(), Failure> {
+        let path = self.0.join(name);
+        let _absent = std::fs::remove_file(&path);
+        std::os::unix::fs::symlink(target, &path).map_err(Failure::file("creating", &path))
+    }
+
     /// Writes a program's flags, one per line, including the one for its kubeconfig.
     pub(super) fn flags(&self, program: &str, flags: &[String]) -> Result<(), Failure> {
         let lines: String = flags.iter().map(|flag| format!("{flag}\n")).collect();

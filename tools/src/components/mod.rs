@@ -4,6 +4,7 @@
 mod api;
 mod directory;
 mod renewal;
+mod token_key;
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -20,6 +21,7 @@ use crate::failure::Failure;
 use crate::link::shell_word;
 pub(crate) use api::Api;
 use directory::Directory;
+use token_key::TokenKey;
 
 /// The validity of the components' certificates, as with kubeadm.
 const DAYS: u16 = 365;
@@ -38,7 +40,7 @@ pub(crate) struct Components {
     /// Start the programs, restart each one that ends, and renew their credentials
     #[arg(long)]
     run: bool,
-    /// Only renew the credentials that expire within 120 days
+    /// Only renew the credentials that expire within 120 days, and take over a new service account key
     #[arg(long, conflicts_with_all = ["run", "pod_cidr"])]
     renew: bool,
     /// Name of this node [default: the host name]
@@ -149,7 +151,7 @@ pub(crate) fn write(
     pod_cidr: Option<String>,
 ) -> Result<PathBuf, Failure> {
     bind_node_roles(api)?;
-    let secrets = data_dir.secrets()?;
+    let (secrets, token_key) = (data_dir.secrets()?, TokenKey::of(&data_dir.data_dir)?);
     let renew = renewal::script(&data_dir.data_dir, node)?;
     let directory = Directory::create(path, secrets.authority(), &renew)?;
     let context = (&directory, &api.server, &secrets);
@@ -168,7 +170,6 @@ pub(crate) fn write(
     let signing = bundle::first(secrets.authority().as_bytes()).unwrap_or_default();
     directory.write("signing.crt", &signing)?;
     directory.write("signing.key", secrets.authority_key())?;
-    directory.write("sa.key", secrets.service_account_key())?;
     directory.write("root-ca.crt", &String::from_utf8_lossy(&api.server.authority))?;
     let mut flags = serving("kube-controller-manager");
     flags.extend(strings([
@@ -177,9 +178,12 @@ pub(crate) fn write(
         "--controllers=*,bootstrapsigner,tokencleaner",
         "--flex-volume-plugin-dir=volume-plugins",
         "--root-ca-file=root-ca.crt",
-        "--service-account-private-key-file=sa.key",
         "--use-service-account-credentials",
     ]));
+    if let Some(key) = token_key {
+        key.write(&directory)?;
+        flags.push(format!("--service-account-private-key-file={}", token_key::FILE));
+    }
     flags.extend(pods.iter().flat_map(|range| strings([range, "--allocate-node-cidrs"])));
     configure(context, "kube-controller-manager", &flags)?;
 

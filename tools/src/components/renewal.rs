@@ -9,6 +9,7 @@ use time::{Duration, OffsetDateTime};
 
 use super::DAYS;
 use super::directory::Directory;
+use super::token_key::TokenKey;
 use crate::credentials::{DataDir, Server};
 use crate::failure::Failure;
 use crate::link::shell_word;
@@ -30,16 +31,22 @@ pub(super) fn script(data_dir: &Path, node: &str) -> Result<String, Failure> {
     ))
 }
 
-/// Replaces the certificates that expire soon or are not yet valid, and damaged kubeconfigs.
-/// Needs no running server.
+/// Replaces the certificates that expire soon or are not yet valid, damaged kubeconfigs, and a service
+/// account key that no longer signs. Needs no running server.
 pub(super) fn renew(path: &Path, data_dir: &DataDir, node: &str) -> Result<(), Failure> {
     let (directory, now) = (Directory::open(path)?, OffsetDateTime::now_utc());
     let authority = std::fs::read(data_dir.data_dir.join("pki/ca.crt")).unwrap_or_default();
+    // Without its keys, the data directory is being replaced.
+    let key = if authority.is_empty() { None } else { TokenKey::of(&data_dir.data_dir)? };
+    let new_key = key.filter(|key| key.is_outdated_in(path));
     for program in ["kube-controller-manager", "kube-proxy", "kube-scheduler", "kubelet"] {
         let name = format!("{program}.kubeconfig");
+        // `run` restarts a program whose kubeconfig has changed.
+        let needs_restart = new_key.is_some() && program == "kube-controller-manager";
         let server = match read(&path.join(&name)) {
             Some((_, expiry))
-                if !expiry.is_postdated(&authority, now)
+                if !needs_restart
+                    && !expiry.is_postdated(&authority, now)
                     && expiry.not_after - now > RENEW_BEFORE_EXPIRY =>
             {
                 continue;
@@ -54,7 +61,7 @@ pub(super) fn renew(path: &Path, data_dir: &DataDir, node: &str) -> Result<(), F
         directory.write(&name, &server.kubeconfig(&data_dir.secrets()?, &user, groups, DAYS)?)?;
         eprintln!("renewed {name} for {DAYS} days");
     }
-    Ok(())
+    new_key.map_or(Ok(()), |key| key.write(&directory))
 }
 
 /// A kubeconfig's server, and when its certificate expires.

@@ -59,6 +59,9 @@ supervise() {
     fi
 }
 
+# Whether the server's service account key has been written since the last call.
+has_new_key() { [ sa.key.source -nt sa.key.seen ] && touch -r sa.key.source sa.key.seen; }
+
 # From here on only a request to stop ends the loop, and not a closed or full output.
 set +e
 trap : PIPE
@@ -67,7 +70,7 @@ trap 'exit 0' INT TERM
 # Seconds are counted, because the clock may be set back. A jump of it may invalidate credentials.
 for ((ticks = 0, before = 0; ; ticks++, before = now)); do
     printf -v now '%(%s)T' -1
-    if ((ticks % renew_seconds == 0 || now < before || now > before + jump_seconds)); then
+    if ((ticks % renew_seconds == 0 || now < before || now > before + jump_seconds)) || has_new_key; then
         for name in $(renew); do [ -z "${pids[$name]:-}" ] || kill "${pids[$name]}"; done
     fi
     for name in "${!starts[@]}"; do supervise "$name"; done

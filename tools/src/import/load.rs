@@ -25,8 +25,6 @@ pub(super) const REVISION_BYTES_MAX: usize = limits::LOG_PAYLOAD_BYTES / 2;
 /// Statistics of an import.
 #[derive(Default)]
 pub(crate) struct Loaded {
-    /// Files of the certificate authority and the service account key.
-    pub(super) key_files: usize,
     pub(super) revision: i64,
     pub(super) compacted: i64,
     pub(super) versions: u64,
@@ -128,7 +126,9 @@ pub(crate) fn load(
         builder.control(Control::Compact { revision: loaded.compacted })?;
     }
     builder.finish(loaded.revision)?;
-    loaded.key_files = staging.add_keys(&database.keys()?)?;
+    staging.add_keys(&database.keys()?)?;
+    let members = read::members(&pages).map_err(damaged)?;
+    staging.add_former_peers(members.into_iter().flat_map(|member| member.peer_urls));
     loaded.time = progress.end();
     Ok(loaded)
 }

@@ -97,7 +97,4 @@ pub(crate) fn report(data_dir: &Path, loaded: &Loaded) {
         loaded.roles,
         rate(loaded.bytes, loaded.time)
     );
-    if loaded.key_files > 0 {
-        println!("restored the certificate authority and the service account key");
-    }
 }

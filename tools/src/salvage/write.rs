@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use mainstay_bbolt::etcd::Lease;
-use mainstay_engine::cluster::describes_member;
+use mainstay_engine::cluster::{MEMBER_PREFIX, MemberInfo, describes_member};
 use mainstay_engine::effect::{Change, Control, Effect};
 use mainstay_engine::runtime::disk::offline::DirectoryBuilder;
 use mainstay_engine::{LeaseId, Record, Revision};
@@ -32,6 +32,11 @@ pub(super) fn write(
     revision: Revision,
     staging: &Staging,
 ) -> Result<Written, Failure> {
+    // Damage may have left the members' documents, and not their list.
+    let described = state.documents.iter().filter(|(name, _)| name.starts_with(MEMBER_PREFIX));
+    let described = described.filter_map(|(_, content)| MemberInfo::decode(content));
+    staging.add_former_peers(described.flat_map(|member| member.peer_urls));
+    staging.add_former_peers(state.members.iter().flat_map(|member| member.peer_urls.clone()));
     let mut builder = DirectoryBuilder::create(&staging.data())?;
     for (name, content) in &state.documents {
         if !describes_member(name) && !name.starts_with(ETCD_MEMBER_DOCUMENTS) {

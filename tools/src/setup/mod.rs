@@ -5,6 +5,7 @@ mod config;
 mod machine;
 mod pod_range;
 mod rebuild;
+mod service_range;
 
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -14,6 +15,7 @@ use machine::{CONFIG_FILE, Machine};
 use mainstay_join::client::{Cluster, parse_address};
 use mainstay_join::limits::TOKEN_TTL;
 use mainstay_join::protocol::{self, Settings};
+use mainstay_join::restored::Restored;
 use mainstay_join::token::{Token, check_member};
 use mainstay_net::pki::members::MemberAuthority;
 pub(crate) use rebuild::RecordedSettings;
@@ -105,10 +107,14 @@ impl Init {
             machine.set("service-cluster-ip-range", Some(range))?;
         }
         let authority = MemberAuthority::read(&machine.data_dir).map_err(Failure::other)?;
-        let is_member = machine.has_data() && authority.is_some();
+        let is_member =
+            machine.has_data() && authority.is_some() && !Restored::is_unstarted(&machine.data_dir);
         let is_rebuilt = rebuild::is_restored(&machine);
         rebuild::adopt(&mut machine, is_member)?;
         machine.set_default(BOOTSTRAP_TOKENS, "true")?;
+        if !is_member || self.service_cluster_ip_range.is_some() {
+            service_range::agree(&mut machine)?;
+        }
         if !is_member || machine.config.get("join").is_none() {
             set_origin(&mut machine, None)?;
             let address = machine.check(None)?;
@@ -163,10 +169,7 @@ impl Join {
                 cluster.call(protocol::DEFAULTS, &()).map_err(Failure::Other)?;
             machine
                 .adopt(settings.into_iter().map(|(name, value)| (name, vec![value])).collect())?;
-            match cluster.call(protocol::ACCESS, &()) {
-                Err(reason) if reason.ends_with(protocol::UNKNOWN_REQUEST) => {}
-                flags => _ = machine.adopt(flags.map_err(Failure::Other)?)?,
-            }
+            machine.adopt(cluster.call_if_known(protocol::ACCESS, &()).map_err(Failure::Other)?)?;
             machine.check(Some(&token))?;
             machine.set_token(Some(&token))?;
         }

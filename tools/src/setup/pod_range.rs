@@ -75,7 +75,7 @@ pub(super) fn check(pods: &str, services: &str, address: Option<IpAddr>) -> Resu
     }
 }
 
-fn overlap(left: (IpAddr, u32), right: (IpAddr, u32)) -> bool {
+pub(super) fn overlap(left: (IpAddr, u32), right: (IpAddr, u32)) -> bool {
     let common_bits = match (left.0, right.0) {
         (IpAddr::V4(left), IpAddr::V4(right)) => (left.to_bits() ^ right.to_bits()).leading_zeros(),
         (IpAddr::V6(left), IpAddr::V6(right)) => (left.to_bits() ^ right.to_bits()).leading_zeros(),

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use mainstay_proto::mvcc::KeyValue;
 use prost::Message;
 
+use super::Member;
 use super::message::{Role, StoredLease, User};
 use super::{Auth, FIRST_REVISION, Lease, RevisionKey, bucket, name};
 #[doc(hidden)]
@@ -82,6 +83,24 @@ pub fn metadata<S: Source + ?Sized>(database: &Database<'_, S>) -> Result<Databa
         return Err(Error::MissingBucket { name: bucket::KEY });
     }
     Ok(metadata)
+}
+
+/// The members of the cluster that the database is from. Entries that are not JSON are left out.
+#[doc(hidden)]
+pub fn members<S: Source + ?Sized>(database: &Database<'_, S>) -> Result<Vec<Member>, Error> {
+    let Some(bucket) = database.bucket(bucket::MEMBERS.as_bytes())? else { return Ok(Vec::new()) };
+    let (mut entries, mut members) = (Entries { cursor: database.cursor(&bucket)? }, Vec::new());
+    while let Some((_, value)) = entries.next()? {
+        let Ok(fields) = serde_json::from_slice::<serde_json::Value>(value) else { continue };
+        let urls = |name| serde_json::from_value(fields[name].clone()).unwrap_or_default();
+        members.push(Member {
+            id: fields["id"].as_u64().unwrap_or(0),
+            name: fields["name"].as_str().unwrap_or_default().to_owned(),
+            peer_urls: urls("peerURLs"),
+            client_urls: urls("clientURLs"),
+        });
+    }
+    Ok(members)
 }
 
 /// Iterates over all key versions in revision order.

@@ -72,7 +72,7 @@ pub struct Authentication {
     verified: RefCell<DecisionCache<Rc<accounts::Verified>>>,
     /// Takes the place of the keys of the settings' issuer.
     pub(crate) signer: Option<Arc<ExternalSigner>>,
-    /// The generation of its keys with which `verified` was filled.
+    /// The generation of the keys with which `verified` was filled.
     verified_with: Cell<u64>,
     /// The results of the OIDC and webhook authenticators.
     reviewed: RefCell<DecisionCache<bearer::CachedResult>>,
@@ -146,11 +146,13 @@ impl Authentication {
         self.reviewed.borrow_mut().clear();
     }
 
-    /// Forgets the verified tokens if the external signer's keys have changed.
+    /// Forgets the verified tokens if the keys have changed.
     fn follow_signer(&self) {
-        if let Some(generation) = self.signer.as_ref().map(|signer| signer.keys().generation)
-            && self.verified_with.replace(generation) != generation
-        {
+        let generation = match &self.signer {
+            Some(signer) => signer.keys().generation,
+            None => self.settings.issuer.generation(),
+        };
+        if self.verified_with.replace(generation) != generation {
             self.verified.borrow_mut().clear();
         }
     }

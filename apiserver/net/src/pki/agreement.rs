@@ -66,9 +66,6 @@ impl KeyHistory {
         cluster: &Fingerprints,
         repair: Option<&Repair>,
     ) -> Action {
-        // Two members have started a rotation at once. The CA that loses has signed nothing.
-        let lost_a_race =
-            own.steps == cluster.steps && own.has_only_started() && cluster.accepts(own);
         match repair {
             _ if own == cluster => Action::Keep,
             Some(Repair::Adopt) => Action::Adopt,
@@ -77,7 +74,7 @@ impl KeyHistory {
             _ if self.missing.is_restored_by(own, cluster) => Action::Publish,
             _ if cluster.continues(own) => Action::FollowStep,
             _ if own.continues(cluster) => Action::PublishStep,
-            _ if cluster.is_ahead_of(own) || lost_a_race => Action::Adopt,
+            _ if cluster.is_ahead_of(own) || own.has_lost_a_race_to(cluster) => Action::Adopt,
             _ => Action::Mismatch,
         }
     }
@@ -90,7 +87,12 @@ mod tests {
     /// One letter for each CA, the signing one first.
     fn keys(authorities: &str, key: &str, steps: u64) -> Fingerprints {
         let authorities = authorities.chars().map(String::from).collect();
-        Fingerprints { authorities, service_account_key: key.to_owned(), steps }
+        Fingerprints {
+            authorities,
+            service_account_key: key.to_owned(),
+            steps,
+            ..Default::default()
+        }
     }
 
     #[test]
@@ -110,6 +112,29 @@ mod tests {
         ] {
             let (own, cluster) = (keys(own.0, "k", own.1), keys(cluster.0, "k", cluster.1));
             let action = KeyHistory::default().decide(&own, &cluster, None);
+            assert_eq!(action, expected, "{own:?} in {cluster:?}");
+        }
+    }
+
+    #[test]
+    fn the_service_account_key_follows_the_same_rules() {
+        let state =
+            |(authorities, steps, trusted, key_steps): (&str, u64, &str, u64)| Fingerprints {
+                key_steps,
+                other_key: trusted.chars().nth(1).map(String::from),
+                first_key: (key_steps > 0).then(|| "k".to_owned()),
+                ..keys(authorities, &trusted[..1], steps)
+            };
+        for (own, cluster, expected) in [
+            (("a", 0, "k", 0), ("a", 0, "kl", 1), Action::FollowStep),
+            (("a", 0, "k", 0), ("b", 3, "l", 3), Action::FollowStep),
+            (("a", 0, "lk", 2), ("a", 0, "kl", 1), Action::PublishStep),
+            (("a", 0, "kx", 1), ("a", 0, "kl", 1), Action::Adopt),
+            (("a", 0, "kl", 1), ("ab", 1, "k", 0), Action::Adopt),
+            (("a", 0, "xk", 2), ("a", 0, "kl", 1), Action::Mismatch),
+            (("a", 0, "s", 0), ("a", 0, "l", 3), Action::Mismatch),
+        ] {
+            let action = KeyHistory::default().decide(&state(own), &state(cluster), None);
             assert_eq!(action, expected, "{own:?} in {cluster:?}");
         }
     }

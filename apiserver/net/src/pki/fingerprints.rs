@@ -26,58 +26,126 @@ pub fn overlap(one: &[Fingerprint], other: &[Fingerprint]) -> bool {
     one.iter().any(|fingerprint| other.contains(fingerprint))
 }
 
+/// The fingerprint of a private key's public key.
+pub(super) fn of_key(pem: &str) -> Fingerprint {
+    let public = KeyPair::from_pem(pem).map(|key| key.subject_public_key_info());
+    fingerprint(public.as_deref().unwrap_or(pem.as_bytes()))
+}
+
 /// What identifies a [`Shared`]. Two that differ only in the layout of their PEM text are equal.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 #[non_exhaustive]
 pub struct Fingerprints {
     /// The trusted CAs. The first one signs.
     pub authorities: Vec<Fingerprint>,
-    /// Of the public key.
+    /// Of the public key of the one that signs.
     pub service_account_key: Fingerprint,
-    /// The steps of all rotations so far, three for each.
+    /// The steps of all rotations of the CA so far, three for each.
     pub steps: u64,
+    /// The same for the service account key.
+    pub key_steps: u64,
+    /// The service account key that is only trusted, during a rotation.
+    pub other_key: Option<Fingerprint>,
+    /// The service account key before all rotations, once there has been one.
+    pub(super) first_key: Option<Fingerprint>,
 }
 
 impl Shared {
     #[doc(hidden)]
     pub fn fingerprints(&self) -> Fingerprints {
-        let key = &self.service_account_key;
-        let public = KeyPair::from_pem(key).map(|key| key.subject_public_key_info());
         Fingerprints {
             authorities: of_certificates(self.authority.as_bytes()),
-            service_account_key: fingerprint(public.as_deref().unwrap_or(key.as_bytes())),
+            service_account_key: of_key(&self.service_account_key),
             steps: self.rotation.steps,
+            key_steps: self.key_rotation.steps,
+            other_key: self.key_rotation.other_key.as_deref().map(of_key),
+            first_key: self.key_rotation.first_key.clone(),
         }
     }
 }
 
-impl Fingerprints {
-    /// Whether the certificates and tokens that a server with the keys `other` issues are accepted.
-    pub fn accepts(&self, other: &Fingerprints) -> bool {
-        self.service_account_key == other.service_account_key
-            && other.authorities.first().is_some_and(|signer| self.authorities.contains(signer))
+/// The state of the CA or of the service account key, which rotate alike.
+#[derive(PartialEq, Eq)]
+struct Stage<'a> {
+    /// The first one signs.
+    trusted: Vec<&'a Fingerprint>,
+    steps: u64,
+}
+
+impl Stage<'_> {
+    fn accepts(&self, other: &Stage<'_>) -> bool {
+        other.trusted.first().is_some_and(|signer| self.trusted.contains(signer))
     }
 
-    /// Whether this has the same service account key as `other`, and more steps.
-    pub(super) fn is_ahead_of(&self, other: &Fingerprints) -> bool {
-        self.service_account_key == other.service_account_key && self.steps > other.steps
+    /// Whether a rotation has made a new key, which signs nothing yet.
+    fn has_only_started(&self) -> bool {
+        self.steps % 3 == 1
     }
 
-    /// Whether rotations lead from `earlier` to this, and not from a different rotation that was
-    /// started at the same time.
-    pub(super) fn continues(&self, earlier: &Fingerprints) -> bool {
+    /// Whether this is `earlier`, or follows from it and not from a different rotation that was started
+    /// at the same time.
+    fn continues(&self, earlier: &Stage<'_>) -> bool {
         let newest = match earlier.has_only_started() {
-            true => earlier.authorities.last(),
-            false => earlier.authorities.first(),
+            true => earlier.trusted.last(),
+            false => earlier.trusted.first(),
         };
-        let has_newest = newest.is_some_and(|newest| self.authorities.contains(newest));
+        let has_newest = newest.is_some_and(|newest| self.trusted.contains(newest));
         // A whole rotation leaves nothing to compare.
         let is_whole = earlier.steps.is_multiple_of(3) && self.steps >= earlier.steps + 3;
-        self.is_ahead_of(earlier) && (has_newest || is_whole)
+        self == earlier || (self.steps > earlier.steps && (has_newest || is_whole))
+    }
+}
+
+impl Fingerprints {
+    fn stages(&self) -> [Stage<'_>; 2] {
+        let keys = [&self.service_account_key].into_iter().chain(&self.other_key);
+        [
+            Stage { trusted: self.authorities.iter().collect(), steps: self.steps },
+            Stage { trusted: keys.collect(), steps: self.key_steps },
+        ]
     }
 
-    /// Whether a rotation has made a new CA, which signs nothing yet.
-    pub(super) fn has_only_started(&self) -> bool {
-        self.steps % 3 == 1
+    /// Whether `test` holds for the CAs of this and `other`, and for their service account keys.
+    fn both(&self, other: &Fingerprints, test: impl Fn(&Stage<'_>, &Stage<'_>) -> bool) -> bool {
+        self.stages().iter().zip(&other.stages()).all(|(own, other)| test(own, other))
+    }
+
+    /// Whether the certificates and tokens that a server with the keys `other` issues are accepted.
+    pub fn accepts(&self, other: &Fingerprints) -> bool {
+        self.both(other, |own, other| own.accepts(other))
+    }
+
+    /// Whether both began with the same service account key, and so are of one cluster.
+    pub fn has_origin_of(&self, other: &Fingerprints) -> bool {
+        let [own, other] =
+            [self, other].map(|it| it.first_key.as_ref().unwrap_or(&it.service_account_key));
+        own == other
+    }
+
+    /// Whether this is of the same cluster as `other`, and has more steps.
+    pub fn is_ahead_of(&self, other: &Fingerprints) -> bool {
+        self.has_origin_of(other)
+            && self.both(other, |own, other| own.steps >= other.steps)
+            && self.steps + self.key_steps > other.steps + other.key_steps
+    }
+
+    /// Whether rotations lead from `earlier` to this.
+    pub(super) fn continues(&self, earlier: &Fingerprints) -> bool {
+        self.is_ahead_of(earlier) && self.both(earlier, |own, earlier| own.continues(earlier))
+    }
+
+    /// Whether all that `cluster` lacks of this is a new key that has signed nothing, because two members
+    /// have taken a step at once.
+    pub(super) fn has_lost_a_race_to(&self, cluster: &Fingerprints) -> bool {
+        self.has_origin_of(cluster)
+            && self.both(cluster, |own, cluster| {
+                cluster.continues(own) || (own.has_only_started() && cluster.accepts(own))
+            })
+    }
+
+    /// This, with the service account keys of `other`.
+    pub fn with_keys_of(&self, other: &Fingerprints) -> Fingerprints {
+        Fingerprints { authorities: self.authorities.clone(), steps: self.steps, ..other.clone() }
     }
 }

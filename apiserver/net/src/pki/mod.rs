@@ -11,6 +11,7 @@ mod certificate;
 mod files;
 #[doc(hidden)]
 pub mod fingerprints;
+mod key_rotation;
 pub mod kubeconfig;
 #[doc(hidden)]
 pub mod members;
@@ -22,6 +23,8 @@ pub mod rotation;
 mod shared;
 pub mod signing;
 mod subject;
+#[doc(hidden)]
+pub mod token_signer;
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -270,24 +273,26 @@ fn signed(
     Ok((certificate, key))
 }
 
-/// The key pair that signs service account tokens.
+/// The key that signs service account tokens, and the public keys that verify them.
 fn service_account(directory: &Path) -> Result<(String, String), PkiError> {
-    let (key_path, public_path) = (directory.join("sa.key"), directory.join("sa.pub"));
-    // The text is passed on as it is, because kubeadm's keys are not in PKCS #8.
-    let key = match files::read(&key_path)? {
-        Some(key) => key,
-        None => {
-            let key = KeyPair::generate()?.serialize_pem();
-            files::write(&key_path, &key, files::SECRET)?;
-            key
-        }
-    };
-    let parsed = KeyPair::from_pem(&key).map_err(|error| damaged(&key_path, &error))?;
-    let public = parsed.public_key_pem();
-    if files::read_derived(&public_path)?.as_deref() != Some(&public) {
-        files::write_derived(&public_path, &public, files::PUBLIC)?;
+    let key_path = directory.join("sa.key");
+    if files::read(&key_path)?.is_none() {
+        files::write(&key_path, &KeyPair::generate()?.serialize_pem(), files::SECRET)?;
     }
-    Ok((key, public))
+    let shared =
+        Shared::read_files(directory)?.ok_or_else(|| damaged(&key_path, &"it is missing"))?;
+    let public = shared.token_public_keys().map_err(|error| damaged(&key_path, &error))?;
+    write_public_keys(directory, &public)?;
+    // The text is passed on as it is, because kubeadm's keys are not in PKCS #8.
+    Ok((shared.service_account_key, public))
+}
+
+fn write_public_keys(directory: &Path, pem: &str) -> Result<(), PkiError> {
+    let path = directory.join("sa.pub");
+    match files::read_derived(&path)?.as_deref() == Some(pem) {
+        true => Ok(()),
+        false => files::write_derived(&path, pem, files::PUBLIC),
+    }
 }
 
 fn damaged(path: &Path, reason: &dyn std::fmt::Display) -> PkiError {

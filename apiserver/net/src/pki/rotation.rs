@@ -36,6 +36,11 @@ impl Rotation {
 }
 
 impl Step {
+    /// The step that follows this many.
+    pub(super) fn after(steps: u64) -> Step {
+        [Step::Start, Step::Switch, Step::Finish][(steps % 3) as usize]
+    }
+
     pub fn name(self) -> &'static str {
         match self {
             Step::Start => "start",
@@ -48,13 +53,12 @@ impl Step {
 impl Shared {
     /// The only step that can be taken in this state.
     pub fn next_step(&self) -> Step {
-        [Step::Start, Step::Switch, Step::Finish][(self.rotation.steps % 3) as usize]
+        Step::after(self.rotation.steps)
     }
 
     /// Whether this is a later state of the same cluster's rotations than `other`.
     pub fn supersedes(&self, other: &Shared) -> bool {
-        self.service_account_key == other.service_account_key
-            && self.rotation.steps > other.rotation.steps
+        self.fingerprints().is_ahead_of(&other.fingerprints())
     }
 
     /// The state after `step`.

@@ -4,14 +4,17 @@
 use std::path::{Path, PathBuf};
 
 use rcgen::{KeyPair, PublicKeyData as _};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
+use super::key_rotation::KeyRotation;
 use super::rotation::Rotation;
-use super::{PkiError, bundle, certificate, damaged, files};
+use super::{PkiError, bundle, certificate, damaged, files, write_public_keys};
 
-/// Holds the [`Rotation`], once there has been one.
+/// Hold the [`Rotation`] and the [`KeyRotation`], once there has been one.
 const ROTATION: &str = "ca-rotation.json";
+const KEY_ROTATION: &str = "sa-rotation.json";
 
 /// Holds a complete new state while it replaces the other files, which cannot change atomically.
 const PENDING: &str = "ca-pending.json";
@@ -27,6 +30,8 @@ pub struct Shared {
     pub(super) service_account_key: String,
     #[serde(default, skip_serializing_if = "Rotation::is_initial")]
     pub(super) rotation: Rotation,
+    #[serde(default, skip_serializing_if = "KeyRotation::is_initial")]
+    pub(super) key_rotation: KeyRotation,
 }
 
 impl Shared {
@@ -38,6 +43,7 @@ impl Shared {
             authority_key: key.serialize_pem(),
             service_account_key: KeyPair::generate()?.serialize_pem(),
             rotation: Rotation::default(),
+            key_rotation: KeyRotation::default(),
         })
     }
 
@@ -89,6 +95,16 @@ impl Shared {
         Ok(shared)
     }
 
+    /// The keys that [`replace`](Self::replace) has set aside in a data directory or its `pki`.
+    #[doc(hidden)]
+    pub fn replaced_in(directory: &Path) -> Vec<Shared> {
+        let pki =
+            if directory.join("pki").is_dir() { directory.join("pki") } else { directory.into() };
+        let copies = (1_u32..).map(|number| pki.join(format!("replaced-{number}")));
+        let copies = copies.take_while(|copy| copy.exists());
+        copies.filter_map(|copy| Shared::read_files(&copy).ok().flatten()).collect()
+    }
+
     /// Fails unless a server can sign with these keys.
     #[doc(hidden)]
     pub fn check(&self) -> Result<(), String> {
@@ -104,16 +120,15 @@ impl Shared {
         }
     }
 
-    fn read_files(directory: &Path) -> Result<Option<Shared>, PkiError> {
+    pub(super) fn read_files(directory: &Path) -> Result<Option<Shared>, PkiError> {
         let read = |name: &str| files::read(&directory.join(name));
         let parts = (read("ca.crt")?, read("ca.key")?, read("sa.key")?);
         let (Some(authority), Some(authority_key), Some(service_account_key)) = parts else {
             return Ok(None);
         };
-        let rotation = read(ROTATION)?.map(|text| serde_json::from_str(&text)).transpose();
-        let rotation = rotation.map_err(|error| damaged(&directory.join(ROTATION), &error))?;
-        let rotation = rotation.unwrap_or_default();
-        Ok(Some(Shared { authority, authority_key, service_account_key, rotation }))
+        let rotation = read_progress(&directory.join(ROTATION))?;
+        let key_rotation = read_progress(&directory.join(KEY_ROTATION))?;
+        Ok(Some(Shared { authority, authority_key, service_account_key, rotation, key_rotation }))
     }
 
     /// Writes the secrets into `data_dir`. A replacement is completed even after a crash.
@@ -147,7 +162,7 @@ impl Shared {
         let mut names = (1_u32..).map(|number| directory.join(format!("replaced-{number}")));
         let copy = names.find(|name| !name.exists()).expect("a directory has fewer files");
         files::create_subdirectory(&copy)?;
-        for name in KEY_FILES.into_iter().chain([ROTATION]) {
+        for name in KEY_FILES.into_iter().chain([ROTATION, KEY_ROTATION]) {
             if let Some(text) = files::read(&directory.join(name))? {
                 files::write(&copy.join(name), &text, files::SECRET)?;
             }
@@ -156,7 +171,8 @@ impl Shared {
     }
 
     fn write_atomically(&self, directory: &Path) -> Result<(), PkiError> {
-        if self.rotation.is_initial() && !directory.join("ca.crt").exists() {
+        let is_initial = self.rotation.is_initial() && self.key_rotation.is_initial();
+        if is_initial && !directory.join("ca.crt").exists() {
             return self.write_files(directory);
         }
         let document = serde_json::to_string(self).expect("it is text");
@@ -165,12 +181,10 @@ impl Shared {
     }
 
     fn write_files(&self, directory: &Path) -> Result<(), PkiError> {
-        if self.rotation.is_initial() {
-            files::remove(&directory.join(ROTATION))?;
-        } else {
-            let rotation = serde_json::to_string(&self.rotation).expect("it is text");
-            files::write(&directory.join(ROTATION), &rotation, files::SECRET)?;
-        }
+        write_progress(&directory.join(ROTATION), &self.rotation)?;
+        write_progress(&directory.join(KEY_ROTATION), &self.key_rotation)?;
+        // A server reports a key that is damaged.
+        self.token_public_keys().map_or(Ok(()), |pem| write_public_keys(directory, &pem))?;
         // The certificate goes last: without it, the next start ignores the other files.
         files::write(&directory.join("sa.key"), &self.service_account_key, files::SECRET)?;
         files::write(&directory.join("ca.key"), &self.authority_key, files::SECRET)?;
@@ -197,6 +211,20 @@ impl Shared {
 
     pub fn service_account_key(&self) -> &str {
         &self.service_account_key
+    }
+}
+
+fn read_progress<T: DeserializeOwned + Default>(path: &Path) -> Result<T, PkiError> {
+    let parse = |text: String| serde_json::from_str(&text).map_err(|error| damaged(path, &error));
+    files::read(path)?.map_or(Ok(T::default()), parse)
+}
+
+fn write_progress<T: Serialize + Default + Eq>(path: &Path, progress: &T) -> Result<(), PkiError> {
+    match *progress == T::default() {
+        true => files::remove(path),
+        false => {
+            files::write(path, &serde_json::to_string(progress).expect("it is text"), files::SECRET)
+        }
     }
 }
 

@@ -114,6 +114,7 @@ pub(crate) fn parse(
         Role::Store => {
             let mut flags = Box::new(StoreConfig::from_arg_matches(&matches)?);
             flags.notices = notices;
+            flags.given = settings.given;
             flags.join.lost_address = settings.lost_address;
             Invocation::Store(flags)
         }
@@ -121,7 +122,7 @@ pub(crate) fn parse(
             let mut flags = Box::new(ServeConfig::from_arg_matches(&matches)?);
             flags.store.notices = notices;
             flags.store.join.lost_address = settings.lost_address;
-            flags.given = settings.given;
+            flags.store.given = settings.given;
             flags.values = flagz::values(&command, &matches, role).into();
             Invocation::Serve(flags)
         }

@@ -2,10 +2,12 @@
 //! truth and each member's files are a copy; a single node has only the files.
 //!
 //! This file gets the keys for a member that has none. [`startup`] compares a server's keys with its
-//! Kubernetes data, and [`sync`] keeps the files and the document equal.
+//! Kubernetes data, [`sync`] keeps the files and the document equal, and [`tokens`] applies a new
+//! service account key.
 
 pub(super) mod startup;
 pub(super) mod sync;
+pub(super) mod tokens;
 
 use std::path::Path;
 

@@ -3,6 +3,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
@@ -15,8 +16,9 @@ use mainstay_net::pki::{PkiError, Shared};
 use mainstay_net::readiness::Condition;
 use mainstay_net::serving::{Service, Serving};
 
+use super::tokens::TokenKeys;
 use super::{HISTORY, KEYS, adopt, cluster_keys, history, startup};
-use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_SYNC_INTERVAL};
+use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_SYNC_INTERVAL, STATE_SAMPLE_INTERVAL};
 
 const NOT_COMPARED: &str = "this member's keys have not been compared with the cluster's yet";
 
@@ -32,6 +34,8 @@ enum SyncError {
     /// No quorum, or another member was faster. The next round tries again.
     #[error(transparent)]
     Store(#[from] StoreError),
+    #[error("the new service account keys are not in use: {0}")]
+    Tokens(String),
 }
 
 /// The background task, on core 0.
@@ -94,36 +98,85 @@ impl KeySync {
         self.warn(&self.still_missing(&history));
     }
 
-    /// Runs until shutdown; on a single node, until one round has succeeded.
-    pub(in crate::serve) async fn run(mut self, serving: Arc<Serving>, shutdown: Shutdown) {
-        let (mut pause, mut last_error) = (AUTHORITY_RETRY_INITIAL, None);
+    /// Runs until shutdown. After its first round, a single node only follows the rotation of `tokens`.
+    pub(in crate::serve) async fn run(
+        mut self,
+        tokens: Option<TokenKeys>,
+        serving: Arc<Serving>,
+        shutdown: Shutdown,
+    ) {
+        let (mut pause, mut last_error, mut is_settled) = (AUTHORITY_RETRY_INITIAL, None, false);
         while serving.wait_for(Service::Background).await {
-            match self.round().await {
-                Ok(()) if self.condition.is_none() => return,
+            let version = self.store.documents_version();
+            let result = match is_settled {
+                true => self.follow_tokens(tokens.as_ref()),
+                false => self.round(tokens.as_ref()).await,
+            };
+            is_settled |= result.is_ok() && self.condition.is_none();
+            match result {
+                Ok(()) if is_settled && tokens.is_none() => return,
                 Ok(()) => (pause, last_error) = (AUTHORITY_SYNC_INTERVAL, None),
                 Err(error) => {
                     pause = (2 * pause).min(AUTHORITY_SYNC_INTERVAL);
                     let text = Some(error.to_string());
-                    if matches!(error, SyncError::Files(_)) && text != last_error {
+                    if !matches!(error, SyncError::Store(_)) && text != last_error {
                         tracing::warn!(%error, "cannot compare this member's keys with the store's");
                     }
                     last_error = text;
                 }
             }
-            if timer::timeout(pause, shutdown.requested()).await.is_some() {
+            if shutdown.unless_requested(self.wait(pause, version)).await.is_none() {
                 return;
             }
         }
     }
 
-    async fn round(&mut self) -> Result<(), SyncError> {
+    /// A member waits less if the documents change, so that it trusts a new key before another signs with it.
+    async fn wait(&self, pause: Duration, version: u64) {
+        let changed = async {
+            while self.condition.is_some() {
+                timer::sleep(timer::until_tick(STATE_SAMPLE_INTERVAL)).await;
+                if self.store.documents_version() != version {
+                    return;
+                }
+            }
+            std::future::pending().await
+        };
+        timer::timeout(pause, changed).await;
+    }
+
+    /// Applies the steps of a rotation of the service account key. Another cluster's keys need a restart.
+    fn follow_tokens(&mut self, tokens: Option<&TokenKeys>) -> Result<(), SyncError> {
+        let Some(own) = Shared::read(&self.data_dir)? else { return Ok(()) };
+        let latest = self.fingerprints(&own);
+        let wanted = self.running.with_keys_of(&latest);
+        if wanted == self.running || !latest.has_origin_of(&self.running) {
+            return Ok(());
+        }
+        if let Some(tokens) = tokens {
+            tokens.replace(&own).map_err(SyncError::Tokens)?;
+            tracing::info!(
+                signing = latest.service_account_key,
+                also_trusted = latest.other_key,
+                "the service account keys have changed, and are in use"
+            );
+        }
+        self.running = wanted;
+        Ok(())
+    }
+
+    async fn round(&mut self, tokens: Option<&TokenKeys>) -> Result<(), SyncError> {
         // An operator may be exchanging the files.
         let Some(own) = Shared::read(&self.data_dir)? else { return Ok(()) };
         let repair = Repair::read(&self.data_dir)?;
         let mut report = Report::default();
-        let mut is_in_effect = true;
+        let (mut is_in_effect, mut followed) = (true, Ok(()));
         if let Some(condition) = self.condition.clone() {
             let (cluster, action) = self.exchange(&own, repair.as_ref(), &condition).await?;
+            // A failure shows in the readiness, once the keys in use are no longer accepted.
+            if action != Action::Mismatch {
+                followed = self.follow_tokens(tokens);
+            }
             let result = self.readiness(&cluster, action);
             if condition.set(result.clone()) != result
                 && let Err(problem) = &result
@@ -139,7 +192,8 @@ impl KeySync {
         if is_accepted || repair == Some(Repair::Adopt) {
             Repair::remove(&self.data_dir)?;
         }
-        Ok(report.update(&self.data_dir)?)
+        report.update(&self.data_dir)?;
+        followed
     }
 
     fn fingerprints(&mut self, keys: &Shared) -> Fingerprints {
@@ -181,9 +235,11 @@ impl KeySync {
                 Action::Keep | Action::Mismatch => {}
                 Action::FollowStep => {
                     cluster.write(&self.data_dir)?;
-                    tracing::warn!(
-                        "the cluster's CA has changed; restart this member to complete the step"
-                    );
+                    if theirs.steps != mine.steps {
+                        tracing::warn!(
+                            "the cluster's CA has changed; restart this member to complete the step"
+                        );
+                    }
                 }
                 Action::Adopt => adopt(&cluster, &self.data_dir)?,
                 // Files that an operator is still copying may not belong together.

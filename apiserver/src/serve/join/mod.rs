@@ -1,6 +1,8 @@
 //! `--cluster-init` and `--join`. This file is the side of the member that starts. [`port`] admits
-//! others, and [`settings`] are what the two compare.
+//! others, [`settings`] are what the two compare, and [`former`] checks restored data.
 
+pub(super) mod advice;
+pub(super) mod former;
 mod names;
 pub(super) mod port;
 pub(super) mod settings;
@@ -15,6 +17,7 @@ use mainstay_join::admitted::Admitted;
 use mainstay_join::client::Cluster;
 use mainstay_join::limits::{PROBED_URLS, RETRY_INTERVAL};
 use mainstay_join::protocol::{self, Admission, Candidate};
+use mainstay_join::restored::Restored;
 use mainstay_join::token::check_member;
 use mainstay_net::pki::PkiError;
 use mainstay_net::pki::members::MemberAuthority;
@@ -35,27 +38,30 @@ pub(super) fn check() -> Result<(), ServeError> {
     let arguments: Vec<_> = std::env::args_os().skip(1).collect();
     let flags = cli::parse_serve(&arguments).unwrap_or_else(|error| error.exit());
     flags.serving.advertise_address.into_iter().for_each(|address| println!("{address}"));
-    let Some(address) = &flags.store.join.join else { return Ok(()) };
+    let Some(address) = &flags.store.join.join else {
+        return former::check(&flags.store).map_err(ServeError::Cluster);
+    };
     let candidate = candidate(&flags.store, Some(&flags))?;
     let send_request = || {
         check_at(&Cluster::connect(address, &flags.store.join.token()?)?, &flags.store, &candidate)
     };
-    send_request().map_err(ServeError::Cluster)
+    send_request().map_err(ServeError::Cluster)?.inspect(|text| eprintln!("warning: {text}"));
+    Ok(())
 }
 
-/// Asks whether the candidate would be admitted, and tests the peer ports in both directions.
+/// Asks whether the candidate would be admitted, and tests the peer ports in both directions. Returns a
+/// warning if it lacks settings of the others.
 fn check_at(
     cluster: &Cluster<'_>,
     flags: &StoreConfig,
     candidate: &Candidate,
-) -> Result<(), String> {
+) -> Result<Option<String>, String> {
     cluster.call::<()>(protocol::CHECK, candidate)?;
     let addresses = flags.cluster.listen_peer_urls.iter().filter_map(|url| url.tcp());
     let _listening: Vec<_> = addresses.map(TcpListener::bind).collect();
-    match cluster.call::<Vec<Vec<String>>>(protocol::REACH, candidate) {
-        Err(reason) if reason.ends_with(protocol::UNKNOWN_REQUEST) => Ok(()),
-        members => members?.iter().try_for_each(|urls| check_reachable("this machine", urls)),
-    }
+    let members: Vec<Vec<String>> = cluster.call_if_known(protocol::REACH, candidate)?;
+    members.iter().try_for_each(|urls| check_reachable("this machine", urls))?;
+    Ok(settings::lacking(flags, cluster.call_if_known(protocol::FLAG_NAMES, &())?))
 }
 
 /// Fails unless one of a member's peer URLs accepts a connection. Blocks.
@@ -98,7 +104,11 @@ pub(super) fn prepare(
     let data_dir = &flags.data_dir;
     let failed = |error| ServeError::Store { data_dir: data_dir.clone(), error };
     let refuse = |reason| ServeError::Cluster(format!("{} {reason}", data_dir.display()));
-    let has_peers = !flags.cluster.force_new_cluster && opened.was_clustered().map_err(failed)?;
+    let was_clustered = opened.was_clustered().map_err(failed)?;
+    let has_peers = was_clustered && !flags.cluster.force_new_cluster;
+    if was_clustered || !opened.has_data().map_err(failed)? {
+        let _absent = std::fs::remove_file(Restored::path(data_dir));
+    }
     if !flags.join.is_enabled() {
         let lacks_certificate = has_peers && flags.cluster.peer_tls.peer_cert_file.is_none();
         return match lacks_certificate && MemberAuthority::read(data_dir)?.is_some() {
@@ -114,21 +124,24 @@ pub(super) fn prepare(
             "the cluster knows this member at {lost}, which is not an address of this machine. Bring that address back, or set --advertise-address"
         )));
     }
+    // This comes before any port is opened, which a restored member elsewhere would take for a cluster.
+    let is_member = flags.join.join.is_some() && opened.has_data().map_err(failed)?;
+    let own = is_member.then(|| check_member(data_dir, flags.join.token().ok().as_ref()));
+    let own = own.transpose().map_err(ServeError::Cluster)?;
     let (candidate, mut initial) = (candidate(flags, kubernetes)?, Initial::Alone);
-    let authority = match &flags.join.join {
-        Some(_) if opened.has_data().map_err(failed)? => {
-            let own = check_member(data_dir, flags.join.token().ok().as_ref())
-                .map_err(ServeError::Cluster)?;
+    former::check(flags).map_err(ServeError::Cluster)?;
+    let authority = match (own, &flags.join.join) {
+        (Some(own), _) => {
             tracing::info!("this server is already a member, and continues with its data");
             own
         }
-        Some(address) => {
+        (None, Some(address)) => {
             let admission = join(flags, address, &candidate).map_err(ServeError::Cluster)?;
             admission.authority.write(data_dir)?;
             initial = Initial::Join { peer_urls: admission.peer_urls };
             admission.authority
         }
-        None => match MemberAuthority::read(data_dir)? {
+        (None, None) => match MemberAuthority::read(data_dir)? {
             Some(own) => own,
             None if has_peers => {
                 return Err(refuse(
@@ -157,7 +170,7 @@ pub(super) fn prepare(
 fn join(flags: &StoreConfig, address: &str, candidate: &Candidate) -> Result<Admission, String> {
     let token = flags.join.token()?;
     let cluster = Cluster::connect(address, &token)?;
-    check_at(&cluster, flags, candidate)?;
+    check_at(&cluster, flags, candidate)?.inspect(|text| tracing::warn!("{text}"));
     let admission: Admission = cluster.call(protocol::MEMBERS, candidate)?;
     // A member's command, repeated on another machine, must not take that member's vote away.
     if let Some(url) = candidate.peer_urls.iter().find(|url| admission.has_run && is_listening(url))

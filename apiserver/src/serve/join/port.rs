@@ -14,7 +14,7 @@ use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::{Core, run_blocking, timer};
 use mainstay_etcd::membership;
 use mainstay_join::protocol::{self, Admission, Candidate, Settings};
-use mainstay_join::recorded::Flags;
+use mainstay_join::recorded::{Flags, Record};
 use mainstay_join::token::Token;
 use mainstay_join::{admission, limits};
 use mainstay_machinery::release::Release;
@@ -40,6 +40,7 @@ pub(in crate::serve) struct JoinPort {
     compared: Settings,
     defaults: Settings,
     access: Flags,
+    given: Record,
     peer_urls: Vec<String>,
     serving: Arc<Serving>,
 }
@@ -76,6 +77,7 @@ impl JoinPort {
             compared,
             defaults: super::settings::defaults(kubernetes),
             access: super::settings::of_access(kubernetes),
+            given: kubernetes.map_or_else(|| flags.given.clone(), super::settings::chosen),
             peer_urls: flags.cluster.initial_advertise_peer_urls.clone(),
             serving: Arc::default(),
         }))
@@ -152,6 +154,10 @@ impl JoinPort {
         match path {
             protocol::DEFAULTS => Ok(json!(self.defaults)),
             protocol::ACCESS => Ok(json!(self.access)),
+            protocol::FLAG_NAMES => {
+                let names = super::settings::names_in_use(store, &self.given).await;
+                Ok(json!(names.map_err(unavailable)?))
+            }
             protocol::CHECK => self.check(store, &candidate()?).await.map(|_| Value::Null),
             protocol::REACH => Ok(json!(self.reach(store, &candidate()?).await?)),
             protocol::MEMBERS => Ok(json!(self.admit(store, &candidate()?).await?)),

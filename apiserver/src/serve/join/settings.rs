@@ -1,6 +1,7 @@
 //! The settings on which members must agree, because a request would otherwise have different results
 //! at different members, and those that a new member or a rebuilt cluster takes over.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use clap::Args as _;
@@ -112,9 +113,31 @@ pub(in crate::serve) fn chosen(flags: &ServeConfig) -> Record {
             .collect::<Vec<_>>()
             .join(",")
     };
-    let mut record = flags.given.clone();
+    let mut record = flags.store.given.clone();
     record.flags.retain(|name, _| value(flags, name) != default(name));
     record
+}
+
+/// The flags that any member has set, and that a new one therefore probably needs. `own` has this one's.
+pub(super) async fn names_in_use(
+    store: &Store,
+    own: &Record,
+) -> Result<BTreeSet<String>, StoreError> {
+    let request = RangeRequest::new(KeyRange::prefix(recorded::prefix().as_bytes()));
+    let stored = store.range(request).await?.records;
+    let records = Vec::from_iter(stored.iter().filter_map(|it| Record::decode(it.value())));
+    Ok(records.iter().chain([own]).flat_map(Record::shared_names).cloned().collect())
+}
+
+/// A warning about those of the members' flags that this machine has not set.
+pub(super) fn lacking(flags: &StoreConfig, mut names: BTreeSet<String>) -> Option<String> {
+    flags.given.shared_names().for_each(|own| _ = names.remove(own));
+    (!names.is_empty()).then(|| {
+        format!(
+            "other members have settings that this one lacks. Set those that it needs too: {}",
+            Vec::from_iter(names).join(", ").escape_debug()
+        )
+    })
 }
 
 /// Stores this member's encoded settings, and deletes those of former members.

@@ -5,6 +5,7 @@ mod choice;
 mod credentials;
 mod faults;
 mod histories;
+mod keys;
 mod marker;
 mod model;
 mod replaced;

@@ -67,7 +67,7 @@ pub(super) fn run(import: &Import) -> Result<(), Failure> {
     let report = match &import.from.endpoints {
         Some(endpoint) if flags.follow => follow(import, endpoint)?,
         Some(_) => return Err(Failure::other("--finish takes --endpoints only with --follow")),
-        None if import.without_auth || import.keys.read()?.is_some() => {
+        None if import.without_auth || import.keys.is_given() => {
             return Err(Failure::other(
                 "--keys and --without-auth belong to the command with --follow",
             ));

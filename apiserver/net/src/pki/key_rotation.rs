@@ -1,0 +1,105 @@
+//! Replaces the service account key in the same three steps as the CA. Between the first and the last,
+//! tokens of both keys are valid.
+
+use rcgen::KeyPair;
+use serde::{Deserialize, Serialize};
+
+use super::Shared;
+use super::fingerprints::{Fingerprint, of_key};
+use super::rotation::Step;
+
+/// The progress of these rotations, which is replicated with the key.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct KeyRotation {
+    pub(super) steps: u64,
+    /// Of the key before all rotations, by which the later keys are recognized as one cluster's.
+    pub(super) first_key: Option<Fingerprint>,
+    /// The key that is trusted and does not sign: first the new one, and then the old.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) other_key: Option<String>,
+}
+
+impl KeyRotation {
+    pub(super) fn is_initial(&self) -> bool {
+        self.steps == 0
+    }
+}
+
+impl Shared {
+    /// The only step that can be taken for the service account key.
+    #[doc(hidden)]
+    pub fn next_key_step(&self) -> Step {
+        Step::after(self.key_rotation.steps)
+    }
+
+    /// The state after `step`.
+    #[doc(hidden)]
+    pub fn rotate_key(&self, step: Step) -> Result<Shared, String> {
+        if step != self.next_key_step() {
+            return Err(format!("the next step is `{}`", self.next_key_step().name()));
+        }
+        let mut next = self.clone();
+        let rotation = &mut next.key_rotation;
+        rotation.steps += 1;
+        match step {
+            Step::Start => {
+                // Those who verify tokens elsewhere may know only the present algorithm.
+                let key = KeyPair::from_pem(&self.service_account_key)
+                    .and_then(|present| KeyPair::generate_for(present.algorithm()));
+                rotation.other_key = Some(key.map_err(|error| error.to_string())?.serialize_pem());
+                rotation.first_key.get_or_insert_with(|| of_key(&self.service_account_key));
+            }
+            Step::Switch => {
+                let new = rotation.other_key.as_mut().ok_or("the new key is missing")?;
+                std::mem::swap(new, &mut next.service_account_key);
+            }
+            Step::Finish => rotation.other_key = None,
+        }
+        Ok(next)
+    }
+
+    /// The public keys that verify tokens, in PEM. That of the signing key is the first.
+    #[doc(hidden)]
+    pub fn token_public_keys(&self) -> Result<String, rcgen::Error> {
+        let keys = [&self.service_account_key].into_iter().chain(&self.key_rotation.other_key);
+        keys.map(|key| Ok(KeyPair::from_pem(key)?.public_key_pem())).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use time::OffsetDateTime;
+
+    use super::*;
+
+    #[test]
+    fn consecutive_states_accept_each_others_tokens_and_survive_their_files() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut first = Shared::make(OffsetDateTime::now_utc()).unwrap();
+        first.service_account_key =
+            KeyPair::generate_for(&rcgen::PKCS_RSA_SHA256).unwrap().serialize_pem();
+        let mut last = first.clone();
+        for (step, key_count) in [(Step::Start, 2), (Step::Switch, 2), (Step::Finish, 1)] {
+            let next = last.rotate_key(step).unwrap();
+            assert!(next.rotate_key(step).is_err());
+            let (old, new) = (last.fingerprints(), next.fingerprints());
+            assert!(old.accepts(&new) && new.accepts(&old) && new.continues(&old), "{step:?}");
+            assert!(next.supersedes(&first) && !last.supersedes(&next));
+            next.write(directory.path()).unwrap();
+            last = Shared::read(directory.path()).unwrap().unwrap();
+            assert!(last == next && Shared::decode(&next.encode()) == Some(next));
+            let published = std::fs::read_to_string(directory.path().join("pki/sa.pub")).unwrap();
+            assert_eq!(published.matches("BEGIN PUBLIC KEY").count(), key_count);
+        }
+        assert!(!last.fingerprints().accepts(&first.fingerprints()));
+        let key = KeyPair::from_pem(&last.service_account_key).unwrap();
+        assert_eq!(key.algorithm(), &rcgen::PKCS_RSA_SHA256);
+    }
+
+    #[test]
+    fn the_stored_form_stays_readable() {
+        let stored = r#"{"steps":1,"first_key":"AB:CD","other_key":"pem"}"#;
+        let read: KeyRotation = serde_json::from_str(stored).unwrap();
+        assert_eq!(serde_json::to_string(&read).unwrap(), stored);
+    }
+}

@@ -1,0 +1,218 @@
+//! Carries a cluster's CA and service account key into a new data directory, and warns if its
+//! Kubernetes data arrives without them. `choice` decides between sources that differ.
+
+mod choice;
+
+use std::collections::BTreeMap;
+use std::fs::{DirBuilder, File, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+
+use choice::Offer;
+pub(crate) use choice::Source;
+use clap::Args;
+use mainstay_bbolt::keys::{self, Keys};
+use mainstay_engine::runtime::disk::offline::IdleDirectory;
+use mainstay_net::pki::Shared;
+use mainstay_net::pki::fingerprints::overlap;
+use mainstay_net::pki::members::MemberAuthority;
+use mainstay_net::pki::missing::StoredTrust;
+
+use crate::failure::Failure;
+use crate::files::sync_parent;
+use crate::link::shell_word;
+
+#[derive(Args)]
+pub(crate) struct KeySource {
+    /// Copy the cluster's ca.crt, ca.key and sa.key from this directory, such as /etc/kubernetes/pki
+    /// or an old data directory, so that kubeconfigs, kubelets and tokens stay valid. If a backup has
+    /// keys too, those that fit the data and are newest are taken
+    #[arg(long, value_name = "DIR")]
+    keys: Option<PathBuf>,
+}
+
+impl KeySource {
+    pub(crate) fn is_given(&self) -> bool {
+        self.keys.is_some()
+    }
+
+    fn old_directory(&self) -> Option<IdleDirectory> {
+        IdleDirectory::open_damaged(self.keys.as_deref()?).ok()
+    }
+
+    /// The last revision of the directory, if it is an old data directory; otherwise 0.
+    pub(crate) fn last_revision(&self) -> i64 {
+        let survey = self.old_directory().and_then(|directory| directory.survey(|_, _| {}).ok());
+        survey.map_or(0, |survey| survey.reached().revision)
+    }
+
+    /// The peer URLs of all members, if the directory is that of a member with a token.
+    pub(crate) fn peer_urls(&self) -> Result<Vec<String>, Failure> {
+        let directory = self.member_authority()?.and_then(|_| self.old_directory());
+        let members = directory.and_then(|it| it.state().ok()).map(|stored| stored.members);
+        Ok(members.into_iter().flatten().flat_map(|member| member.peer_urls).collect())
+    }
+
+    /// The CA of peers and etcd clients, if the directory is that of a member with a token.
+    pub(crate) fn member_authority(&self) -> Result<Option<MemberAuthority>, Failure> {
+        let read = self.keys.as_deref().map_or(Ok(None), MemberAuthority::read);
+        read.map_err(|reason| Failure::other(format!("--keys: {reason}")))
+    }
+
+    pub(crate) fn read(&self) -> Result<KeyOffers, Failure> {
+        // A store without TLS has no keys, and the runbooks are the same for it.
+        let has_none = |path: &Path| path.join("FORMAT").is_file() && !path.join("pki").exists();
+        let mut offers = KeyOffers::default();
+        if let Some(path) = self.keys.as_deref().filter(|path| !has_none(path)) {
+            let keys =
+                Shared::load(path).map_err(|why| Failure::other(format!("--keys: {why}")))?;
+            offers.keys.insert(Source::Flag, (shell_word(path), keys));
+            offers.replaced_by_flag = Shared::replaced_in(path);
+        }
+        Ok(offers)
+    }
+}
+
+/// The keys of each source, with its name.
+#[derive(Default)]
+pub(crate) struct KeyOffers {
+    keys: BTreeMap<Source, (String, Shared)>,
+    replaced_by_flag: Vec<Shared>,
+}
+
+impl KeyOffers {
+    /// Adds the keys of another backup. They pass through a temporary folder in `scratch`.
+    pub(crate) fn add(
+        &mut self,
+        source: Source,
+        (name, keys): (String, &Keys),
+        scratch: &Path,
+    ) -> Result<(), Failure> {
+        let folder = tempfile::tempdir_in(scratch).map_err(Failure::file("writing to", scratch))?;
+        write_files(keys, folder.path())?;
+        let keys = Shared::read(folder.path()).map_err(Failure::other)?;
+        self.keys.extend(keys.map(|keys| (source, (name, keys))));
+        Ok(())
+    }
+
+    /// Gives the new directory `built`, which has the keys that came with its data, the right ones. Returns
+    /// what to tell the operator once it has become `data_dir`.
+    pub(crate) fn install(
+        mut self,
+        trust: &StoredTrust,
+        (built, data_dir): (&Path, &Path),
+    ) -> Result<KeyReport, Failure> {
+        let own = Shared::read(built).ok().flatten();
+        self.keys.extend(own.map(|keys| (Source::Data, ("the data's source".to_owned(), keys))));
+        let offer = |(source, (_, keys)): (&Source, &(String, Shared))| {
+            let replaced = self.replaced_by_flag.iter().filter(|_| *source == Source::Flag);
+            let replaced = replaced.map(Shared::fingerprints).collect();
+            Offer { source: *source, keys: keys.fingerprints(), replaced }
+        };
+        let offers = Vec::from_iter(self.keys.iter().map(offer));
+        let Some((chosen, others)) = choice::choose(trust.authorities(), &offers) else {
+            return Ok(KeyReport::default());
+        };
+        let (name, keys) = &self.keys[&chosen];
+        if chosen != Source::Data {
+            keys.write(built).map_err(Failure::other)?;
+        }
+        let origin = match chosen {
+            Source::Data => "that came with the data".to_owned(),
+            _ => format!("of {name}"),
+        };
+        let publish =
+            format!("mainstayctl ca publish --data-dir {} --force --from", shell_word(data_dir));
+        let warning = |source| match (source, &self.keys[&source].0) {
+            (Source::Data, _) => {
+                "the keys that came with the data do not fit it, and were left out".to_owned()
+            }
+            (Source::Flag, path) => format!(
+                "the keys in {path} are not those of this data, and were left out. If they have replaced \
+                 those on purpose, run `{publish} {path}`"
+            ),
+            (_, backup) => format!(
+                "the backup {backup} has other keys. If they have replaced the restored ones, restore that \
+                 backup into another directory, and run `{publish} DIRECTORY`"
+            ),
+        };
+        Ok(KeyReport { origin: Some(origin), warnings: others.into_iter().map(warning).collect() })
+    }
+}
+
+/// Which keys a new directory has got, and which it has not.
+#[derive(Default)]
+pub(crate) struct KeyReport {
+    origin: Option<String>,
+    warnings: Vec<String>,
+}
+
+impl KeyReport {
+    pub(crate) fn print(&self) {
+        if let Some(origin) = &self.origin {
+            println!("restored the certificate authority and the service account key {origin}");
+        }
+        self.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    }
+}
+
+/// Writes the files of a backup's key block into a data directory.
+pub(crate) fn write_files(keys: &Keys, data_dir: &Path) -> Result<(), Failure> {
+    let directory = data_dir.join(keys::DIRECTORY);
+    for (name, content) in keys.files() {
+        let path = directory.join(name);
+        write_file(&directory, &path, content).map_err(Failure::file("writing", &path))?;
+        sync_parent(&path)?;
+    }
+    Ok(())
+}
+
+fn write_file(directory: &Path, path: &Path, content: &str) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
+    let is_public = path.extension().is_some_and(|suffix| suffix == "crt" || suffix == "pub");
+    let mode = if is_public { 0o644 } else { 0o600 };
+    let mut file: File = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
+    file.write_all(content.as_bytes())?;
+    file.sync_all()
+}
+
+/// Warns unless `data_dir` has the keys of the data that `trust` has seen.
+pub(crate) fn warn_about_missing_keys(trust: &StoredTrust, data_dir: &Path) {
+    if !trust.has_objects() {
+        return;
+    }
+    let expected = trust.authorities();
+    let problem = match Shared::read(data_dir) {
+        Ok(Some(keys)) => {
+            let given = keys.fingerprints().authorities;
+            if expected.is_empty() || overlap(expected, &given) {
+                return;
+            }
+            if keys.fingerprints().steps > 0 {
+                return eprintln!(
+                    "note: the given keys have been rotated, and the data names another certificate \
+                     authority (SHA-256 {}). If that is the retired one, nothing is to be done: the server \
+                     publishes the current one",
+                    expected.join(" or ")
+                );
+            }
+            format!(
+                "the Kubernetes data was made with another certificate authority (SHA-256 {}) than \
+                 the one that came with it (SHA-256 {})",
+                expected.join(" or "),
+                given.join(" and ")
+            )
+        }
+        _ => "the Kubernetes data came without its certificate authority and service account key"
+            .to_owned(),
+    };
+    eprintln!(
+        "warning: {problem}, so `mainstay serve` would refuse its kubeconfigs, kubelets and tokens. \
+         Add the cluster's ca.crt, ca.key and sa.key with `mainstayctl ca publish --data-dir {} \
+         --from DIRECTORY` (or --keys, next time), or give the server --client-ca-file, \
+         --tls-cert-file, --tls-private-key-file and --service-account-signing-key-file. A \
+         kube-apiserver on `mainstay store` has its own files and needs nothing",
+        data_dir.display()
+    );
+}

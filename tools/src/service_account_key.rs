@@ -1,0 +1,97 @@
+//! `mainstayctl service-account-key`: rotates the key that signs tokens.
+//!
+//! The command changes only files. The server applies and replicates them while it runs.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use clap::{Subcommand, ValueEnum};
+use mainstay_net::pki::Shared;
+use mainstay_net::pki::repair::Report;
+use mainstay_net::pki::rotation::Step;
+use mainstay_net::pki::token_signer::TokenSigner;
+
+use crate::credentials::DataDir;
+use crate::failure::Failure;
+
+/// How long a step may take to reach the cluster, which outlasts an election, and how often that is checked.
+const REPLICATION_TIMEOUT: Duration = Duration::from_secs(15);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// The time that the other members get to apply a step. They look ten times a second.
+const APPLY_TIME: Duration = Duration::from_secs(1);
+
+#[derive(Subcommand)]
+pub(crate) enum ServiceAccountKey {
+    /// Take one step toward replacing the key; see docs/how-to/access.md
+    Rotate {
+        step: KeyStep,
+        #[command(flatten)]
+        directory: DataDir,
+    },
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+pub(crate) enum KeyStep {
+    /// Generate a new key and accept its tokens
+    Start,
+    /// Sign with the new key
+    Switch,
+    /// Refuse the tokens of the old key
+    Finish,
+}
+
+impl ServiceAccountKey {
+    pub(crate) fn run(self) -> Result<(), Failure> {
+        let ServiceAccountKey::Rotate { step, directory } = self;
+        let (keys, data_dir) = (directory.secrets()?, &directory.data_dir);
+        if TokenSigner::read(data_dir).map_err(Failure::other)? != TokenSigner::Generated {
+            return Err(Failure::other(
+                "the server signs with the key of a flag, and not with the generated one. \
+                 docs/how-to/access.md says how to rotate such a key",
+            ));
+        }
+        let (step, advice) = match step {
+            KeyStep::Start => (
+                Step::Start,
+                "Services that verify tokens by /openid/v1/jwks may need an hour to learn of it.",
+            ),
+            KeyStep::Switch => (
+                Step::Switch,
+                "Before the next step, let the old tokens expire, and create token Secrets again.",
+            ),
+            KeyStep::Finish => (Step::Finish, "Tokens of the old key are refused from now on."),
+        };
+        let next = keys.rotate_key(step).map_err(Failure::other)?;
+        if !is_replicated(&keys, data_dir)? {
+            return Err(Failure::other(
+                "this member's keys are not known to be the cluster's; nothing was changed. Its server \
+                 must run and have a quorum, and `mainstayctl ca status` compares the keys",
+            ));
+        }
+        if Report::read(data_dir).map_err(Failure::other)?.cluster.is_some() {
+            std::thread::sleep(APPLY_TIME);
+        }
+        if directory.secrets()? != keys {
+            return Err(Failure::other("another step was taken meanwhile; nothing was changed"));
+        }
+        next.write(data_dir).map_err(Failure::other)?;
+        crate::ca::print_token_keys(&next.fingerprints());
+        println!("The servers apply this within seconds, without a restart. {advice}");
+        crate::ca::print_next_steps(&next);
+        Ok(())
+    }
+}
+
+/// Waits until the cluster has these keys. Otherwise one member could sign with a key that others lack.
+fn is_replicated(keys: &Shared, data_dir: &Path) -> Result<bool, Failure> {
+    let (own, started) = (keys.fingerprints(), Instant::now());
+    while started.elapsed() < REPLICATION_TIMEOUT {
+        let cluster = Report::read(data_dir).map_err(Failure::other)?.cluster;
+        if cluster.is_none_or(|cluster| cluster == own) {
+            return Ok(true);
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    Ok(false)
+}
