@@ -3,33 +3,11 @@
 # volume, restores a backup, and hosts control planes.
 # shellcheck source-path=SCRIPTDIR source=common.sh
 . "$(dirname "$0")/common.sh"
-export PATH=$programs:$PATH ETCDCTL_API=3 HOME=$work
+# shellcheck source-path=SCRIPTDIR source=chart-node.sh
+. "$here/chart-node.sh"
 
-image=$(build_package image)
-chart=$(build_package chart)
-BED_SERVER=mainstay SERVER_FLAGS=--emulated-version=1.34 new_bed one
-on one ctr -n k8s.io images import "$image"
-imported=$(on one ctr -n k8s.io images list -q | grep mainstay)
-on one ctr -n k8s.io images tag "$imported" "registry.example.com/${imported##*/}"
 kube() { on one kubectl "$@"; }
 step() { guide "$1" "${2:-1}" helm | tee step.sh; on one bash -e step.sh; }
-kube label namespace default pod-security.kubernetes.io/enforce=restricted
-
-# The bed has no provisioner.
-for number in $(seq 11); do
-    mkdir "volume-$number"
-    cat <<END
----
-apiVersion: v1
-kind: PersistentVolume
-metadata: {name: volume-$number}
-spec:
-  capacity: {storage: 8Gi}
-  accessModes: [ReadWriteOnce, ReadWriteMany]
-  local: {path: $work/volume-$number}
-  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
-END
-done | kube create -f -
 kube create -f - <<'END'
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -13,17 +13,7 @@ mkdir -p /run/systemd/system
 for program in kubelet kube-proxy kube-controller-manager kube-scheduler; do
     printf '#!/bin/sh\necho Kubernetes v1.36.0\n' >"bin/$program"
 done
-cat >bin/systemctl <<'END'
-#!/bin/bash
-[[ $3 = mainstay.service && $2 = @(stop|restart) ]] || exit 0
-[ ! -e server.pid ] || { kill "$(<server.pid)"; flock server.log rm server.pid; }
-[ "$2" = restart ] || exit 0
-exec >server.log 2>&1
-flock 1
-mainstay serve --config-file=/etc/mainstay/mainstay.yaml &
-echo $! >server.pid
-until grep -q 'ready to serve' server.log; do kill -0 $! && sleep 0.1 || exit 1; done
-END
+cp "$here/systemctl.sh" bin/systemctl
 chmod +x bin/*
 export PATH=$work/bin:$programs:$PATH KUBECONFIG=/var/lib/mainstay/admin.kubeconfig HOME=$work NO_PROXY='*'
 config=/etc/mainstay/mainstay.yaml
@@ -57,6 +47,14 @@ refuses "this machine's address" --pod-cidr=192.168.0.0/16
 refuses "must be a range" --pod-cidr=10.244.0.0/61
 refuses "needs a length" --pod-cidr=10.244.0.0/25
 refuses "range of Services" --pod-cidr=10.0.0.0/8
+# The server was tried before `init`, and has stored its default range.
+service start
+for state in running stopped; do
+    refuses "has the ServiceCIDR 10.0.0.0/24" --service-cluster-ip-range=10.96.0.0/16
+    refuses "range of Services, 10.0.0.0/24" --pod-cidr=10.0.0.0/16
+    [ $state = stopped ] || service stop
+done
+new_machine
 echo secret,user,1 >tokens
 printf '%s\n' "backup-dir: $work/backups" "backup-include-keys: true" "token-auth-file: $work/tokens" >>$config
 cat >>$config <<END
@@ -73,7 +71,7 @@ ip address add 192.168.7.1/24 dev two
 ip route add default via 192.168.7.254 metric 50
 service restart
 kubectl get --raw /api | grep -F 192.168.1.1:6443
-retry 60 grep "backup of revision" server.log
+retry 60 grep "backup of revision" /run/mainstay.log
 ip address del 192.168.1.1/24 dev one
 service restart
 kubectl get --raw /api | grep -F 192.168.7.1:6443
@@ -101,7 +99,7 @@ grep -Fx 'service-account-issuer: ["https://new.example","https://old.example"]'
 grep -Fx 'oidc-required-claim: ["a=b,c","d=e"]' $config
 for name in kubernetes.example.com 10.43.0.1; do kubectl --tls-server-name $name get --raw /version; done
 grep -x -- --cluster-cidr=10.244.0.0/16 /var/lib/mainstay-node/kube-controller-manager.flags
-retry 60 grep "backup of revision" server.log
+retry 60 grep "backup of revision" /run/mainstay.log
 
 # `init` has a default of its own for this setting, which must not hide what the cluster had.
 restore copy

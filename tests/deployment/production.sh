@@ -164,6 +164,12 @@ grep kubelet-client-current.pem worker/var-lib/mainstay-node/kube-proxy.kubeconf
 admin expose deployment web --port=80 --cluster-ip=10.96.0.80
 retry 120 on worker curl -fsS -m 5 http://10.96.0.80
 
+section "The controller managers follow a rotation of the service account key"
+before=$(property three mainstay-node@kube-controller-manager MainPID)
+for step in start switch finish; do at one mainstayctl service-account-key rotate $step --data-dir /var/lib/mainstay; done
+retry 60 has_new_process three kube-controller-manager "$before"
+at three cmp /var/lib/mainstay/pki/sa.key /var/lib/mainstay-node/sa.key
+
 section "No port gives data without credentials"
 # The HTTP status of a request from another machine, or 000 without a response.
 status() { on worker curl -ks -m 20 -o /dev/null -w '%{http_code}' "$@" || true; }
@@ -233,6 +239,7 @@ section "The cluster is rebuilt from a backup"
 follow one "Back up"
 retry 120 at one sh -c 'ls /var/backups/mainstay/*.db'
 for name in "${members[@]}"; do follow "$name" "Replace a member" 2; done
+variables+="; BACKUP=/var/backups/mainstay"
 grow "Rebuild from a backup"
 add_replica
 first_pod_still_runs

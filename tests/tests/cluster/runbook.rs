@@ -58,7 +58,7 @@ impl Runbook {
     pub(crate) fn run(&mut self, heading: &str, variables: &[(&str, &str)]) -> String {
         let (script, was_run) = self.blocks.get_mut(heading).expect("a section with commands");
         *was_run = true;
-        let variables = [&[("BACKUP", text(&self.backup))], variables].concat();
+        let variables = [&[("BACKUP", text(&self.backup)), ("TARGET", "")], variables].concat();
         let output = shell(script, &variables).output().expect("bash runs");
         assert!(output.status.success(), "{heading}: {output:?}");
         String::from_utf8_lossy(&output.stdout).into_owned()
@@ -101,8 +101,10 @@ fn single_node(runbook: &mut Runbook, data: &Path) {
     let before = authority();
 
     flip_a_bit_of(data, "log", marked(1).as_bytes());
+    let salvaged = runbook.backup.with_file_name("salvaged.db");
+    let with_file = [&variables[..], &[("BACKUP", text(&salvaged))]].concat();
     assert!(
-        runbook.run("Salvage a damaged data directory", &variables).contains("missing revisions")
+        runbook.run("Salvage a damaged data directory", &with_file).contains("missing revisions")
     );
     let server = Mainstay::serve(data, &[]);
     assert_eq!(
@@ -168,5 +170,9 @@ fn every_command_of_the_runbook_works() {
     let mut runbook = Runbook::of(PAGE, directory.path().join("backup.db"));
     single_node(&mut runbook, &directory.path().join("data"));
     three_members(&mut runbook);
+    // tests/deployment/runbooks.sh runs these, on machines of their own.
+    runbook.blocks.retain(|heading, _| {
+        !["token", "the package", "a drill"].iter().any(|part| heading.contains(part))
+    });
     runbook.assert_all_run();
 }

@@ -15,6 +15,10 @@ static PACKAGES: Mutex<()> = Mutex::new(());
 static GUIDE: Mutex<()> = Mutex::new(());
 
 fn script(name: &str, turn: &Mutex<()>, programs: &str) {
+    script_with(name, &[], turn, programs);
+}
+
+fn script_with(name: &str, arguments: &[&str], turn: &Mutex<()>, programs: &str) {
     let what = format!("deployment/{name}");
     let kubernetes = std::env::var_os("MAINSTAY_TEST_KUBE_BIN").map(PathBuf::from);
     let own = std::env::var_os("PATH").unwrap();
@@ -32,7 +36,7 @@ fn script(name: &str, turn: &Mutex<()>, programs: &str) {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join(&what);
     let mut command = Command::new(script);
     command.arg(mainstayctl().parent().unwrap()).env("PATH", std::env::join_paths(path).unwrap());
-    let output = command.output().unwrap();
+    let output = command.args(arguments).output().unwrap();
     println!("{}{}", super::text(&output.stdout), super::text(&output.stderr));
     assert!(output.status.success(), "{what}");
 }
@@ -49,6 +53,46 @@ fn the_debian_package_installs_and_serves_under_systemd() {
 #[test]
 fn init_checks_the_machine_and_takes_the_settings_of_a_backup() {
     script("init.sh", &PACKAGES, "ip kubectl");
+}
+
+/// One column of the table in docs/how-to/backup.md.
+fn runbooks(column: &str, turn: &Mutex<()>) {
+    script_with("runbooks.sh", &[column], turn, "age-keygen etcdctl ip kubectl minio nsenter");
+}
+
+#[test]
+fn the_runbooks_work_for_a_standalone_server() {
+    runbooks("Standalone", &PACKAGES);
+}
+
+#[test]
+fn the_runbooks_work_with_etcds_flags() {
+    runbooks("etcd's flags", &GUIDE);
+}
+
+#[test]
+fn the_runbooks_work_with_tokens() {
+    runbooks("Tokens", &GUIDE);
+}
+
+#[test]
+fn the_runbooks_work_with_the_package() {
+    runbooks("Package", &PACKAGES);
+}
+
+#[test]
+fn the_runbooks_work_with_the_chart() {
+    if std::env::var_os("MAINSTAY_TEST_CHART").is_none() {
+        return mainstay_tests::skip(
+            "the Helm chart in the long run",
+            "MAINSTAY_TEST_CHART is not set",
+        );
+    }
+    script(
+        "runbooks-chart.sh",
+        &PACKAGES,
+        &format!("{NODE} age-keygen coredns etcdctl helm minio"),
+    );
 }
 
 #[test]
