@@ -90,6 +90,8 @@ fn a_held_leader_stays_leader_and_live() {
     let cluster = start(&directory, true);
     (0..3).for_each(|member| wait_until_live(&cluster, member));
     let ((leader, followers), before) = (cluster.roles(), term(&cluster));
+    // The standby thread repeats what Raft left at its last tick, which must have reached both followers.
+    std::thread::sleep(Duration::from_millis(500));
     let grant = LeaseGrantRequest { id: 7, ttl: 5 };
     let granted = cluster.ask(leader, "/etcdserverpb.Lease/LeaseGrant", &grant);
     let _: LeaseGrantResponse = granted.unwrap().unwrap();
@@ -115,7 +117,8 @@ fn a_held_leader_stays_leader_and_live() {
     hold.end();
 
     assert_eq!([other.join().unwrap(), plain.join().unwrap()], [200, 200], "other requests wait");
-    assert_eq!((cluster.leader(), term(&cluster)), (leader, before));
+    let logs = || [0, 1, 2].map(|member| cluster.log(member)).join("\n");
+    assert_eq!((cluster.leader(), term(&cluster)), (leader, before), "{}", logs());
     assert_eq!(renewal.join().unwrap(), grant.ttl, "a lease gets back the time without renewals");
 }
 
