@@ -79,6 +79,9 @@ fn parse(content: &[u8], command: &Command, role: Role) -> Result<Settings, Stri
     settings
         .notices
         .extend(repeated.map(|keys| format!("--config-file: the last value counts: {keys}")));
+    if yaml::has_later_mapping(content) {
+        settings.notices.push("--config-file: the settings after `---` are ignored".to_owned());
+    }
     for (key, value) in entries.into_iter().filter(|(_, value)| !is_unset(value)) {
         let name = RENAMED.iter().find(|(own, _)| *own == key).map_or(&*key, |(_, name)| name);
         match settings::find(command, name).filter(|_| name != "config-file") {
@@ -102,7 +105,7 @@ fn check_unknown(key: &str, value: &Value, command: &Command) -> Result<String, 
     if let Some(name) = near_miss::meant(key, command, RENAMED.iter().map(|(key, _)| *key)) {
         return Err(format!("unknown setting {key:?}; did you mean {name:?}?"));
     }
-    match is_critical(key) && value != false {
+    match (is_critical(key) || near_miss::names_a_protection(key, command)) && value != false {
         true => Err(format!(
             "unknown setting {key:?}, which may affect security or the location of data"
         )),

@@ -39,11 +39,23 @@ const PROTECTIVE: [&str; 15] = [
     "token",
 ];
 
+/// Words that only the names of protective settings have.
+const PROTECTIONS: [&str; 6] =
+    ["admission", "anonymous", "audit", "backup", "oidc", "service-account"];
+
 /// From this many letters on, a name may have two mistakes and still be close to no other.
 const LONG_NAME: usize = 12;
 
 pub(super) fn is_critical(name: &str) -> bool {
     CRITICAL.iter().any(|part| name.contains(part))
+}
+
+/// Whether an unknown setting is about one of the command's protections, however far it is from any name.
+pub(super) fn names_a_protection(unknown: &str, command: &Command) -> bool {
+    let has_flag = |word: &str| {
+        command.get_arguments().filter_map(clap::Arg::get_long).any(|name| name.contains(word))
+    };
+    PROTECTIONS.iter().any(|word| unknown.replace('_', "-").contains(word) && has_flag(word))
 }
 
 fn is_protective(name: &str) -> bool {

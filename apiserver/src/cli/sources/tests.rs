@@ -136,6 +136,17 @@ fn a_near_miss_of_a_protective_setting_is_refused() {
         let error = with_file(yaml, "mainstay serve").unwrap_err();
         assert!(error.contains(&format!("did you mean {meant:?}")), "{yaml}: {error}");
     }
+    for yaml in ["service-account-max-token-expiry: 1h", "audit-policy: a", "admission-plugins: a"]
+    {
+        assert!(with_file(yaml, "mainstay serve").unwrap_err().contains("may affect security"));
+    }
+    for (yaml, count) in [("---\ncores: 1\n---\n", 0), ("cores: 1\n---\nclient-cert-auth: true", 1)]
+    {
+        let Ok(Invocation::Store(flags)) = with_file(yaml, "mainstay store") else {
+            panic!("{yaml}")
+        };
+        assert_eq!(flags.notices.len(), count, "{yaml}");
+    }
     let error = read("etcd", &[("ETCD_CLIENT_CERT_AUHT", "true")]).unwrap_err();
     assert!(error.contains("did you mean ETCD_CLIENT_CERT_AUTH"), "{error}");
     // What Kubernetes sets for a Service named etcd, and what older etcds knew.
