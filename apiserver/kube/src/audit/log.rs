@@ -78,12 +78,14 @@ impl Log {
         Log::open_with_room(settings, Room::default())
     }
 
-    /// Like [`open`](Log::open). Events that would take `room` are lost, as on a full disk.
+    /// Like [`open`](Log::open). Events that would take `room` are lost, as on a full disk. In the strict
+    /// mode they take it, since every request would otherwise fail while the store still has room.
     #[doc(hidden)]
     pub fn open_with_room(settings: Settings, room: Room) -> io::Result<Log> {
         let (sender, receiver) = sync_channel(settings.waiting.max(1));
         let lost = Arc::<AtomicU64>::default();
         let (mode, counter) = (settings.mode, lost.clone());
+        let room = if mode == Mode::BlockingStrict { Room::default() } else { room };
         let mut file = LogFile { room, ..LogFile::open(settings)? };
         let thread = mainstay_engine::runtime::thread::spawn("mainstay-audit", move || {
             write_all(&receiver, &mut file, &counter)
@@ -166,7 +168,7 @@ struct LogFile {
     /// `None` for standard output.
     file: Option<File>,
     bytes: u64,
-    /// Started by the first rotation.
+    /// Started when it is first needed.
     backups: Option<Backups>,
     room: Room,
 }
@@ -207,6 +209,12 @@ impl LogFile {
 
     fn write(&mut self, text: &str) -> io::Result<()> {
         let length = text.len() as u64;
+        if self.file.is_some()
+            && let Err(error) = self.room.spend(&self.settings.path, length)
+        {
+            // No rotation will come to delete the files that may be in the way.
+            return self.expire_backups().and(Err(error));
+        }
         let most = self.settings.most_bytes;
         let is_full = most > 0 && self.bytes > 0 && self.bytes + length > most;
         if is_full
@@ -219,10 +227,7 @@ impl LogFile {
             self.bytes = 0;
         }
         match &mut self.file {
-            Some(file) => {
-                self.room.spend(&self.settings.path, length)?;
-                file.write_all(text.as_bytes())?;
-            }
+            Some(file) => file.write_all(text.as_bytes())?,
             None => io::stdout().lock().write_all(text.as_bytes())?,
         }
         self.bytes += length;
@@ -238,6 +243,10 @@ impl LogFile {
         }
         self.file = Some(open(path)?);
         self.bytes = 0;
+        self.expire_backups()
+    }
+
+    fn expire_backups(&mut self) -> io::Result<()> {
         let backups = match &mut self.backups {
             Some(backups) => backups,
             none => none.insert(Backups::start(self.settings.retention())?),

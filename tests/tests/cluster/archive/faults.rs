@@ -220,7 +220,7 @@ fn writes_do_not_wait_for_a_stalled_or_full_archive() {
 
 #[test]
 fn an_archive_leaves_the_last_space_of_a_shared_disk_to_the_store() {
-    let disk = match SmallDisk::new(400 << 20) {
+    let disk = match SmallDisk::new(192 << 20) {
         Ok(disk) => disk,
         Err(reason) => return mainstay_tests::skip("an archive on the store's disk", reason),
     };

@@ -71,6 +71,21 @@ fn the_audit_log_leaves_the_store_its_room() {
     }
     server.wait_for_log(LEFT);
     assert_eq!(api.post(maps, &map).status, 201);
+    assert!(server.stop().success());
+
+    let strict = "--audit-log-mode=blocking-strict";
+    let server = Mainstay::serve(&data, &[&flags[0], &flags[1], "--audit-log-maxsize=0", strict]);
+    assert_eq!(ApiServer::of(&server, &data).post(maps, &map).status, 201);
+    assert!(server.stop().success());
+
+    let rotated = disk.path().join("audit-2001-01-01T00-00-00.000.log");
+    fs::rename(&log, &rotated).unwrap();
+    fs::write(disk.path().join("audit-2002-01-01T00-00-00.000.log"), "").unwrap();
+    let server = Mainstay::serve(&data, &[&flags[0], &flags[1], "--audit-log-maxbackup=1"]);
+    wait_for("the expired file is deleted", || {
+        ApiServer::of(&server, &data).post(&format!("{maps}?dryRun=All"), &map);
+        !rotated.exists()
+    });
 }
 
 #[test]
