@@ -1,6 +1,6 @@
 //! Collects the versions of some keys, and chooses the one to print.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use bytes::Bytes;
 use mainstay_engine::{Record, Revision};
@@ -48,7 +48,19 @@ struct Candidates {
     last_deletion: Option<Revision>,
 }
 
+fn is_same(one: &Record, other: &Record) -> bool {
+    (one.key(), one.mod_revision(), one.value())
+        == (other.key(), other.mod_revision(), other.value())
+}
+
 impl Candidates {
+    /// Whether this has only the object that `other` knows as the successor of a deleted one.
+    fn only_repeats(&self, other: &Candidates) -> bool {
+        let newest = self.records.values().last().zip(other.records.values().last());
+        (self.records.len(), self.last_deletion, other.records.len()) == (1, None, 2)
+            && newest.is_some_and(|(own, other)| is_same(own, other))
+    }
+
     fn add(&mut self, record: &Record) {
         if record.is_tombstone() {
             self.last_deletion = self.last_deletion.max(Some(record.mod_revision()));
@@ -189,13 +201,16 @@ impl Versions<'_> {
 
     /// The version at `revision`, or else the last one before the last deletion.
     pub(super) fn chosen(&self, revision: Option<Revision>) -> Result<&Record, Failure> {
-        let mut candidates: Vec<_> =
-            self.candidates.values().filter_map(Candidates::chosen).collect();
-        // A history begins with its parent's versions.
-        candidates.dedup_by(|left, right| {
-            (left.key(), left.mod_revision(), left.value())
-                == (right.key(), right.mod_revision(), right.value())
-        });
+        // A history begins with its parent's newest versions, and may know nothing more.
+        let histories: BTreeSet<_> = self.candidates.keys().map(|(history, _)| *history).collect();
+        let mut candidates = Vec::new();
+        for ((_, key), own) in &self.candidates {
+            let mut others =
+                histories.iter().filter_map(|id| self.candidates.get(&(*id, key.clone())));
+            candidates
+                .extend(own.chosen().filter(|_| !others.any(|other| own.only_repeats(other))));
+        }
+        candidates.dedup_by(|left, right| is_same(left, right));
         match (&candidates[..], revision) {
             ([], None) => {
                 let later = self.list.iter().rfind(|it| it.change != Change::Deleted);
@@ -241,6 +256,18 @@ impl Versions<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_history_that_has_only_inherited_the_successor_is_no_second_match() {
+        let subject = Subject::of_key("key".as_ref(), false);
+        let mut versions = Versions::new(&subject, Some(None));
+        for (history, revision) in [(1, 2), (1, 5), (2, 5)] {
+            let origin = Origin { cluster_id: 1, history: Some(history), time_ms: None };
+            versions.seen.clear();
+            versions.add_existing(origin, &Record::new(b"key", b"value", revision, revision, 1, 0));
+        }
+        assert_eq!(versions.chosen(None).unwrap().mod_revision(), 2);
+    }
 
     #[test]
     fn the_object_that_was_deleted_is_chosen_over_its_successor() {
