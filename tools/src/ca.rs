@@ -87,7 +87,10 @@ fn rotate(directory: &DataDir, step: RotationStep) -> Result<(), Failure> {
     let (step, advice) = match step {
         RotationStep::Start => (Step::Start, "give every client and node the new ca.crt"),
         RotationStep::Switch => (Step::Switch, "reissue every kubeconfig and kubelet certificate"),
-        RotationStep::Finish => (Step::Finish, "give every client the final ca.crt"),
+        RotationStep::Finish => (
+            Step::Finish,
+            "give every client the final ca.crt, and check that a backup has the new CA",
+        ),
     };
     let next = directory.secrets()?.rotate(step, OffsetDateTime::now_utc());
     let next = next.map_err(Failure::other)?;

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use clap::{Subcommand, ValueEnum};
+use mainstay_engine::runtime::disk::offline::IdleDirectory;
 use mainstay_net::pki::Shared;
 use mainstay_net::pki::repair::Report;
 use mainstay_net::pki::rotation::Step;
@@ -18,8 +19,9 @@ use crate::failure::Failure;
 const REPLICATION_TIMEOUT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The time that the other members get to apply a step. They look ten times a second.
-const APPLY_TIME: Duration = Duration::from_secs(1);
+/// The time that the servers get to apply a step before the next can be taken. Each looks at least once
+/// a second.
+const APPLY_TIME: Duration = Duration::from_millis(1500);
 
 #[derive(Subcommand)]
 pub(crate) enum ServiceAccountKey {
@@ -60,24 +62,31 @@ impl ServiceAccountKey {
                 Step::Switch,
                 "Before the next step, let the old tokens expire, and create token Secrets again.",
             ),
-            KeyStep::Finish => (Step::Finish, "Tokens of the old key are refused from now on."),
+            KeyStep::Finish => (
+                Step::Finish,
+                "Tokens of the old key are refused from now on. Check that a backup has the new one.",
+            ),
         };
         let next = keys.rotate_key(step).map_err(Failure::other)?;
-        if !is_replicated(&keys, data_dir)? {
+        let is_member = Report::read(data_dir).map_err(Failure::other)?.cluster.is_some();
+        // A running server has locked the directory.
+        if (is_member && IdleDirectory::open(data_dir).is_ok()) || !is_replicated(&keys, data_dir)?
+        {
             return Err(Failure::other(
                 "this member's keys are not known to be the cluster's; nothing was changed. Its server \
                  must run and have a quorum, and `mainstayctl ca status` compares the keys",
             ));
         }
-        if Report::read(data_dir).map_err(Failure::other)?.cluster.is_some() {
-            std::thread::sleep(APPLY_TIME);
-        }
-        if directory.secrets()? != keys {
-            return Err(Failure::other("another step was taken meanwhile; nothing was changed"));
-        }
         next.write(data_dir).map_err(Failure::other)?;
+        if !is_replicated(&next, data_dir)? {
+            return Err(Failure::other(
+                "the step has not reached the cluster: it has no quorum, or another member has taken a \
+                 step at the same time. `mainstayctl ca status` shows the keys and the next step",
+            ));
+        }
+        std::thread::sleep(APPLY_TIME);
         crate::ca::print_token_keys(&next.fingerprints());
-        println!("The servers apply this within seconds, without a restart. {advice}");
+        println!("The running servers need no restart. {advice}");
         crate::ca::print_next_steps(&next);
         Ok(())
     }

@@ -122,9 +122,14 @@ impl Staging {
         write_files(keys, &self.data())
     }
 
-    /// Whether the data needs keys, or came with some.
-    pub(crate) fn uses_keys(&self) -> bool {
-        self.trust.borrow().has_objects() || self.data().join(keys::DIRECTORY).exists()
+    pub(crate) fn came_with_keys(&self) -> bool {
+        self.data().join(keys::DIRECTORY).exists()
+    }
+
+    /// Whether the data needs keys or came with some, or is from members with TLS.
+    pub(crate) fn has_keys_or_peers(&self) -> bool {
+        let has_peers = self.restored.borrow().iter().any(|it| !it.former_peer_urls.is_empty());
+        self.trust.borrow().has_objects() || self.came_with_keys() || has_peers
     }
 
     /// Adds the keys of another backup to those that are considered.

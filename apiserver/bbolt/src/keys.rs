@@ -47,6 +47,12 @@ impl Keys {
         Ok(Keys(files))
     }
 
+    /// Keys from the names and contents of their files. Other files are left out.
+    #[doc(hidden)]
+    pub fn of_files(files: impl Iterator<Item = (String, String)>) -> Keys {
+        Keys(files.filter(|(name, _)| is_key_file(name)).collect())
+    }
+
     /// The names and contents of the files.
     pub fn files(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(name, content)| (name.as_str(), content.as_str()))

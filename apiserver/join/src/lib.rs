@@ -16,4 +16,6 @@ pub mod recorded;
 #[doc(hidden)]
 pub mod restored;
 #[doc(hidden)]
+pub mod returning;
+#[doc(hidden)]
 pub mod token;

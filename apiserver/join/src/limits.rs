@@ -38,3 +38,6 @@ pub(crate) const FORMER_PEER_URLS: usize = 64;
 /// The pause between the two tests of those. It outlasts the moments in which a server that starts at the
 /// same time does not hold its port.
 pub const FORMER_PEER_PAUSE: Duration = Duration::from_millis(500);
+
+/// How long a member with data delays its start to learn the cluster of the member that it names.
+pub(crate) const CLUSTER_ID_TIMEOUT: Duration = Duration::from_secs(3);

@@ -16,6 +16,8 @@ pub const DEFAULTS: &str = "/v1/defaults";
 pub const ACCESS: &str = "/v1/access";
 /// Returns the names of the flags that any member has set, so that a candidate can report those it lacks.
 pub const FLAG_NAMES: &str = "/v1/flag-names";
+/// Returns the cluster's ID.
+pub const CLUSTER_ID: &str = "/v1/cluster-id";
 /// Checks a [`Candidate`], and changes nothing.
 pub const CHECK: &str = "/v1/check";
 /// Connects to a [`Candidate`]'s peer URLs, and returns those of each running voter, for the opposite test.

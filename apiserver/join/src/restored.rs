@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use mainstay_engine::runtime::disk::lineage::{self, Origin};
 use mainstay_net::atomic_file;
 use serde::{Deserialize, Serialize};
 
@@ -46,8 +47,12 @@ impl Restored {
         self.former_peer_urls.extend(secure.take(room));
     }
 
-    /// Whether the data has this mark, and has not yet started a cluster.
+    /// Whether the data is restored, and has not yet started a cluster.
     pub fn is_unstarted(data_dir: &Path) -> bool {
-        Restored::path(data_dir).exists() && Admitted::read(data_dir).is_none()
+        // The `mainstayctl` of earlier releases leaves only its lineage.
+        let member = data_dir.join("member");
+        let origin = lineage::read(&member).ok().flatten().map(|it| it.origin);
+        let is_unmarked = origin == Some(Origin::Restored) && !member.join("identity").exists();
+        (Restored::path(data_dir).exists() || is_unmarked) && Admitted::read(data_dir).is_none()
     }
 }

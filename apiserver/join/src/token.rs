@@ -17,7 +17,6 @@ use mainstay_net::pki::members::MemberAuthority;
 use time::OffsetDateTime;
 
 use crate::limits::MESSAGE_BYTES;
-use crate::restored::{RECOVERY, Restored};
 
 const FORMAT: &str = "mainstay1";
 const REMEDY: &str = "Get one with `mainstayctl member-token` on a member";
@@ -85,28 +84,6 @@ impl Token {
             }
         }
     }
-}
-
-/// The CA of a data directory that has data and is told to join. Fails unless it has joined before.
-pub fn check_member(data_dir: &Path, token: Option<&Token>) -> Result<MemberAuthority, String> {
-    if Restored::is_unstarted(data_dir) {
-        return Err(format!(
-            "{} has restored data, which would start as a cluster of its own and join none. {RECOVERY}. \
-             To replace only this member, restore nothing: move that directory aside, and join",
-            data_dir.display()
-        ));
-    }
-    let problem = match MemberAuthority::read(data_dir).map_err(|error| error.to_string())? {
-        Some(own) if token.is_none_or(|token| token.pinned(&own.certificate).is_some()) => {
-            return Ok(own);
-        }
-        Some(_) => "belongs to another cluster than the token",
-        None => "has data, and not the etcd-pki of a member that has joined",
-    };
-    Err(format!(
-        "{} {problem}. A new member starts empty, so stop its server and move that directory aside",
-        data_dir.display()
-    ))
 }
 
 impl FromStr for Token {

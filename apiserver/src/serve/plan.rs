@@ -157,14 +157,16 @@ impl Plan {
         });
         if let Some(own) = own {
             let condition = self.keys_condition.clone();
-            let mut sync = KeySync::new(store.clone(), data_dir.clone(), condition, own, in_use);
-            sync.check_data(&stored).await;
             let signing = self.kubernetes.as_ref().filter(|flags| flags.signs_with_generated_key());
             let tokens = signing.zip(port).map(|(flags, port)| TokenKeys {
                 flags: flags.clone(),
                 authentication: port.options.authentication.clone(),
             });
-            spawn_local(sync.run(tokens, serving.clone(), shutdown.clone()));
+            let mut sync =
+                KeySync::new(store.clone(), data_dir.clone(), condition, own, (in_use, tokens));
+            sync.catch_up().await;
+            sync.check_data(&stored).await;
+            spawn_local(sync.run(serving.clone(), shutdown.clone()));
         } else if let Some(in_use) = in_use {
             startup::warn(&stored.missing_from(&in_use), None);
         }

@@ -520,3 +520,30 @@ fn of_members_that_are_all_restored_at_most_one_starts() {
     let _drill = three.start("--cluster-init");
     three.sees(1, 0);
 }
+
+#[test]
+fn old_members_and_a_restore_from_before_they_joined_do_not_run_side_by_side() {
+    if !has_programs("the recovery of members with a token", PROGRAMS) {
+        return;
+    }
+    let [one, two] = Machine::all("store", ["one", "two"]);
+    let first = one.start("--cluster-init --backup-dir=backups");
+    first.wait_for_log("backup of revision");
+    let mut backups = crate::support::files(&one.directory.path().join("backups"));
+    backups.retain(|path| path.extension().is_some_and(|it| it == "db"));
+    let second = two.start(&one.invitation());
+    wait_for("a backup with both", || first.stderr().matches("backup of revision").count() > 1);
+    first.kill();
+    fs::rename(one.data(), one.directory.path().join("old")).unwrap();
+    let restore = format!("restore {} --data-dir mainstay-data", backups[0].display());
+    one.ctl(&restore);
+    one.is_refused("--cluster-init", "would be a second cluster");
+
+    second.kill();
+    fs::remove_dir_all(one.data()).unwrap();
+    one.ctl(&format!("{restore} --keys old"));
+    let _first = one.start("--cluster-init");
+    for flags in [one.invitation(), format!("--join=127.0.0.1:{}", one.join)] {
+        two.is_refused(&flags, "as when that one has been restored");
+    }
+}

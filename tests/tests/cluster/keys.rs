@@ -10,6 +10,7 @@ use mainstay_tests::http;
 use mainstay_tests::migration::{refused, text, tool};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Identity};
+use serde_json::json;
 
 use crate::catching_up::{wait_for_a_part_of_the_log, write_more_than_arrives_at};
 use crate::runbook::{blocks, run};
@@ -238,6 +239,22 @@ fn a_member_with_other_keys_is_not_ready_until_it_is_repaired() {
 }
 
 #[test]
+fn a_member_with_other_keys_backs_up_the_clusters() {
+    let directory = Directory::new();
+    let (mut cluster, keys) = three_members(&directory);
+    let [backups, restored] = ["backups", "restored"].map(|name| directory.path().join(name));
+    cluster.stop(2);
+    copy_directory(&stranger(&directory).join("pki"), &cluster.data(2).join("pki"));
+    cluster.start_member_with(
+        2,
+        &["--backup-include-keys", &format!("--backup-dir={}", text(&backups))],
+    );
+    wait_for("a backup", || cluster.log(2).contains("backup of revision"));
+    tool(&["restore", text(&backups), "--data-dir", text(&restored)]);
+    assert!(["ca.key", "sa.key"].iter().all(|name| file(&restored, name) == file(&keys, name)));
+}
+
+#[test]
 fn of_two_rotations_that_start_at_once_one_wins() {
     let directory = Directory::new();
     let (mut cluster, keys) = three_members(&directory);
@@ -254,6 +271,42 @@ fn of_two_rotations_that_start_at_once_one_wins() {
     }
     assert!(started.contains(&file(cluster.data(2), "ca.crt")));
     (0..3).for_each(|member| wait_until_ready(&cluster, member, &keys));
+}
+
+#[test]
+fn a_member_that_has_missed_a_rotation_accepts_the_new_tokens_at_once() {
+    let directory = Directory::new();
+    let (mut cluster, keys) = three_members(&directory);
+    let api = |cluster: &Cluster, member| ApiServer::at(cluster.kubernetes(member).unwrap(), &keys);
+    let key_id = |token: &str| token.split('.').next().unwrap().to_owned();
+    let issue = |api: ApiServer| {
+        let path = "/api/v1/namespaces/default/serviceaccounts/default/token";
+        let request = || api.post(path, &json!({"spec": {}})).json();
+        wait_for("a token", || request()["status"]["token"].as_str().map(str::to_owned))
+    };
+    let old = issue(api(&cluster, 0));
+    cluster.stop(2);
+    let error =
+        refused(&["service-account-key", "rotate", "start", "--data-dir", text(cluster.data(2))]);
+    assert!(error.contains("nothing was changed"), "{error}");
+    for step in ["start", "switch"] {
+        tool(&["service-account-key", "rotate", step, "--data-dir", text(cluster.data(0))]);
+    }
+    let new = wait_for("the other member signs with the new key", || {
+        Some(issue(api(&cluster, 1))).filter(|new| key_id(new) != key_id(&old))
+    });
+
+    cluster.start_member(2);
+    for token in [new, old] {
+        let review = json!({"spec": {"token": token}});
+        let response = mainstay_tests::wait::Wait::EAGER.until("it serves", || {
+            let mut connection = api(&cluster, 2).try_connect().ok()?;
+            Some(connection.post("/apis/authentication.k8s.io/v1/tokenreviews", &review))
+                .filter(|response| response.status == 201)
+        });
+        assert_eq!(response.json()["status"]["authenticated"], true, "{}", response.text());
+    }
+    wait_until_ready(&cluster, 2, &keys);
 }
 
 #[test]

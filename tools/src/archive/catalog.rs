@@ -218,13 +218,10 @@ impl Catalog {
         }
     }
 
-    /// The newest backup of `history` unless that is `restored`, and the newest of the histories that
-    /// came out of it.
-    pub(crate) fn later_backups(&self, history: u64, restored: &str) -> [Option<Backup>; 2] {
-        let own = self.backups_of(history).pop().filter(|newest| newest.name != restored);
+    /// The newest backup of the histories that came out of `history`.
+    pub(crate) fn newest_descendant(&self, history: u64) -> Option<Backup> {
         let descendants = self.histories().into_iter().filter(|id| self.descends(*id, history));
-        let newest = descendants.filter_map(|id| self.backups_of(id).pop());
-        [own, newest.max_by_key(|backup| backup.taken_at)]
+        descendants.filter_map(|id| self.backups_of(id).pop()).max_by_key(|backup| backup.taken_at)
     }
 
     /// Oldest first.

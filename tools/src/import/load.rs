@@ -128,6 +128,9 @@ pub(crate) fn load(
     builder.finish(loaded.revision)?;
     staging.add_keys(&database.keys()?)?;
     let members = read::members(&pages).map_err(damaged)?;
+    if let [only] = &members[..] {
+        staging.add_former_peers(loaded.settings.guess_peer_urls(&only.peer_urls));
+    }
     staging.add_former_peers(members.into_iter().flat_map(|member| member.peer_urls));
     loaded.time = progress.end();
     Ok(loaded)

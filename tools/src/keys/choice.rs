@@ -10,8 +10,8 @@ use mainstay_net::pki::fingerprints::{Fingerprint, Fingerprints, overlap};
 pub(crate) enum Source {
     /// They came with the data.
     Data,
-    /// The newest backup of the same history.
-    LaterBackup,
+    /// The newest backup of the same history that has keys.
+    SameHistory,
     /// `--keys`.
     Flag,
     /// The newest backup of a history that may be a drill's or another cluster's. Its keys are never taken.
@@ -23,15 +23,26 @@ pub(super) struct Offer {
     pub(super) keys: Fingerprints,
     /// The keys that these have replaced other than by a rotation.
     pub(super) replaced: Vec<Fingerprints>,
+    /// The Unix time from which the signing CA is valid.
+    pub(super) made_at: i64,
 }
 
 impl Offer {
-    fn has_retired(&self, other: &Fingerprints) -> bool {
-        let is_other = |old: &Fingerprints| {
-            old.has_origin_of(other) && overlap(&old.authorities, &other.authorities)
+    fn has_retired(&self, other: &Offer) -> bool {
+        let (own, theirs) = (&self.keys, &other.keys);
+        let is_theirs = |old: &Fingerprints| {
+            old.has_origin_of(theirs) && overlap(&old.authorities, &theirs.authorities)
         };
-        self.keys.is_ahead_of(other)
-            || (self.replaced.iter().any(is_other) && !other.is_ahead_of(&self.keys))
+        // A copy of only the three key files has no record of its rotations.
+        let has_later_authority = self.source == Source::Flag
+            && own.steps == 0
+            && own.has_origin_of(theirs)
+            && self.made_at > other.made_at;
+        let has_earlier_authority =
+            other.source == Source::Flag && theirs.steps == 0 && other.made_at > self.made_at;
+        (own.is_ahead_of(theirs) && !has_earlier_authority)
+            || has_later_authority
+            || (self.replaced.iter().any(is_theirs) && !theirs.is_ahead_of(own))
     }
 }
 
@@ -41,9 +52,8 @@ pub(super) fn choose(expected: &[Fingerprint], offers: &[Offer]) -> Option<(Sour
     let usable = || offers.iter().filter(|offer| offer.source != Source::OtherHistory);
     let matching = usable().find(|offer| overlap(expected, &offer.keys.authorities));
     let first = matching.or(usable().next())?;
-    let best =
-        usable().fold(first, |best, next| if next.has_retired(&best.keys) { next } else { best });
-    let is_unexplained = |offer: &&Offer| offer.keys != best.keys && !best.has_retired(&offer.keys);
+    let best = usable().fold(first, |best, next| if next.has_retired(best) { next } else { best });
+    let is_unexplained = |offer: &&Offer| offer.keys != best.keys && !best.has_retired(offer);
     Some((best.source, offers.iter().filter(is_unexplained).map(|offer| offer.source).collect()))
 }
 
@@ -67,6 +77,7 @@ mod tests {
             source: *source,
             keys: keys.fingerprints(),
             replaced: Vec::new(),
+            made_at: 0,
         };
         for (offers, chosen, reported) in [
             (&[(Data, &old), (Flag, &old)][..], Data, &[][..]),
@@ -74,15 +85,18 @@ mod tests {
             (&[(Data, &stranger), (Flag, &old)], Flag, &[Data]),
             (&[(Data, &old), (Flag, &both)], Flag, &[]),
             (&[(Data, &rotated), (Flag, &old)], Data, &[]),
-            (&[(Data, &old), (LaterBackup, &both), (Flag, &rotated)], LaterBackup, &[]),
-            (&[(LaterBackup, &rotated), (Flag, &stranger)], LaterBackup, &[Flag]),
-            (&[(Data, &old), (LaterBackup, &stranger)], Data, &[LaterBackup]),
+            (&[(Data, &old), (SameHistory, &both), (Flag, &rotated)], SameHistory, &[]),
+            (&[(SameHistory, &rotated), (Flag, &stranger)], SameHistory, &[Flag]),
+            (&[(Data, &old), (SameHistory, &stranger)], Data, &[SameHistory]),
             (&[(Data, &old), (OtherHistory, &rotated)], Data, &[OtherHistory]),
             (&[(Flag, &stranger)], Flag, &[]),
         ] {
             let offers = Vec::from_iter(offers.iter().map(offer));
             assert_eq!(choose(&expected, &offers), Some((chosen, reported.to_vec())));
         }
+        let (mut copied, data) = (offer(&(Flag, &rotated)), offer(&(Data, &old)));
+        (copied.keys.steps, copied.made_at) = (0, 1);
+        assert_eq!(choose(&expected, &[data, copied]), Some((Flag, Vec::new())));
         let published = Offer { replaced: vec![old.fingerprints()], ..offer(&(Flag, &stranger)) };
         assert_eq!(choose(&expected, &[offer(&(Data, &old)), published]), Some((Flag, Vec::new())));
     }

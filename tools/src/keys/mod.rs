@@ -15,6 +15,7 @@ use clap::Args;
 use mainstay_bbolt::keys::{self, Keys};
 use mainstay_engine::runtime::disk::offline::IdleDirectory;
 use mainstay_net::pki::Shared;
+use mainstay_net::pki::bundle::Expiry;
 use mainstay_net::pki::fingerprints::overlap;
 use mainstay_net::pki::members::MemberAuthority;
 use mainstay_net::pki::missing::StoredTrust;
@@ -108,7 +109,9 @@ impl KeyOffers {
         let offer = |(source, (_, keys)): (&Source, &(String, Shared))| {
             let replaced = self.replaced_by_flag.iter().filter(|_| *source == Source::Flag);
             let replaced = replaced.map(Shared::fingerprints).collect();
-            Offer { source: *source, keys: keys.fingerprints(), replaced }
+            let signing = Expiry::of(keys.authority().as_bytes()).into_iter().next();
+            let made_at = signing.map_or(0, |it| it.not_before.unix_timestamp());
+            Offer { source: *source, keys: keys.fingerprints(), replaced, made_at }
         };
         let offers = Vec::from_iter(self.keys.iter().map(offer));
         let Some((chosen, others)) = choice::choose(trust.authorities(), &offers) else {
@@ -137,7 +140,17 @@ impl KeyOffers {
                  backup into another directory, and run `{publish} DIRECTORY`"
             ),
         };
-        Ok(KeyReport { origin: Some(origin), warnings: others.into_iter().map(warning).collect() })
+        let mut warnings = Vec::from_iter(others.into_iter().map(warning));
+        let of_data = self.keys.get(&Source::Data).map(|(_, keys)| keys.fingerprints());
+        let own = keys.fingerprints();
+        if of_data.is_some_and(|old| own.is_ahead_of(&old) && !own.accepts_tokens_of(&old)) {
+            warnings.push(
+                "the service account key has been rotated since this data, so the tokens in its token \
+                 Secrets are refused. Create those Secrets again"
+                    .to_owned(),
+            );
+        }
+        Ok(KeyReport { origin: Some(origin), warnings })
     }
 }
 

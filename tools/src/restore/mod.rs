@@ -1,6 +1,8 @@
 //! `mainstayctl restore`: makes a data directory from a backup. The flags are those of `etcdutl
 //! snapshot restore`.
 
+mod other_backups;
+
 use std::path::PathBuf;
 
 use clap::Args;
@@ -14,7 +16,7 @@ use mainstay_location::Resolved;
 use crate::archive::{Catalog, SourceFlags, Target, TargetFlags, format_time};
 use crate::failure::Failure;
 use crate::import::{self, Database, LoadOptions, Reading};
-use crate::keys::{KeySource, Source};
+use crate::keys::KeySource;
 use crate::staging::Staging;
 
 /// The server's default for `--initial-advertise-peer-urls`.
@@ -81,33 +83,6 @@ struct Found {
     catalog: Option<Catalog>,
 }
 
-/// Adds the keys of the newest backups, which know of rotations after the restored one.
-fn offer_later_keys(
-    staging: &mut Staging,
-    catalog: &Catalog,
-    history: Option<u64>,
-    restored: &str,
-) -> Result<(), Failure> {
-    let later = match history {
-        Some(id) => catalog.later_backups(id, restored),
-        // A manual backup may lie among those of any cluster.
-        None => [None, catalog.inventory.backups.last().cloned()],
-    };
-    for (source, backup) in [Source::LaterBackup, Source::OtherHistory].into_iter().zip(later) {
-        let Some(backup) = backup else { continue };
-        let file = catalog.inventory.location.object(&backup.name);
-        let reading = Reading { skip_hash_check: false, scratch: Some(staging.folder()) };
-        match Database::of_backup(&file, reading).and_then(|database| database.keys()) {
-            Ok(keys) => staging.offer_keys(source, (file.to_string(), &keys))?,
-            Err(error) => eprintln!(
-                "warning: a newer backup may have newer keys, and cannot be read: {error}. If the \
-                 keys have been rotated, give the current ones as --keys"
-            ),
-        }
-    }
-    Ok(())
-}
-
 impl Restore {
     pub(crate) fn run(self) -> Result<(), Failure> {
         if (self.bump_revision > 0) != self.mark_compacted {
@@ -132,8 +107,8 @@ impl Restore {
         let options =
             LoadOptions { without_auth: false, bump_revision: self.bump_revision, seen_revision };
         let loaded = import::load(&database, &staging, options)?;
-        if let Some(catalog) = catalog.as_ref().filter(|_| staging.uses_keys()) {
-            offer_later_keys(&mut staging, catalog, parent, &backup)?;
+        if let Some(catalog) = catalog.as_ref().filter(|_| staging.has_keys_or_peers()) {
+            other_backups::consult(&mut staging, catalog, parent, &backup)?;
         }
         let newest = catalog.as_ref().zip(parent).and_then(|(all, id)| all.backups_of(id).pop());
         if !loaded.settings.is_empty() && newest.is_some_and(|it| it.has_earlier_layout()) {

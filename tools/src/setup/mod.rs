@@ -16,7 +16,8 @@ use mainstay_join::client::{Cluster, parse_address};
 use mainstay_join::limits::TOKEN_TTL;
 use mainstay_join::protocol::{self, Settings};
 use mainstay_join::restored::Restored;
-use mainstay_join::token::{Token, check_member};
+use mainstay_join::returning::check_member;
+use mainstay_join::token::Token;
 use mainstay_net::pki::members::MemberAuthority;
 pub(crate) use rebuild::RecordedSettings;
 
@@ -162,7 +163,7 @@ impl Join {
         set_origin(&mut machine, Some(&self.address))?;
         let is_member = machine.has_data();
         if is_member {
-            check_member(&machine.data_dir, Some(&token)).map_err(Failure::Other)?;
+            check_member(&machine.data_dir, &self.address, Some(&token)).map_err(Failure::Other)?;
         } else {
             let cluster = Cluster::connect(&self.address, &token).map_err(Failure::Other)?;
             let settings: Settings =

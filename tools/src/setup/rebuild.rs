@@ -1,6 +1,7 @@
 //! Carries a cluster's settings from a backup to `init`, in a file of the restored data directory.
 
 use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::{fs, io};
 
@@ -16,29 +17,48 @@ use crate::failure::Failure;
 const FILE: &str = "restored-settings.json";
 const RECIPIENTS: &str = "backup-encrypt-to";
 
-/// The members' records in a backup, by key, the newest last.
+/// Each running API server keeps a key below this, named after its address.
+const SERVERS: &[u8] = b"/registry/masterleases/";
+
+/// What the members have recorded in a backup.
 #[derive(Default)]
-pub(crate) struct RecordedSettings(Vec<(Vec<u8>, Record)>);
+pub(crate) struct RecordedSettings {
+    /// By key, the newest last.
+    records: Vec<(Vec<u8>, Record)>,
+    addresses: BTreeSet<IpAddr>,
+}
 
 impl RecordedSettings {
     /// Takes the versions of all keys in the order of their revisions.
     pub(crate) fn observe(&mut self, key: &[u8], value: &[u8]) {
+        let address =
+            key.strip_prefix(SERVERS).and_then(|it| str::from_utf8(it).ok()?.parse().ok());
+        self.addresses.extend::<Option<IpAddr>>(address);
         if key.starts_with(own_keys::SERVER.as_bytes())
             && key.starts_with(recorded::prefix().as_bytes())
         {
-            self.0.retain(|(known, _)| known != key);
-            self.0.extend(Record::decode(value).map(|settings| (key.to_vec(), settings)));
+            self.records.retain(|(known, _)| known != key);
+            self.records.extend(Record::decode(value).map(|settings| (key.to_vec(), settings)));
         }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.records.is_empty()
+    }
+
+    /// A backup of version 0.3.0 lists only the member that wrote it, whose peer URLs are `listed`. The
+    /// others most likely use the same port at the addresses of their API servers.
+    pub(crate) fn guess_peer_urls(&self, listed: &[String]) -> Vec<String> {
+        let port = listed.iter().find_map(|url| url.parse::<http::Uri>().ok()?.port_u16());
+        let port = port.filter(|_| self.records.len() > 1);
+        let url = |address: &IpAddr| Some(format!("https://{}", SocketAddr::new(*address, port?)));
+        self.addresses.iter().filter_map(url).collect()
     }
 
     /// Writes the newest record, with the names of all. It has `backup-dir` only if that
     /// names `source`: whoever restores from a copy of the backups must not write to the original.
     pub(crate) fn leave_for_init(&self, data_dir: &Path, source: &Folder) -> Result<(), Failure> {
-        let records = || self.0.iter().rev().map(|(_, record)| &record.flags);
+        let records = || self.records.iter().rev().map(|(_, record)| &record.flags);
         let Some(mut settings) = records().next().cloned() else { return Ok(()) };
         let names: BTreeSet<_> = records()
             .filter_map(|it| it.get("tls-san"))
@@ -75,7 +95,8 @@ impl RecordedSettings {
                     || records().all(|flags| flags.get(name) == Some(values))
             }
         });
-        let all = self.0.iter().flat_map(|(_, record)| record.flags.keys().chain(&record.others));
+        let all =
+            self.records.iter().flat_map(|(_, record)| record.flags.keys().chain(&record.others));
         let others = all.filter(|name| !settings.contains_key(*name)).cloned().collect();
         let (path, record) = (data_dir.join(FILE), Record { flags: settings, others });
         atomic_file::replace(&path, &record.encode(), 0o600, |_| Ok(()))
@@ -169,6 +190,21 @@ pub(super) fn finish(machine: &Machine) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_members_that_an_older_backup_does_not_list_are_found_by_their_api_servers() {
+        let (mut settings, listed) =
+            (RecordedSettings::default(), ["https://192.0.2.1:7".to_owned()]);
+        for (member, expected) in
+            [(1, &[][..]), (2, &["https://192.0.2.1:7", "https://192.0.2.2:7"])]
+        {
+            let record = Record::default().encode();
+            settings
+                .observe(format!("{}{member}", recorded::prefix()).as_bytes(), record.as_bytes());
+            settings.observe(format!("/registry/masterleases/192.0.2.{member}").as_bytes(), b"x");
+            assert_eq!(settings.guess_peer_urls(&listed), expected);
+        }
+    }
 
     #[test]
     fn values_that_differ_and_decide_on_access_are_left_to_the_operator() {

@@ -46,6 +46,11 @@ impl Backup {
         self.record.is_some_and(|record| record.round > 1)
     }
 
+    /// Whether both were taken with the same flags, keys and members, as far as their records tell.
+    pub fn is_like(&self, other: &Backup) -> bool {
+        self.record.map(|it| it.flags) == other.record.map(|it| it.flags)
+    }
+
     /// Whether its name is one that releases before layout 3 recognize.
     #[doc(hidden)]
     pub fn has_earlier_layout(&self) -> bool {

@@ -7,20 +7,19 @@ use std::pin::pin;
 use std::time::Duration;
 
 use futures_util::future::select;
-use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Store;
 use mainstay_engine::log::frame::payload_crc;
 use mainstay_engine::runtime::disk::lineage::Origin;
 use mainstay_engine::runtime::disk::{DiskJob, Urgency};
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{blocking, memory, run_blocking, timer};
+use mainstay_engine::runtime::{memory, run_blocking, timer};
 use mainstay_location::Upload;
 use mainstay_net::serving::{Service, Serving};
 use time::OffsetDateTime;
 
 use super::retention::Retention;
 use super::rounds::{Rounds, Step};
-use super::{Backup, Backups, History, Inventory, Record, history, identity, inventory};
+use super::{Backup, Backups, History, Inventory, Record, history, inventory};
 use crate::archive::{self, Archive, BackupLink};
 use crate::{EtcdServerOptions, limits, metrics, snapshot_file};
 
@@ -99,7 +98,7 @@ impl Task<'_> {
         let Backups { location, keys_of, settings, .. } = self.backups;
         let keys = location.codec().public_keys().join(",");
         let (has_keys, has_archive) = (keys_of.is_some(), self.link.is_some());
-        let identity = identity::read(self.backups, self.store).await;
+        let identity = self.identity().await;
         payload_crc(format!("{keys} {has_keys} {has_archive} {settings}{identity}").as_bytes())
     }
 
@@ -328,10 +327,7 @@ impl Task<'_> {
             .link
             .and_then(BackupLink::before_backup)
             .filter(|(archive, _)| archive.history == id);
-        let keys = match self.backups.keys_of.clone() {
-            Some(data_dir) => blocking(move || Keys::of_data_directory(&data_dir)).await?,
-            None => Keys::default(),
-        };
+        let keys = self.keys().await?;
         let contents = snapshot_file::File::with_quorum(store, self.options, &keys).await;
         let contents = contents.map_err(|status| io::Error::other(status.message))?;
         let (revision, shutdown) = (contents.revision, self.shutdown.clone());

@@ -116,6 +116,11 @@ impl Fingerprints {
         self.both(other, |own, other| own.accepts(other))
     }
 
+    /// The same for tokens alone.
+    pub fn accepts_tokens_of(&self, other: &Fingerprints) -> bool {
+        self.accepts(&self.with_keys_of(other))
+    }
+
     /// Whether both began with the same service account key, and so are of one cluster.
     pub fn has_origin_of(&self, other: &Fingerprints) -> bool {
         let [own, other] =

@@ -35,6 +35,10 @@ pub struct Shared {
 }
 
 impl Shared {
+    /// The name of the replicated document.
+    #[doc(hidden)]
+    pub const DOCUMENT: &[u8] = b"pki/authority";
+
     /// Generates the secrets for a new cluster.
     pub fn make(now: OffsetDateTime) -> Result<Shared, PkiError> {
         let key = KeyPair::generate()?;
@@ -181,14 +185,26 @@ impl Shared {
     }
 
     fn write_files(&self, directory: &Path) -> Result<(), PkiError> {
-        write_progress(&directory.join(ROTATION), &self.rotation)?;
-        write_progress(&directory.join(KEY_ROTATION), &self.key_rotation)?;
         // A server reports a key that is damaged.
         self.token_public_keys().map_or(Ok(()), |pem| write_public_keys(directory, &pem))?;
-        // The certificate goes last: without it, the next start ignores the other files.
-        files::write(&directory.join("sa.key"), &self.service_account_key, files::SECRET)?;
-        files::write(&directory.join("ca.key"), &self.authority_key, files::SECRET)?;
-        files::write(&directory.join("ca.crt"), &self.authority, files::PUBLIC)
+        self.files().into_iter().try_for_each(|(name, content)| {
+            let mode = if name == "ca.crt" { files::PUBLIC } else { files::SECRET };
+            let path = directory.join(name);
+            content.map_or_else(|| files::remove(&path), |text| files::write(&path, &text, mode))
+        })
+    }
+
+    /// The files in `pki`, each with its content if it exists. The certificate is last: without it, a
+    /// start ignores the others.
+    #[doc(hidden)]
+    pub fn files(&self) -> [(&'static str, Option<String>); 5] {
+        [
+            (ROTATION, encode_progress(&self.rotation)),
+            (KEY_ROTATION, encode_progress(&self.key_rotation)),
+            ("sa.key", Some(self.service_account_key.clone())),
+            ("ca.key", Some(self.authority_key.clone())),
+            ("ca.crt", Some(self.authority.clone())),
+        ]
     }
 
     /// Encodes the secrets as a store document.
@@ -219,13 +235,9 @@ fn read_progress<T: DeserializeOwned + Default>(path: &Path) -> Result<T, PkiErr
     files::read(path)?.map_or(Ok(T::default()), parse)
 }
 
-fn write_progress<T: Serialize + Default + Eq>(path: &Path, progress: &T) -> Result<(), PkiError> {
-    match *progress == T::default() {
-        true => files::remove(path),
-        false => {
-            files::write(path, &serde_json::to_string(progress).expect("it is text"), files::SECRET)
-        }
-    }
+/// `None` before the first step.
+fn encode_progress<T: Serialize + Default + Eq>(progress: &T) -> Option<String> {
+    (*progress != T::default()).then(|| serde_json::to_string(progress).expect("it is text"))
 }
 
 /// Excludes other users of the `pki` directory, such as `mainstayctl`, until the result is dropped.

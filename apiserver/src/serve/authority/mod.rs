@@ -23,7 +23,7 @@ use time::OffsetDateTime;
 use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_RETRY_MAX};
 
 /// The documents, outside the key space, with the cluster's [`Shared`] keys and its [`KeyHistory`].
-const KEYS: &[u8] = b"pki/authority";
+const KEYS: &[u8] = Shared::DOCUMENT;
 const HISTORY: &[u8] = b"pki/history";
 
 async fn cluster_keys(store: &Store) -> Option<Shared> {

@@ -48,6 +48,8 @@ pub(in crate::serve) struct KeySync {
     running: Fingerprints,
     /// `None` without the Kubernetes API.
     in_use: Option<KeysInUse>,
+    /// `None` unless it signs tokens with the generated key.
+    tokens: Option<TokenKeys>,
     /// What this start has found missing, until the store has it.
     unrecorded: Missing,
     /// What was last warned about.
@@ -62,10 +64,28 @@ impl KeySync {
         data_dir: PathBuf,
         condition: Option<Arc<Condition>>,
         running: Fingerprints,
-        in_use: Option<KeysInUse>,
+        (in_use, tokens): (Option<KeysInUse>, Option<TokenKeys>),
     ) -> KeySync {
         let (unrecorded, warned, fingerprinted) = Default::default();
-        KeySync { store, data_dir, condition, running, in_use, unrecorded, warned, fingerprinted }
+        KeySync {
+            store,
+            data_dir,
+            condition,
+            running,
+            in_use,
+            tokens,
+            unrecorded,
+            warned,
+            fingerprinted,
+        }
+    }
+
+    /// Lets a member that has missed steps of a rotation accept the cluster's tokens from its first request.
+    pub(in crate::serve) async fn catch_up(&mut self) {
+        let cluster = cluster_keys(&self.store).await.filter(|_| self.condition.is_some());
+        if let Some(keys) = cluster.filter(|keys| keys.fingerprints().is_ahead_of(&self.running)) {
+            let _reported_by_the_first_round = self.use_token_keys(&keys);
+        }
     }
 
     /// Warns if the data was made with other keys, now or at an earlier start. Needs no quorum.
@@ -98,23 +118,18 @@ impl KeySync {
         self.warn(&self.still_missing(&history));
     }
 
-    /// Runs until shutdown. After its first round, a single node only follows the rotation of `tokens`.
-    pub(in crate::serve) async fn run(
-        mut self,
-        tokens: Option<TokenKeys>,
-        serving: Arc<Serving>,
-        shutdown: Shutdown,
-    ) {
+    /// Runs until shutdown. After its first round, a single node only follows the rotation of its token key.
+    pub(in crate::serve) async fn run(mut self, serving: Arc<Serving>, shutdown: Shutdown) {
         let (mut pause, mut last_error, mut is_settled) = (AUTHORITY_RETRY_INITIAL, None, false);
         while serving.wait_for(Service::Background).await {
             let version = self.store.documents_version();
             let result = match is_settled {
-                true => self.follow_tokens(tokens.as_ref()),
-                false => self.round(tokens.as_ref()).await,
+                true => self.follow_tokens(),
+                false => self.round().await,
             };
             is_settled |= result.is_ok() && self.condition.is_none();
             match result {
-                Ok(()) if is_settled && tokens.is_none() => return,
+                Ok(()) if is_settled && self.tokens.is_none() => return,
                 Ok(()) => (pause, last_error) = (AUTHORITY_SYNC_INTERVAL, None),
                 Err(error) => {
                     pause = (2 * pause).min(AUTHORITY_SYNC_INTERVAL);
@@ -145,16 +160,19 @@ impl KeySync {
         timer::timeout(pause, changed).await;
     }
 
+    fn follow_tokens(&mut self) -> Result<(), SyncError> {
+        Shared::read(&self.data_dir)?.map_or(Ok(()), |own| self.use_token_keys(&own))
+    }
+
     /// Applies the steps of a rotation of the service account key. Another cluster's keys need a restart.
-    fn follow_tokens(&mut self, tokens: Option<&TokenKeys>) -> Result<(), SyncError> {
-        let Some(own) = Shared::read(&self.data_dir)? else { return Ok(()) };
-        let latest = self.fingerprints(&own);
+    fn use_token_keys(&mut self, keys: &Shared) -> Result<(), SyncError> {
+        let latest = self.fingerprints(keys);
         let wanted = self.running.with_keys_of(&latest);
         if wanted == self.running || !latest.has_origin_of(&self.running) {
             return Ok(());
         }
-        if let Some(tokens) = tokens {
-            tokens.replace(&own).map_err(SyncError::Tokens)?;
+        if let Some(tokens) = &self.tokens {
+            tokens.replace(keys).map_err(SyncError::Tokens)?;
             tracing::info!(
                 signing = latest.service_account_key,
                 also_trusted = latest.other_key,
@@ -165,7 +183,7 @@ impl KeySync {
         Ok(())
     }
 
-    async fn round(&mut self, tokens: Option<&TokenKeys>) -> Result<(), SyncError> {
+    async fn round(&mut self) -> Result<(), SyncError> {
         // An operator may be exchanging the files.
         let Some(own) = Shared::read(&self.data_dir)? else { return Ok(()) };
         let repair = Repair::read(&self.data_dir)?;
@@ -175,7 +193,7 @@ impl KeySync {
             let (cluster, action) = self.exchange(&own, repair.as_ref(), &condition).await?;
             // A failure shows in the readiness, once the keys in use are no longer accepted.
             if action != Action::Mismatch {
-                followed = self.follow_tokens(tokens);
+                followed = self.follow_tokens();
             }
             let result = self.readiness(&cluster, action);
             if condition.set(result.clone()) != result

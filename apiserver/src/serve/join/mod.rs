@@ -18,7 +18,7 @@ use mainstay_join::client::Cluster;
 use mainstay_join::limits::{PROBED_URLS, RETRY_INTERVAL};
 use mainstay_join::protocol::{self, Admission, Candidate};
 use mainstay_join::restored::Restored;
-use mainstay_join::token::check_member;
+use mainstay_join::returning::check_member;
 use mainstay_net::pki::PkiError;
 use mainstay_net::pki::members::MemberAuthority;
 use mainstay_net::serving::{Service, Serving};
@@ -106,7 +106,8 @@ pub(super) fn prepare(
     let refuse = |reason| ServeError::Cluster(format!("{} {reason}", data_dir.display()));
     let was_clustered = opened.was_clustered().map_err(failed)?;
     let has_peers = was_clustered && !flags.cluster.force_new_cluster;
-    if was_clustered || !opened.has_data().map_err(failed)? {
+    let has_data = opened.has_data().map_err(failed)?;
+    if was_clustered || !has_data {
         let _absent = std::fs::remove_file(Restored::path(data_dir));
     }
     if !flags.join.is_enabled() {
@@ -125,8 +126,9 @@ pub(super) fn prepare(
         )));
     }
     // This comes before any port is opened, which a restored member elsewhere would take for a cluster.
-    let is_member = flags.join.join.is_some() && opened.has_data().map_err(failed)?;
-    let own = is_member.then(|| check_member(data_dir, flags.join.token().ok().as_ref()));
+    let through = flags.join.join.as_ref().filter(|_| has_data);
+    let own =
+        through.map(|address| check_member(data_dir, address, flags.join.token().ok().as_ref()));
     let own = own.transpose().map_err(ServeError::Cluster)?;
     let (candidate, mut initial) = (candidate(flags, kubernetes)?, Initial::Alone);
     former::check(flags).map_err(ServeError::Cluster)?;

@@ -158,6 +158,7 @@ impl JoinPort {
                 let names = super::settings::names_in_use(store, &self.given).await;
                 Ok(json!(names.map_err(unavailable)?))
             }
+            protocol::CLUSTER_ID => Ok(json!(store.cluster_id())),
             protocol::CHECK => self.check(store, &candidate()?).await.map(|_| Value::Null),
             protocol::REACH => Ok(json!(self.reach(store, &candidate()?).await?)),
             protocol::MEMBERS => Ok(json!(self.admit(store, &candidate()?).await?)),

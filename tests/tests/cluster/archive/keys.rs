@@ -50,9 +50,20 @@ fn a_change_of_keys_is_backed_up_at_once_and_no_restore_returns_to_the_old_ones(
     let (keys, said) =
         restore(&first, "among the backups", &["--keys", text(&path("beside a stranger"))]);
     assert!(
-        keys == new && keys[0] != old[0] && keys[1] != old[1] && !said.contains("warning"),
+        keys == new
+            && keys[0] != old[0]
+            && keys[1] != old[1]
+            && said.contains("Create those Secrets again"),
         "{said}"
     );
+
+    let server = site.start_with(Mainstay::serve, &[]);
+    server.wait_for_log("backup of revision");
+    assert!(server.stop().success());
+    let without_keys = site.files("db").pop().unwrap();
+    for (backup, name) in [(&first, "before one without keys"), (&without_keys, "without keys")] {
+        assert!(restore(backup, name, &[]).0 == new, "{name}");
+    }
 
     fs::copy(&first, path("copy")).unwrap();
     assert!(

@@ -47,6 +47,12 @@ impl IdleDirectory {
         Ok(IdleDirectory { path: path.to_owned(), salt, identity, _lock: lock })
     }
 
+    /// The cluster of a directory that a server may be using.
+    #[doc(hidden)]
+    pub fn cluster_id_of(path: &Path) -> Option<u64> {
+        Some(identity::read(path, read_salt(path).ok()?).ok()??.cluster_id)
+    }
+
     /// Finds the entries that remain of a damaged WAL. Calls `progress` with the bytes scanned and
     /// the total.
     pub fn survey(&self, progress: impl FnMut(u64, u64)) -> Result<Survey, DiskError> {
