@@ -17,10 +17,9 @@ use mainstay_location::Upload;
 use mainstay_net::serving::{Service, Serving};
 use time::OffsetDateTime;
 
-use super::retention::Retention;
 use super::rounds::{Rounds, Step};
 use super::{Backup, Backups, History, Inventory, Record, history, inventory};
-use crate::archive::{self, Archive, BackupLink};
+use crate::archive::{self, BackupLink};
 use crate::{EtcdServerOptions, limits, metrics, snapshot_file};
 
 pub(super) struct Task<'a> {
@@ -215,12 +214,6 @@ impl Task<'_> {
         }
     }
 
-    fn retention(&self, history: u64) -> Retention {
-        let (interval_seconds, count) =
-            (self.backups.interval.as_secs(), self.backups.retention as u64);
-        Retention { history, member_id: self.store.member_id(), interval_seconds, count }
-    }
-
     /// Updates the files that inform other members and earlier releases. A failure prevents no backup.
     async fn announce(&self, inventory: Inventory, history: u64) -> io::Result<()> {
         let (retention, ids) =
@@ -233,15 +226,6 @@ impl Task<'_> {
                 tracing::warn!(%error, "the marker for earlier releases of mainstayctl cannot be updated");
             }
         }).await
-    }
-
-    async fn other_members(&self) -> io::Result<Vec<u64>> {
-        let members = self.store.members(false).await.map_err(io::Error::other)?;
-        Ok(members
-            .iter()
-            .map(|member| member.id)
-            .filter(|id| *id != self.store.member_id())
-            .collect())
     }
 
     /// Lets the archive start in `history`, and waits for that, so that the next backup leads into it.
@@ -357,50 +341,6 @@ impl Task<'_> {
             Ok(history.map(|_| time))
         })
         .await?
-    }
-
-    /// Applies the retention although no backup was added.
-    async fn expire(&self, history: u64) -> io::Result<()> {
-        let (expire, has_archive) = (self.expiry().await?, self.link.is_some());
-        run_blocking(move || expire(history, has_archive)).await
-    }
-
-    /// Returns a blocking function that deletes a history's expired backups and parts of archives. Its
-    /// flag says that the newest backups may not lead into the archive, so that the last one that does stays.
-    async fn expiry(&self) -> io::Result<impl FnOnce(u64, bool) + Send + use<>> {
-        let (prune, others) = (self.pruning().await?, self.other_members().await?);
-        let (location, own, job) =
-            (self.backups.location.clone(), self.retention(0), self.store.backup_job());
-        Ok(move |history, keeps_base| {
-            let retained = Inventory::read(&location).and_then(|found| {
-                let listings =
-                    if keeps_base { Archive::of_history(&found, history)? } else { Vec::new() };
-                let bases = listings.iter().flat_map(|listing| listing.backups(&found));
-                let kept_from = bases.map(|(_, backup)| backup.time).max().unwrap_or(i64::MAX);
-                let rounds = Retention { history, ..own }.rounds(&found.retentions, &others);
-                found.retain(history, (rounds, kept_from), |old| match old.local() {
-                    Some(path) if path.exists() => job.delete(path),
-                    _ => old.remove(),
-                })
-            });
-            if let Err(error) = retained {
-                tracing::error!(%error, "the retention of backups failed");
-                metrics::of_server().backup_failures.add(1);
-            }
-            prune(history);
-        })
-    }
-
-    /// Returns a blocking function that deletes the expired parts of a history's archives.
-    async fn pruning(&self) -> io::Result<impl FnOnce(u64) + Send + use<>> {
-        let (location, own) = (self.backups.location.clone(), self.store.member_id());
-        let others = self.other_members().await?.into_iter();
-        let writers: Vec<u64> = others.chain(self.link.map(|_| own)).collect();
-        Ok(move |history| {
-            if let Err(error) = archive::prune(&location, history, own, &writers) {
-                tracing::warn!(%error, "expired parts of the WAL archive cannot be deleted");
-            }
-        })
     }
 }
 
