@@ -18,7 +18,7 @@ use mainstay_net::pki::missing::StoredTrust;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
-use crate::keys::{KeyOffers, KeySource, Source, warn_about_missing_keys, write_files};
+use crate::keys::{KeyOffers, KeySource, Source, write_files};
 use crate::owner::Owner;
 
 /// The only entry of a newly made ext4 file system.
@@ -203,8 +203,7 @@ impl Staging {
         sync_parent(&self.staging)?;
         sync_parent(&self.target)?;
         self.owner.borrow().report(&self.target, owned);
-        keys.print();
-        warn_about_missing_keys(&self.trust.borrow(), &self.target);
+        keys.print(&self.trust.borrow(), &self.target);
         Ok(())
     }
 }

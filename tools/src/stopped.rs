@@ -3,10 +3,13 @@
 use std::path::Path;
 
 use clap::Args;
+use mainstay_bbolt::etcd::Member;
 use mainstay_engine::cluster::MemberInfo;
 use mainstay_engine::log::replay::LogPosition;
 use mainstay_engine::runtime::disk::catching_up;
 use mainstay_engine::runtime::disk::offline::{IdleDirectory, StoredState};
+use mainstay_etcd::membership;
+use mainstay_join::restored::Restored;
 
 use crate::failure::Failure;
 use crate::state::State;
@@ -31,6 +34,7 @@ impl Stopped {
         print_membership(&stored);
         warn_if_catching_up(path);
         let mut state = State::of(&mut stored);
+        state.members.extend(former_members(path, &state.members));
         match unconfirmed(&stored) {
             Some(text) if self.include_unconfirmed => {
                 for entry in &stored.unconfirmed {
@@ -45,6 +49,18 @@ impl Stopped {
         }
         Ok(state)
     }
+}
+
+/// The members of the cluster that restored or salvaged data came from, apart from those `known`.
+fn former_members(data_dir: &Path, known: &[Member]) -> Vec<Member> {
+    let mut urls = Restored::read(data_dir).unwrap_or_default().former_peer_urls;
+    urls.retain(|url| known.iter().all(|member| !member.peer_urls.contains(url)));
+    let member = |peer_urls: Vec<String>| Member {
+        id: membership::member_id(&peer_urls, "", None),
+        peer_urls,
+        ..Member::default()
+    };
+    urls.into_iter().map(|url| member(vec![url])).collect()
 }
 
 pub(crate) fn warn_if_catching_up(data_dir: &Path) {

@@ -40,6 +40,11 @@ impl Restored {
         atomic_file::replace(&Restored::path(data_dir), &text, 0o600, |_| Ok(()))
     }
 
+    /// Called when the member has peers, which may be at the former addresses. Each start repeats it.
+    pub fn remove(data_dir: &Path) {
+        let _absent = fs::remove_file(Restored::path(data_dir));
+    }
+
     /// Members with a token have only `https://` URLs.
     pub fn add_former_peers(&mut self, urls: impl IntoIterator<Item = String>) {
         let room = FORMER_PEER_URLS.saturating_sub(self.former_peer_urls.len());

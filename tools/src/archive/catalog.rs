@@ -182,7 +182,7 @@ impl Catalog {
             .collect()
     }
 
-    fn descends(&self, child: u64, ancestor: u64) -> bool {
+    pub(crate) fn descends(&self, child: u64, ancestor: u64) -> bool {
         let line =
             std::iter::successors(Some(child), |id| self.inventory.history(*id)?.lineage.parent);
         line.skip(1).take(self.histories().len()).any(|id| id == ancestor)
@@ -216,12 +216,6 @@ impl Catalog {
                 "warning: {name:?} is newer, and is not a scheduled backup. To restore it, give that file"
             );
         }
-    }
-
-    /// The newest backup of the histories that came out of `history`.
-    pub(crate) fn newest_descendant(&self, history: u64) -> Option<Backup> {
-        let descendants = self.histories().into_iter().filter(|id| self.descends(*id, history));
-        descendants.filter_map(|id| self.backups_of(id).pop()).max_by_key(|backup| backup.taken_at)
     }
 
     /// Oldest first.

@@ -38,6 +38,8 @@ pub(crate) struct Loaded {
     /// Warnings for the operator.
     pub(super) notes: Vec<String>,
     pub(crate) settings: RecordedSettings,
+    /// Of the members of the source.
+    pub(crate) peer_urls: Vec<String>,
 }
 
 /// How the loaded data differs from the database's.
@@ -129,9 +131,9 @@ pub(crate) fn load(
     staging.add_keys(&database.keys()?)?;
     let members = read::members(&pages).map_err(damaged)?;
     if let [only] = &members[..] {
-        staging.add_former_peers(loaded.settings.guess_peer_urls(&only.peer_urls));
+        loaded.peer_urls = loaded.settings.guess_peer_urls(&only.peer_urls);
     }
-    staging.add_former_peers(members.into_iter().flat_map(|member| member.peer_urls));
+    loaded.peer_urls.extend(members.into_iter().flat_map(|member| member.peer_urls));
     loaded.time = progress.end();
     Ok(loaded)
 }

@@ -23,6 +23,8 @@ pub(super) struct Offer {
     pub(super) keys: Fingerprints,
     /// The keys that these have replaced other than by a rotation.
     pub(super) replaced: Vec<Fingerprints>,
+    /// For a copy of only the three key files, which has no record of its rotations.
+    pub(super) is_bare: bool,
     /// The Unix time from which the signing CA is valid.
     pub(super) made_at: i64,
 }
@@ -30,31 +32,54 @@ pub(super) struct Offer {
 impl Offer {
     fn has_retired(&self, other: &Offer) -> bool {
         let (own, theirs) = (&self.keys, &other.keys);
-        let is_theirs = |old: &Fingerprints| {
-            old.has_origin_of(theirs) && overlap(&old.authorities, &theirs.authorities)
-        };
-        // A copy of only the three key files has no record of its rotations.
-        let has_later_authority = self.source == Source::Flag
-            && own.steps == 0
-            && own.has_origin_of(theirs)
-            && self.made_at > other.made_at;
-        let has_earlier_authority =
-            other.source == Source::Flag && theirs.steps == 0 && other.made_at > self.made_at;
-        (own.is_ahead_of(theirs) && !has_earlier_authority)
-            || has_later_authority
-            || (self.replaced.iter().any(is_theirs) && !theirs.is_ahead_of(own))
+        let shares_authority =
+            |keys: &Fingerprints| overlap(&keys.authorities, &theirs.authorities);
+        if own == theirs {
+            return false;
+        }
+        if (self.is_bare || other.is_bare) && self.made_at != other.made_at {
+            return own.has_origin_of(theirs) && self.made_at > other.made_at;
+        }
+        let has_later_key = self.is_bare
+            && theirs.key_steps == 0
+            && shares_authority(own)
+            && !own.has_origin_of(theirs);
+        let has_replaced =
+            self.replaced.iter().any(|old| old.has_origin_of(theirs) && shares_authority(old));
+        own.is_ahead_of(theirs) || has_later_key || (has_replaced && !theirs.is_ahead_of(own))
     }
 }
 
-/// Returns the source to take, and those whose keys are neither the same nor known to be earlier.
+/// Positions among the offers.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Choice {
+    pub(super) taken: usize,
+    /// Whether those have retired the keys that the data was made with.
+    pub(super) is_successor: bool,
+    /// The offers whose keys are neither the same nor known to be earlier, and may be this cluster's.
+    pub(super) unexplained: Vec<usize>,
+}
+
 /// `expected` has the CAs that the data names. `offers` are in the order of their sources.
-pub(super) fn choose(expected: &[Fingerprint], offers: &[Offer]) -> Option<(Source, Vec<Source>)> {
-    let usable = || offers.iter().filter(|offer| offer.source != Source::OtherHistory);
-    let matching = usable().find(|offer| overlap(expected, &offer.keys.authorities));
+pub(super) fn choose(expected: &[Fingerprint], offers: &[Offer]) -> Option<Choice> {
+    let usable = || (0..offers.len()).filter(|at| offers[*at].source != Source::OtherHistory);
+    let matching = usable().find(|at| overlap(expected, &offers[*at].keys.authorities));
     let first = matching.or(usable().next())?;
-    let best = usable().fold(first, |best, next| if next.has_retired(best) { next } else { best });
-    let is_unexplained = |offer: &&Offer| offer.keys != best.keys && !best.has_retired(offer);
-    Some((best.source, offers.iter().filter(is_unexplained).map(|offer| offer.source).collect()))
+    let later = |best: usize, next: usize| {
+        if offers[next].has_retired(&offers[best]) { next } else { best }
+    };
+    let taken = usable().fold(first, later);
+    let best = &offers[taken];
+    let is_unexplained = |offer: &Offer| {
+        let may_be_own =
+            offer.source != Source::OtherHistory || offer.keys.has_origin_of(&best.keys);
+        may_be_own && offer.keys != best.keys && !best.has_retired(offer)
+    };
+    Some(Choice {
+        taken,
+        is_successor: matching.is_some_and(|at| at != taken),
+        unexplained: (0..offers.len()).filter(|at| is_unexplained(&offers[*at])).collect(),
+    })
 }
 
 #[cfg(test)]
@@ -77,7 +102,13 @@ mod tests {
             source: *source,
             keys: keys.fingerprints(),
             replaced: Vec::new(),
+            is_bare: false,
             made_at: 0,
+        };
+        let sources = |offers: &[Offer]| {
+            let choice = choose(&expected, offers)?;
+            let reported = choice.unexplained.iter().map(|at| offers[*at].source);
+            Some((offers[choice.taken].source, Vec::from_iter(reported)))
         };
         for (offers, chosen, reported) in [
             (&[(Data, &old), (Flag, &old)][..], Data, &[][..]),
@@ -89,15 +120,23 @@ mod tests {
             (&[(SameHistory, &rotated), (Flag, &stranger)], SameHistory, &[Flag]),
             (&[(Data, &old), (SameHistory, &stranger)], Data, &[SameHistory]),
             (&[(Data, &old), (OtherHistory, &rotated)], Data, &[OtherHistory]),
+            (&[(Data, &old), (OtherHistory, &old), (OtherHistory, &both)], Data, &[OtherHistory]),
+            (&[(Data, &old), (OtherHistory, &stranger)], Data, &[]),
             (&[(Flag, &stranger)], Flag, &[]),
         ] {
             let offers = Vec::from_iter(offers.iter().map(offer));
-            assert_eq!(choose(&expected, &offers), Some((chosen, reported.to_vec())));
+            assert_eq!(sources(&offers), Some((chosen, reported.to_vec())));
         }
         let (mut copied, data) = (offer(&(Flag, &rotated)), offer(&(Data, &old)));
-        (copied.keys.steps, copied.made_at) = (0, 1);
-        assert_eq!(choose(&expected, &[data, copied]), Some((Flag, Vec::new())));
+        (copied.keys.steps, copied.is_bare, copied.made_at) = (0, true, 1);
+        assert_eq!(sources(&[data, copied]), Some((Flag, Vec::new())));
+        let mut copied = offer(&(Flag, &old));
+        copied.keys = copied.keys.with_keys_of(&stranger.fingerprints());
+        let mut offers = [offer(&(Data, &old)), copied];
+        assert_eq!(sources(&offers), Some((Data, vec![Flag])), "a server has lost only sa.key");
+        offers[1].is_bare = true;
+        assert_eq!(sources(&offers), Some((Flag, Vec::new())));
         let published = Offer { replaced: vec![old.fingerprints()], ..offer(&(Flag, &stranger)) };
-        assert_eq!(choose(&expected, &[offer(&(Data, &old)), published]), Some((Flag, Vec::new())));
+        assert_eq!(sources(&[offer(&(Data, &old)), published]), Some((Flag, Vec::new())));
     }
 }

@@ -3,14 +3,13 @@
 
 mod choice;
 
-use std::collections::BTreeMap;
 use std::fs::{DirBuilder, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-use choice::Offer;
 pub(crate) use choice::Source;
+use choice::{Choice, Offer};
 use clap::Args;
 use mainstay_bbolt::keys::{self, Keys};
 use mainstay_engine::runtime::disk::offline::IdleDirectory;
@@ -19,6 +18,7 @@ use mainstay_net::pki::bundle::Expiry;
 use mainstay_net::pki::fingerprints::overlap;
 use mainstay_net::pki::members::MemberAuthority;
 use mainstay_net::pki::missing::StoredTrust;
+use mainstay_net::pki::repair::Repair;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
@@ -68,8 +68,10 @@ impl KeySource {
         if let Some(path) = self.keys.as_deref().filter(|path| !has_none(path)) {
             let keys =
                 Shared::load(path).map_err(|why| Failure::other(format!("--keys: {why}")))?;
-            offers.keys.insert(Source::Flag, (shell_word(path), keys));
+            offers.keys.push((Source::Flag, shell_word(path), keys));
             offers.replaced_by_flag = Shared::replaced_in(path);
+            let is_servers = ["pki", "admin.crt", "ca-rotation.json", "sa-rotation.json"];
+            offers.is_flag_bare = !is_servers.iter().any(|name| path.join(name).exists());
         }
         Ok(offers)
     }
@@ -78,7 +80,8 @@ impl KeySource {
 /// The keys of each source, with its name.
 #[derive(Default)]
 pub(crate) struct KeyOffers {
-    keys: BTreeMap<Source, (String, Shared)>,
+    keys: Vec<(Source, String, Shared)>,
+    is_flag_bare: bool,
     replaced_by_flag: Vec<Shared>,
 }
 
@@ -93,7 +96,7 @@ impl KeyOffers {
         let folder = tempfile::tempdir_in(scratch).map_err(Failure::file("writing to", scratch))?;
         write_files(keys, folder.path())?;
         let keys = Shared::read(folder.path()).map_err(Failure::other)?;
-        self.keys.extend(keys.map(|keys| (source, (name, keys))));
+        self.keys.extend(keys.map(|keys| (source, name, keys)));
         Ok(())
     }
 
@@ -105,52 +108,85 @@ impl KeyOffers {
         (built, data_dir): (&Path, &Path),
     ) -> Result<KeyReport, Failure> {
         let own = Shared::read(built).ok().flatten();
-        self.keys.extend(own.map(|keys| (Source::Data, ("the data's source".to_owned(), keys))));
-        let offer = |(source, (_, keys)): (&Source, &(String, Shared))| {
-            let replaced = self.replaced_by_flag.iter().filter(|_| *source == Source::Flag);
-            let replaced = replaced.map(Shared::fingerprints).collect();
-            let signing = Expiry::of(keys.authority().as_bytes()).into_iter().next();
-            let made_at = signing.map_or(0, |it| it.not_before.unix_timestamp());
-            Offer { source: *source, keys: keys.fingerprints(), replaced, made_at }
-        };
-        let offers = Vec::from_iter(self.keys.iter().map(offer));
-        let Some((chosen, others)) = choice::choose(trust.authorities(), &offers) else {
+        self.keys.extend(own.map(|keys| (Source::Data, String::new(), keys)));
+        self.keys.sort_by_key(|(source, ..)| *source);
+        let offers =
+            Vec::from_iter(self.keys.iter().map(|(source, _, keys)| self.offer(*source, keys)));
+        let Some(choice) = choice::choose(trust.authorities(), &offers) else {
             return Ok(KeyReport::default());
         };
-        let (name, keys) = &self.keys[&chosen];
-        if chosen != Source::Data {
+        let ((source, _, keys), taken) = (&self.keys[choice.taken], &offers[choice.taken].keys);
+        if *source != Source::Data {
             keys.write(built).map_err(Failure::other)?;
         }
-        let origin = match chosen {
-            Source::Data => "that came with the data".to_owned(),
-            _ => format!("of {name}"),
+        // The next restore needs to know this too.
+        if offers.iter().any(|offer| offer.source == Source::Flag && offer.keys == *taken) {
+            let mut replaced = self.replaced_by_flag.iter();
+            replaced.try_for_each(|old| old.set_aside(built)).map_err(Failure::other)?;
+        }
+        // The server would otherwise miss the CA that the data names.
+        if choice.is_successor
+            && taken.steps == 0
+            && !overlap(trust.authorities(), &taken.authorities)
+        {
+            Repair::Publish(taken.clone()).write(built).map_err(Failure::other)?;
+        }
+        Ok(self.report(&choice, &offers, data_dir))
+    }
+
+    fn offer(&self, source: Source, keys: &Shared) -> Offer {
+        let is_flag = source == Source::Flag;
+        let signing = Expiry::of(keys.authority().as_bytes()).into_iter().next();
+        Offer {
+            source,
+            keys: keys.fingerprints(),
+            replaced: self
+                .replaced_by_flag
+                .iter()
+                .filter(|_| is_flag)
+                .map(Shared::fingerprints)
+                .collect(),
+            is_bare: is_flag && self.is_flag_bare,
+            made_at: signing.map_or(0, |it| it.not_before.unix_timestamp()),
+        }
+    }
+
+    fn report(&self, choice: &Choice, offers: &[Offer], data_dir: &Path) -> KeyReport {
+        let origin = match &self.keys[choice.taken] {
+            (Source::Data, ..) => "that came with the data".to_owned(),
+            (_, name, _) => format!("of {name}"),
         };
         let publish =
             format!("mainstayctl ca publish --data-dir {} --force --from", shell_word(data_dir));
-        let warning = |source| match (source, &self.keys[&source].0) {
-            (Source::Data, _) => {
+        let warning = |at: &usize| match &self.keys[*at] {
+            (Source::Data, ..) => {
                 "the keys that came with the data do not fit it, and were left out".to_owned()
             }
-            (Source::Flag, path) => format!(
+            (Source::Flag, path, _) => format!(
                 "the keys in {path} are not those of this data, and were left out. If they have replaced \
                  those on purpose, run `{publish} {path}`"
             ),
-            (_, backup) => format!(
+            (_, backup, _) => format!(
                 "the backup {backup} has other keys. If they have replaced the restored ones, restore that \
                  backup into another directory, and run `{publish} DIRECTORY`"
             ),
         };
-        let mut warnings = Vec::from_iter(others.into_iter().map(warning));
-        let of_data = self.keys.get(&Source::Data).map(|(_, keys)| keys.fingerprints());
-        let own = keys.fingerprints();
-        if of_data.is_some_and(|old| own.is_ahead_of(&old) && !own.accepts_tokens_of(&old)) {
+        let mut warnings = Vec::from_iter(choice.unexplained.iter().map(warning));
+        let taken = &offers[choice.taken].keys;
+        let has_old_tokens = match offers.iter().position(|offer| offer.source == Source::Data) {
+            Some(at) => {
+                !choice.unexplained.contains(&at) && !taken.accepts_tokens_of(&offers[at].keys)
+            }
+            None => taken.key_steps > 0,
+        };
+        if has_old_tokens {
             warnings.push(
-                "the service account key has been rotated since this data, so the tokens in its token \
-                 Secrets are refused. Create those Secrets again"
+                "the service account key has been replaced, so token Secrets from before that are \
+                 refused. Create those Secrets again"
                     .to_owned(),
             );
         }
-        Ok(KeyReport { origin: Some(origin), warnings })
+        KeyReport { origin: Some(origin), is_successor: choice.is_successor, warnings }
     }
 }
 
@@ -158,15 +194,20 @@ impl KeyOffers {
 #[derive(Default)]
 pub(crate) struct KeyReport {
     origin: Option<String>,
+    is_successor: bool,
     warnings: Vec<String>,
 }
 
 impl KeyReport {
-    pub(crate) fn print(&self) {
+    pub(crate) fn print(&self, trust: &StoredTrust, data_dir: &Path) {
         if let Some(origin) = &self.origin {
             println!("restored the certificate authority and the service account key {origin}");
         }
         self.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+        match self.is_successor {
+            true => println!("They have replaced those that the data was made with."),
+            false => warn_about_missing_keys(trust, data_dir),
+        }
     }
 }
 
@@ -191,7 +232,7 @@ fn write_file(directory: &Path, path: &Path, content: &str) -> io::Result<()> {
 }
 
 /// Warns unless `data_dir` has the keys of the data that `trust` has seen.
-pub(crate) fn warn_about_missing_keys(trust: &StoredTrust, data_dir: &Path) {
+fn warn_about_missing_keys(trust: &StoredTrust, data_dir: &Path) {
     if !trust.has_objects() {
         return;
     }

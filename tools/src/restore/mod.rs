@@ -107,6 +107,7 @@ impl Restore {
         let options =
             LoadOptions { without_auth: false, bump_revision: self.bump_revision, seen_revision };
         let loaded = import::load(&database, &staging, options)?;
+        staging.add_former_peers(loaded.peer_urls.clone());
         if let Some(catalog) = catalog.as_ref().filter(|_| staging.has_keys_or_peers()) {
             other_backups::consult(&mut staging, catalog, parent, &backup)?;
         }

@@ -12,7 +12,8 @@ use crate::import::{Database, Reading};
 use crate::keys::Source;
 use crate::staging::Staging;
 
-/// The backups that are read in search of keys. Each takes as long as the restored one.
+/// The backups of one history, and the other histories, that are read in search of keys. Each takes as
+/// long as the restored backup.
 const SEARCHED_BACKUPS: usize = 8;
 
 /// `restored` is the name of the backup, which is of `history` if it is a scheduled one.
@@ -22,14 +23,8 @@ pub(super) fn consult(
     history: Option<u64>,
     restored: &str,
 ) -> Result<(), Failure> {
-    let Some(history) = history else {
-        // A manual backup may lie among those of any cluster.
-        let newest = catalog.inventory.backups.last();
-        return newest
-            .map_or(Ok(()), |it| offer(staging, catalog, it, Source::OtherHistory).map(drop));
-    };
     let mut read: Vec<Backup> = Vec::new();
-    for backup in catalog.backups_of(history).into_iter().rev() {
+    for backup in history.into_iter().flat_map(|id| catalog.backups_of(id)).rev() {
         let has_keys = match backup.name == restored {
             true => staging.came_with_keys(),
             false
@@ -37,36 +32,49 @@ pub(super) fn consult(
             {
                 continue;
             }
-            false => offer(staging, catalog, &backup, Source::SameHistory)?,
+            false => offer(staging, catalog, &backup, Source::SameHistory, true)?,
         };
         if has_keys {
             break;
         }
         read.push(backup);
     }
-    let descendant = catalog.newest_descendant(history);
-    descendant.map_or(Ok(()), |it| offer(staging, catalog, &it, Source::OtherHistory).map(drop))
+    let taken_at = catalog.inventory.named(restored).map_or(0, |backup| backup.taken_at);
+    let others = catalog.histories().into_iter().filter(|id| Some(*id) != history);
+    let mut newest = Vec::from_iter(others.filter_map(|id| catalog.backups_of(id).pop()));
+    newest.retain(|backup| backup.taken_at >= taken_at);
+    newest.sort_by_key(|backup| backup.taken_at);
+    for backup in newest.iter().rev().take(SEARCHED_BACKUPS) {
+        let is_related =
+            backup.history.zip(history).is_some_and(|(id, own)| catalog.descends(id, own));
+        offer(staging, catalog, backup, Source::OtherHistory, is_related)?;
+    }
+    Ok(())
 }
 
-/// Gives `staging` a backup's keys and members. Returns whether it has keys.
+/// Gives `staging` a backup's keys, and its members if it `is_related`. Returns whether it has keys.
 fn offer(
     staging: &mut Staging,
     catalog: &Catalog,
     backup: &Backup,
     source: Source,
+    is_related: bool,
 ) -> Result<bool, Failure> {
     let file = catalog.inventory.location.object(&backup.name);
     let reading = Reading { skip_hash_check: false, scratch: Some(staging.folder()) };
     let keys = Database::of_backup(&file, reading).and_then(|database| {
         let members = reader::Database::open(&database.source).and_then(|it| read::members(&it));
-        staging.add_former_peers(members.into_iter().flatten().flat_map(|it| it.peer_urls));
+        let members = members.into_iter().flatten().filter(|_| is_related);
+        staging.add_former_peers(members.flat_map(|it| it.peer_urls));
         database.keys()
     });
     let keys = keys.unwrap_or_else(|error| {
-        eprintln!(
-            "warning: another backup may have newer keys, and cannot be read: {error}. If the keys have \
-             been rotated, give the current ones as --keys"
-        );
+        if is_related {
+            eprintln!(
+                "warning: another backup may have newer keys, and cannot be read: {error}. If the keys \
+                 have been rotated, give the current ones as --keys"
+            );
+        }
         Keys::default()
     });
     staging.offer_keys(source, (file.to_string(), &keys))?;

@@ -104,9 +104,14 @@ impl Shared {
     pub fn replaced_in(directory: &Path) -> Vec<Shared> {
         let pki =
             if directory.join("pki").is_dir() { directory.join("pki") } else { directory.into() };
-        let copies = (1_u32..).map(|number| pki.join(format!("replaced-{number}")));
-        let copies = copies.take_while(|copy| copy.exists());
+        let copies = copies_in(&pki).take_while(|copy| copy.exists());
         copies.filter_map(|copy| Shared::read_files(&copy).ok().flatten()).collect()
+    }
+
+    /// Adds these to the replaced keys of a data directory.
+    #[doc(hidden)]
+    pub fn set_aside(&self, data_dir: &Path) -> Result<(), PkiError> {
+        self.write_files(&create_copy(&data_dir.join("pki"))?)
     }
 
     /// Fails unless a server can sign with these keys.
@@ -163,9 +168,7 @@ impl Shared {
         if !differs {
             return Ok(None);
         }
-        let mut names = (1_u32..).map(|number| directory.join(format!("replaced-{number}")));
-        let copy = names.find(|name| !name.exists()).expect("a directory has fewer files");
-        files::create_subdirectory(&copy)?;
+        let copy = create_copy(directory)?;
         for name in KEY_FILES.into_iter().chain([ROTATION, KEY_ROTATION]) {
             if let Some(text) = files::read(&directory.join(name))? {
                 files::write(&copy.join(name), &text, files::SECRET)?;
@@ -228,6 +231,17 @@ impl Shared {
     pub fn service_account_key(&self) -> &str {
         &self.service_account_key
     }
+}
+
+/// The names of the folders with replaced keys.
+fn copies_in(directory: &Path) -> impl Iterator<Item = PathBuf> {
+    (1_u32..).map(|number| directory.join(format!("replaced-{number}")))
+}
+
+fn create_copy(directory: &Path) -> Result<PathBuf, PkiError> {
+    let copy =
+        copies_in(directory).find(|name| !name.exists()).expect("a directory has fewer files");
+    files::create_subdirectory(&copy).map(|()| copy)
 }
 
 fn read_progress<T: DeserializeOwned + Default>(path: &Path) -> Result<T, PkiError> {

@@ -21,20 +21,17 @@ pub(super) fn release(environment: &[(OsString, OsString)]) -> Result<Option<Rel
 }
 
 /// Adds the variables whose flag is not on the command line. As in etcd, an empty variable is unset.
-pub(super) fn merge(
-    settings: &mut Settings,
-    environment: &[(OsString, OsString)],
-) -> Result<(), String> {
+pub(super) fn merge(settings: &mut Settings, environment: &[(OsString, OsString)]) {
     for (variable, value) in environment.iter().filter(|(_, value)| !value.is_empty()) {
         let Some(variable) = variable.to_str() else { continue };
         let Some(name) = variable.strip_prefix("ETCD_") else { continue };
         let name = name.to_ascii_lowercase().replace('_', "-");
         let Some(name) = settings::find(&STORE_FLAGS, &name).map(settings::canonical_name) else {
-            if let Some(flag) = near_miss::meant(&name, &STORE_FLAGS, std::iter::empty()) {
-                let meant = flag.to_ascii_uppercase().replace('-', "_");
-                return Err(format!("unknown variable {variable}; did you mean ETCD_{meant}?"));
-            }
-            settings.notices.push(format!("unrecognized environment variable {variable}"));
+            let meant = near_miss::meant(&name, &STORE_FLAGS, std::iter::empty());
+            let meant = meant.map(|flag| flag.to_ascii_uppercase().replace('-', "_"));
+            let hint = meant.map(|name| format!("; did you mean ETCD_{name}?")).unwrap_or_default();
+            // Clients have similar variables, so a near miss here is not refused.
+            settings.notices.push(format!("unrecognized environment variable {variable}{hint}"));
             continue;
         };
         match settings.last(name) {
@@ -43,5 +40,4 @@ pub(super) fn merge(
             Some(_) => settings.notices.push(format!("{variable} is overridden by --{name}")),
         }
     }
-    Ok(())
 }

@@ -182,7 +182,7 @@ fn resolve(
             ));
         }
     } else {
-        environment::merge(settings, environment)?;
+        environment::merge(settings, environment);
     }
     settings.settle(command, program);
     if let Some(path) = settings.last("config-file").map(OsString::from) {

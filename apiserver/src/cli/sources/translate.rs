@@ -104,9 +104,7 @@ impl Translation {
     fn etcd(&mut self, deployment: &Deployment) -> Settings {
         let command = definitions(Role::Store);
         let mut settings = self.scan(&command, "etcd", &deployment.etcd);
-        if let Err(reason) = environment::merge(&mut settings, &deployment.etcd_environment) {
-            self.add(Severity::Error, "etcd", reason);
-        }
+        environment::merge(&mut settings, &deployment.etcd_environment);
         // Beside a file, etcd ignores its flags and variables.
         if let Some(path) = settings.last("config-file").map(OsString::from) {
             match config_file::read(path.as_ref(), &command, Role::Store) {

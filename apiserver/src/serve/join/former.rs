@@ -45,8 +45,9 @@ pub(super) fn check(flags: &StoreConfig) -> Result<(), String> {
     let Some(url) = listening().or_else(again) else { return Ok(()) };
     Err(format!(
         "{} has restored data, and a member of the cluster that it came from is running at {url:?}. This \
-         server would be a second cluster with the same keys. If that one is sound, move this directory \
-         aside and join it. {RECOVERY}. If this is a drill, or that server is unrelated, delete {}",
+         server would be a second cluster with the same keys. If that server is unrelated, or this is a \
+         drill, delete {}. If this data is the right one, stop that server. If that cluster is sound, \
+         join it instead, with an empty directory. {RECOVERY}",
         flags.data_dir.display(),
         Restored::path(&flags.data_dir).display()
     ))

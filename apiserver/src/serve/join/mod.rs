@@ -108,7 +108,7 @@ pub(super) fn prepare(
     let has_peers = was_clustered && !flags.cluster.force_new_cluster;
     let has_data = opened.has_data().map_err(failed)?;
     if was_clustered || !has_data {
-        let _absent = std::fs::remove_file(Restored::path(data_dir));
+        Restored::remove(data_dir);
     }
     if !flags.join.is_enabled() {
         let lacks_certificate = has_peers && flags.cluster.peer_tls.peer_cert_file.is_none();

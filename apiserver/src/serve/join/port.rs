@@ -3,6 +3,7 @@
 
 use std::fmt::Display;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -11,10 +12,11 @@ use http::{Request, Response, StatusCode};
 use mainstay_engine::Store;
 use mainstay_engine::cluster::{MemberChange, MemberInfo};
 use mainstay_engine::runtime::net::Listener;
-use mainstay_engine::runtime::{Core, run_blocking, timer};
+use mainstay_engine::runtime::{Core, blocking, run_blocking, timer};
 use mainstay_etcd::membership;
 use mainstay_join::protocol::{self, Admission, Candidate, Settings};
 use mainstay_join::recorded::{Flags, Record};
+use mainstay_join::restored::Restored;
 use mainstay_join::token::Token;
 use mainstay_join::{admission, limits};
 use mainstay_machinery::release::Release;
@@ -41,6 +43,7 @@ pub(in crate::serve) struct JoinPort {
     defaults: Settings,
     access: Flags,
     given: Record,
+    data_dir: PathBuf,
     peer_urls: Vec<String>,
     serving: Arc<Serving>,
 }
@@ -78,6 +81,7 @@ impl JoinPort {
             defaults: super::settings::defaults(kubernetes),
             access: super::settings::of_access(kubernetes),
             given: kubernetes.map_or_else(|| flags.given.clone(), super::settings::chosen),
+            data_dir: flags.data_dir.clone(),
             peer_urls: flags.cluster.initial_advertise_peer_urls.clone(),
             serving: Arc::default(),
         }))
@@ -227,6 +231,8 @@ impl JoinPort {
             }
             return Err(invalid(conflict));
         }
+        let data_dir = self.data_dir.clone();
+        blocking(move || Restored::remove(&data_dir)).await;
         tracing::info!(
             name = candidate.name,
             peer_urls = candidate.peer_urls.join(","),

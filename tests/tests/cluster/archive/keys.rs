@@ -72,3 +72,38 @@ fn a_change_of_keys_is_backed_up_at_once_and_no_restore_returns_to_the_old_ones(
     let (keys, said) = restore(&path("copy"), "alone", &[]);
     assert!(keys == old && said.contains("knows of no later rotation"), "{said}");
 }
+
+#[test]
+fn keys_that_were_published_in_place_of_others_outlast_two_restores() {
+    let site = Site::new();
+    let path = |name: &str| site.directory.path().join(name);
+    let server = Mainstay::serve(&site.data, &[]);
+    let root = "/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt";
+    wait_for("the data names its CA", || {
+        ApiServer::of(&server, &site.data).get(root).status == 200
+    });
+    assert!(server.stop().success() && Mainstay::serve(&path("fresh"), &[]).stop().success());
+    tool(&["backup", "--data-dir", text(&site.data), "--include-keys", text(&path("backup"))]);
+    tool(&[
+        "ca",
+        "publish",
+        "--data-dir",
+        text(&site.data),
+        "--force",
+        "--from",
+        text(&path("fresh")),
+    ]);
+    for (from, to) in [("data", "first"), ("first", "second")] {
+        let (from, to) = (path(from), path(to));
+        let said = tool(&[
+            "restore",
+            text(&path("backup")),
+            "--data-dir",
+            text(&to),
+            "--keys",
+            text(&from),
+        ]);
+        assert!(keys_of(&to) == keys_of(&path("fresh")) && !said.contains("ca publish"), "{said}");
+        assert!(!Mainstay::serve(&to, &[]).stderr().contains(crate::keys::WARNING));
+    }
+}

@@ -88,6 +88,15 @@ fn of_members_that_are_all_restored_at_most_one_starts() {
     fs::remove_dir_all(two.data()).unwrap();
     let _second = two.start(&one.invitation());
     two.sees(2, 0);
+    assert!(
+        !one.data().join("restored.json").exists(),
+        "`init` would take `two` for the old cluster"
+    );
+    // The list of members survives a backup of the restored data.
+    three.ctl("backup --data-dir mainstay-data again");
+    fs::remove_dir_all(three.data()).unwrap();
+    three.ctl("restore again --data-dir mainstay-data");
+    three.is_refused("--cluster-init", "would be a second cluster");
     // The refusal names this way out.
     fs::remove_file(three.data().join("restored.json")).unwrap();
     let _drill = three.start("--cluster-init");
