@@ -13,6 +13,7 @@ use mainstay_bbolt::keys::{self, Keys};
 use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
 use mainstay_engine::runtime::disk::{place_guards, wal_dir};
 use mainstay_join::restored::Restored;
+use mainstay_net::pki::Shared;
 use mainstay_net::pki::members::MemberAuthority;
 use mainstay_net::pki::missing::StoredTrust;
 
@@ -120,6 +121,13 @@ impl Staging {
     /// Adds the certificate authority and the service account key that came with the data.
     pub(crate) fn add_keys(&self, keys: &Keys) -> Result<(), Failure> {
         write_files(keys, &self.data())
+    }
+
+    /// Keeps what the data directory `old` knows of its former members and its replaced keys.
+    pub(crate) fn add_records_of(&self, old: &Path) -> Result<(), Failure> {
+        self.add_former_peers(Restored::read(old).unwrap_or_default().former_peer_urls);
+        let replaced = Shared::replaced_in(old);
+        replaced.iter().try_for_each(|keys| keys.set_aside(&self.data())).map_err(Failure::other)
     }
 
     pub(crate) fn came_with_keys(&self) -> bool {

@@ -74,6 +74,10 @@ impl Import {
         let options =
             LoadOptions { without_auth: self.without_auth, bump_revision: 0, seen_revision: 0 };
         let loaded = load(&database, &staging, options)?;
+        // Only Mainstay's backups have keys. An etcd may go on running beside its imported data.
+        if staging.came_with_keys() {
+            staging.add_former_peers(loaded.peer_urls.clone());
+        }
         staging.complete()?;
         report(&self.data_dir, &loaded);
         Ok(())

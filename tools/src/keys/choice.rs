@@ -41,12 +41,19 @@ impl Offer {
             return own.has_origin_of(theirs) && self.made_at > other.made_at;
         }
         let has_later_key = self.is_bare
-            && theirs.key_steps == 0
-            && shares_authority(own)
-            && !own.has_origin_of(theirs);
+            && theirs.key_steps % 3 == 1
+            && theirs.other_key.as_ref() == Some(&own.service_account_key);
         let has_replaced =
             self.replaced.iter().any(|old| old.has_origin_of(theirs) && shares_authority(old));
         own.is_ahead_of(theirs) || has_later_key || (has_replaced && !theirs.is_ahead_of(own))
+    }
+
+    /// Whether only the service account keys differ, and nothing tells which one is newer.
+    fn is_unordered_with(&self, other: &Offer) -> bool {
+        self.is_bare
+            && other.keys.key_steps == 0
+            && overlap(&self.keys.authorities, &other.keys.authorities)
+            && !self.keys.has_origin_of(&other.keys)
     }
 }
 
@@ -56,6 +63,8 @@ pub(super) struct Choice {
     pub(super) taken: usize,
     /// Whether those have retired the keys that the data was made with.
     pub(super) is_successor: bool,
+    /// Whether they were taken only because `--keys` names them, and may be the retired ones.
+    pub(super) is_unverified: bool,
     /// The offers whose keys are neither the same nor known to be earlier, and may be this cluster's.
     pub(super) unexplained: Vec<usize>,
 }
@@ -68,16 +77,22 @@ pub(super) fn choose(expected: &[Fingerprint], offers: &[Offer]) -> Option<Choic
     let later = |best: usize, next: usize| {
         if offers[next].has_retired(&offers[best]) { next } else { best }
     };
-    let taken = usable().fold(first, later);
+    let newest = usable().fold(first, later);
+    let taken =
+        usable().find(|at| offers[*at].is_unordered_with(&offers[newest])).unwrap_or(newest);
     let best = &offers[taken];
     let is_unexplained = |offer: &Offer| {
         let may_be_own =
             offer.source != Source::OtherHistory || offer.keys.has_origin_of(&best.keys);
-        may_be_own && offer.keys != best.keys && !best.has_retired(offer)
+        may_be_own
+            && ![best, &offers[newest]]
+                .iter()
+                .any(|it| it.keys == offer.keys || it.has_retired(offer))
     };
     Some(Choice {
         taken,
-        is_successor: matching.is_some_and(|at| at != taken),
+        is_successor: taken == newest && matching.is_some_and(|at| at != taken),
+        is_unverified: taken != newest,
         unexplained: (0..offers.len()).filter(|at| is_unexplained(&offers[*at])).collect(),
     })
 }
@@ -136,6 +151,11 @@ mod tests {
         assert_eq!(sources(&offers), Some((Data, vec![Flag])), "a server has lost only sa.key");
         offers[1].is_bare = true;
         assert_eq!(sources(&offers), Some((Flag, Vec::new())));
+        assert!(choose(&expected, &offers).is_some_and(|it| it.is_unverified && !it.is_successor));
+        let started = old.rotate_key(Step::Start).unwrap().fingerprints();
+        offers[1].keys.service_account_key = started.other_key.clone().unwrap();
+        offers[0].keys = started;
+        assert!(choose(&expected, &offers).is_some_and(|it| it.taken == 1 && it.is_successor));
         let published = Offer { replaced: vec![old.fingerprints()], ..offer(&(Flag, &stranger)) };
         assert_eq!(sources(&[offer(&(Data, &old)), published]), Some((Flag, Vec::new())));
     }

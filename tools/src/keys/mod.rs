@@ -13,6 +13,7 @@ use choice::{Choice, Offer};
 use clap::Args;
 use mainstay_bbolt::keys::{self, Keys};
 use mainstay_engine::runtime::disk::offline::IdleDirectory;
+use mainstay_join::restored::Restored;
 use mainstay_net::pki::Shared;
 use mainstay_net::pki::bundle::Expiry;
 use mainstay_net::pki::fingerprints::overlap;
@@ -48,11 +49,13 @@ impl KeySource {
         survey.map_or(0, |survey| survey.reached().revision)
     }
 
-    /// The peer URLs of all members, if the directory is that of a member with a token.
+    /// The peer URLs of all members, if the directory is that of a member with a token or was restored from one.
     pub(crate) fn peer_urls(&self) -> Result<Vec<String>, Failure> {
         let directory = self.member_authority()?.and_then(|_| self.old_directory());
         let members = directory.and_then(|it| it.state().ok()).map(|stored| stored.members);
-        Ok(members.into_iter().flatten().flat_map(|member| member.peer_urls).collect())
+        let current = members.into_iter().flatten().flat_map(|member| member.peer_urls);
+        let restored = self.keys.as_deref().and_then(Restored::read).unwrap_or_default();
+        Ok(current.chain(restored.former_peer_urls).collect())
     }
 
     /// The CA of peers and etcd clients, if the directory is that of a member with a token.
@@ -116,10 +119,12 @@ impl KeyOffers {
             return Ok(KeyReport::default());
         };
         let ((source, _, keys), taken) = (&self.keys[choice.taken], &offers[choice.taken].keys);
-        if *source != Source::Data {
+        // The next restore needs to know which keys have been replaced. Three files do not tell.
+        if offers[choice.taken].is_bare {
+            keys.replace(built).map_err(Failure::other)?;
+        } else if *source != Source::Data {
             keys.write(built).map_err(Failure::other)?;
         }
-        // The next restore needs to know this too.
         if offers.iter().any(|offer| offer.source == Source::Flag && offer.keys == *taken) {
             let mut replaced = self.replaced_by_flag.iter();
             replaced.try_for_each(|old| old.set_aside(built)).map_err(Failure::other)?;
@@ -172,6 +177,12 @@ impl KeyOffers {
             ),
         };
         let mut warnings = Vec::from_iter(choice.unexplained.iter().map(warning));
+        if choice.is_unverified {
+            warnings.push(format!(
+                "the service account key {origin} is not the backup's, and nothing tells which one is \
+                 newer. If it is a retired one, restore again without --keys"
+            ));
+        }
         let taken = &offers[choice.taken].keys;
         let has_old_tokens = match offers.iter().position(|offer| offer.source == Source::Data) {
             Some(at) => {

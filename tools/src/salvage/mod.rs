@@ -45,6 +45,7 @@ impl Salvage {
         let written = write::write(state, revision, &staging)?;
         losses.leases = written.replaced_leases;
         staging.add_keys(&keys)?;
+        staging.add_records_of(&self.data_dir)?;
         staging.complete()?;
         println!(
             "{}: {} keys and {} leases at revision {revision}, compacted up to it",

@@ -74,7 +74,7 @@ fn a_change_of_keys_is_backed_up_at_once_and_no_restore_returns_to_the_old_ones(
 }
 
 #[test]
-fn keys_that_were_published_in_place_of_others_outlast_two_restores() {
+fn keys_that_were_published_in_place_of_others_outlast_a_salvage_and_two_restores() {
     let site = Site::new();
     let path = |name: &str| site.directory.path().join(name);
     let server = Mainstay::serve(&site.data, &[]);
@@ -93,7 +93,8 @@ fn keys_that_were_published_in_place_of_others_outlast_two_restores() {
         "--from",
         text(&path("fresh")),
     ]);
-    for (from, to) in [("data", "first"), ("first", "second")] {
+    tool(&["salvage", "--data-dir", text(&site.data), "--to", text(&path("salvaged"))]);
+    for (from, to) in [("salvaged", "first"), ("first", "second")] {
         let (from, to) = (path(from), path(to));
         let said = tool(&[
             "restore",
@@ -105,5 +106,27 @@ fn keys_that_were_published_in_place_of_others_outlast_two_restores() {
         ]);
         assert!(keys_of(&to) == keys_of(&path("fresh")) && !said.contains("ca publish"), "{said}");
         assert!(!Mainstay::serve(&to, &[]).stderr().contains(crate::keys::WARNING));
+    }
+}
+
+#[test]
+fn three_key_files_of_unknown_age_are_taken_with_a_warning_and_remembered() {
+    let site = Site::new();
+    let path = |name: &str| site.directory.path().join(name);
+    for data in [&site.data, &path("fresh")] {
+        assert!(Mainstay::serve(data, &[]).stop().success());
+    }
+    let backup = path("backup");
+    tool(&["backup", "--data-dir", text(&site.data), "--include-keys", text(&backup)]);
+    fs::create_dir(path("files")).unwrap();
+    for (from, name) in [("data", "ca.crt"), ("data", "ca.key"), ("fresh", "sa.key")] {
+        fs::copy(path(from).join("pki").join(name), path("files").join(name)).unwrap();
+    }
+    for (from, to, is_unknown) in [("files", "first", true), ("first", "second", false)] {
+        let (from, to) = (path(from), path(to));
+        let said =
+            tool(&["restore", text(&backup), "--data-dir", text(&to), "--keys", text(&from)]);
+        assert!(keys_of(&to)[1] == keys_of(&path("fresh"))[1], "{said}");
+        assert_eq!(said.contains("nothing tells which one is newer"), is_unknown, "{said}");
     }
 }

@@ -60,6 +60,7 @@ fn of_members_that_are_all_restored_at_most_one_starts() {
     let first = one.start("--cluster-init");
     let invitation = one.invitation();
     let others = [two, three].map(|machine| machine.start(&invitation));
+    one.etcdctl().ok(&["put", "key", "value"]);
     let backup = one.directory.path().join("backup").display().to_string();
     one.etcdctl().ok(&["snapshot", "save", &backup]);
     drop((first, others));
@@ -92,10 +93,14 @@ fn of_members_that_are_all_restored_at_most_one_starts() {
         !one.data().join("restored.json").exists(),
         "`init` would take `two` for the old cluster"
     );
-    // The list of members survives a backup of the restored data.
+    // The list of members survives every way to copy the restored data.
     three.ctl("backup --data-dir mainstay-data again");
     fs::remove_dir_all(three.data()).unwrap();
-    three.ctl("restore again --data-dir mainstay-data");
+    assert!(Mainstay::serve(&three.directory.path().join("keys"), &[]).stop().success());
+    three.ctl("restore again --data-dir restored --keys keys");
+    three.ctl("backup --data-dir restored --include-keys once-more");
+    three.ctl("import --from once-more --data-dir imported");
+    three.ctl("salvage --data-dir imported --to mainstay-data");
     three.is_refused("--cluster-init", "would be a second cluster");
     // The refusal names this way out.
     fs::remove_file(three.data().join("restored.json")).unwrap();
