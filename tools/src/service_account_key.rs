@@ -46,7 +46,8 @@ pub(crate) enum KeyStep {
 impl ServiceAccountKey {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let ServiceAccountKey::Rotate { step, directory } = self;
-        let (keys, data_dir) = (directory.secrets()?, &directory.data_dir);
+        let keys = directory.secrets()?;
+        let data_dir = &directory.data_dir;
         if TokenSigner::read(data_dir).map_err(Failure::other)? != TokenSigner::Generated {
             return Err(Failure::other(
                 "the server signs with the key of a flag, and not with the generated one. \
@@ -94,7 +95,8 @@ impl ServiceAccountKey {
 
 /// Waits until the cluster has these keys. Otherwise one member could sign with a key that others lack.
 fn is_replicated(keys: &Shared, data_dir: &Path) -> Result<bool, Failure> {
-    let (own, started) = (keys.fingerprints(), Instant::now());
+    let own = keys.fingerprints();
+    let started = Instant::now();
     while started.elapsed() < REPLICATION_TIMEOUT {
         let cluster = Report::read(data_dir).map_err(Failure::other)?.cluster;
         if cluster.is_none_or(|cluster| cluster == own) {

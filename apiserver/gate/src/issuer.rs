@@ -69,7 +69,8 @@ impl Issuer {
             return Err("a service account issuer is needed".to_owned());
         }
         let audiences = if audiences.is_empty() { names } else { audiences };
-        let (names, audiences) = (names.to_vec(), audiences.to_vec());
+        let names = names.to_vec();
+        let audiences = audiences.to_vec();
         Ok(Issuer { names, audiences, signer: None, keys, successor: OnceLock::new() })
     }
 
@@ -129,7 +130,8 @@ impl Issuer {
         if !is_legacy && !self.names.iter().any(|name| name == issuer) {
             return Ok(None);
         }
-        let (key_id, keys) = (unverified.key_id(), self.keys());
+        let key_id = unverified.key_id();
+        let keys = self.keys();
         if !key_id.is_empty() && !keys.iter().any(|key| key.id == key_id) {
             return Err("invalid signature, no keys found");
         }

@@ -50,7 +50,8 @@ pub fn check_member(
 /// `None` unless a member with this CA says in time.
 fn cluster_id_at(address: &str, authority: &MemberAuthority) -> Option<u64> {
     let token = Token::issue(authority, OffsetDateTime::now_utc() + TOKEN_TTL);
-    let (address, (sender, receiver)) = (address.to_owned(), mpsc::channel());
+    let address = address.to_owned();
+    let (sender, receiver) = mpsc::channel();
     let ask = move || {
         let id =
             Cluster::connect(&address, &token).and_then(|it| it.call(protocol::CLUSTER_ID, &()));

@@ -64,7 +64,8 @@ impl Room {
     fn store_bytes_beside(&self, path: &Path) -> Option<u64> {
         let data_dir = self.data_dir.as_deref()?;
         let device = |path: &Path| fs::metadata(path).ok().map(|found| found.dev());
-        let (own, folders) = (device(path)?, FOLDERS.map(|name| data_dir.join(name)));
+        let own = device(path)?;
+        let folders = FOLDERS.map(|name| data_dir.join(name));
         folders.iter().chain([data_dir]).find(|folder| device(folder) == Some(own))?;
         let [snapshots, wal] = folders.map(|folder| -> u64 {
             let entries = fs::read_dir(folder).into_iter().flatten().flatten();

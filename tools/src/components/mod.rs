@@ -151,7 +151,8 @@ pub(crate) fn write(
     pod_cidr: Option<String>,
 ) -> Result<PathBuf, Failure> {
     bind_node_roles(api)?;
-    let (secrets, token_key) = (data_dir.secrets()?, TokenKey::of(&data_dir.data_dir)?);
+    let secrets = data_dir.secrets()?;
+    let token_key = TokenKey::of(&data_dir.data_dir)?;
     let renew = renewal::script(&data_dir.data_dir, node)?;
     let directory = Directory::create(path, secrets.authority(), &renew)?;
     let context = (&directory, &api.server, &secrets);

@@ -169,7 +169,8 @@ impl Versions<'_> {
         if is_wanted {
             self.candidates.entry((origin.history, key.clone())).or_default().add(record);
         }
-        let (created, bytes) = (record.create_revision(), record.value().len());
+        let created = record.create_revision();
+        let bytes = record.value().len();
         self.list.push(Version { origin, revision, created, change, key, bytes });
     }
 

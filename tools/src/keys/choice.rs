@@ -108,7 +108,8 @@ mod tests {
 
     #[test]
     fn the_newest_keys_of_the_datas_cluster_are_taken_and_others_reported() {
-        let (now, steps) = (OffsetDateTime::now_utc(), [Step::Start, Step::Switch, Step::Finish]);
+        let now = OffsetDateTime::now_utc();
+        let steps = [Step::Start, Step::Switch, Step::Finish];
         let [old, stranger] = [(); 2].map(|()| Shared::make(now).unwrap());
         let rotated = steps.iter().fold(old.clone(), |keys, step| keys.rotate(*step, now).unwrap());
         let both = steps.iter().fold(rotated.clone(), |keys, step| keys.rotate_key(*step).unwrap());
@@ -142,7 +143,8 @@ mod tests {
             let offers = Vec::from_iter(offers.iter().map(offer));
             assert_eq!(sources(&offers), Some((chosen, reported.to_vec())));
         }
-        let (mut copied, data) = (offer(&(Flag, &rotated)), offer(&(Data, &old)));
+        let mut copied = offer(&(Flag, &rotated));
+        let data = offer(&(Data, &old));
         (copied.keys.steps, copied.is_bare, copied.made_at) = (0, true, 1);
         assert_eq!(sources(&[data, copied]), Some((Flag, Vec::new())));
         let mut copied = offer(&(Flag, &old));

@@ -186,7 +186,8 @@ impl Restore {
                     format_time(backup.taken_at * 1000)
                 );
             }
-            let (database, backup) = (Database::of_backup(&file, reading)?, file.name().to_owned());
+            let database = Database::of_backup(&file, reading)?;
+            let backup = file.name().to_owned();
             return Ok(Found { database, backup, history, catalog: beside });
         }
         let catalog = self.source.catalog(&self.file)?;

@@ -89,7 +89,8 @@ pub fn metadata<S: Source + ?Sized>(database: &Database<'_, S>) -> Result<Databa
 #[doc(hidden)]
 pub fn members<S: Source + ?Sized>(database: &Database<'_, S>) -> Result<Vec<Member>, Error> {
     let Some(bucket) = database.bucket(bucket::MEMBERS.as_bytes())? else { return Ok(Vec::new()) };
-    let (mut entries, mut members) = (Entries { cursor: database.cursor(&bucket)? }, Vec::new());
+    let mut entries = Entries { cursor: database.cursor(&bucket)? };
+    let mut members = Vec::new();
     while let Some((_, value)) = entries.next()? {
         let Ok(fields) = serde_json::from_slice::<serde_json::Value>(value) else { continue };
         let urls = |name| serde_json::from_value(fields[name].clone()).unwrap_or_default();

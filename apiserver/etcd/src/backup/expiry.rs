@@ -28,14 +28,16 @@ impl Task<'_> {
 
     /// Applies the retention although no backup was added.
     pub(super) async fn expire(&self, history: u64) -> io::Result<()> {
-        let (expire, has_archive) = (self.expiry().await?, self.link.is_some());
+        let expire = self.expiry().await?;
+        let has_archive = self.link.is_some();
         run_blocking(move || expire(history, has_archive)).await
     }
 
     /// Returns a blocking function that deletes a history's expired backups and parts of archives. Its
     /// flag says that the newest backups may not lead into the archive, so that the last one that does stays.
     pub(super) async fn expiry(&self) -> io::Result<impl FnOnce(u64, bool) + Send + use<>> {
-        let (prune, others) = (self.pruning().await?, self.other_members().await?);
+        let prune = self.pruning().await?;
+        let others = self.other_members().await?;
         let (location, own, job) =
             (self.backups.location.clone(), self.retention(0), self.store.backup_job());
         Ok(move |history, keeps_base| {
@@ -60,7 +62,8 @@ impl Task<'_> {
 
     /// Returns a blocking function that deletes the expired parts of a history's archives.
     pub(super) async fn pruning(&self) -> io::Result<impl FnOnce(u64) + Send + use<>> {
-        let (location, own) = (self.backups.location.clone(), self.store.member_id());
+        let location = self.backups.location.clone();
+        let own = self.store.member_id();
         let others = self.other_members().await?.into_iter();
         let writers: Vec<u64> = others.chain(self.link.map(|_| own)).collect();
         Ok(move |history| {

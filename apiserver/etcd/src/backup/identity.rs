@@ -33,7 +33,8 @@ impl Task<'_> {
         parts.sort_unstable();
         if self.backups.keys_of.is_some() {
             // The backup itself reports keys that cannot be read.
-            let (keys, mut digest) = (self.keys().await.unwrap_or_default(), Context::new(&SHA256));
+            let keys = self.keys().await.unwrap_or_default();
+            let mut digest = Context::new(&SHA256);
             let sources = keys.files().filter(|(name, _)| !name.ends_with(".pub"));
             sources.for_each(|(_, content)| digest.update(content.as_bytes()));
             parts.push(format!("{:?}", digest.finish()));

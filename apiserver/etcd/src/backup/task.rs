@@ -49,7 +49,8 @@ impl Task<'_> {
         if !self.serving.wait_for(Service::Background).await {
             return;
         }
-        let (mut progress, mut retry) = (self.begin(None).await, limits::BACKUP_FIRST_RETRY);
+        let mut progress = self.begin(None).await;
+        let mut retry = limits::BACKUP_FIRST_RETRY;
         let mut has_folder = false;
         loop {
             let step = async {
@@ -96,7 +97,8 @@ impl Task<'_> {
     async fn flags(&self) -> u32 {
         let Backups { location, keys_of, settings, .. } = self.backups;
         let keys = location.codec().public_keys().join(",");
-        let (has_keys, has_archive) = (keys_of.is_some(), self.link.is_some());
+        let has_keys = keys_of.is_some();
+        let has_archive = self.link.is_some();
         let identity = self.identity().await;
         payload_crc(format!("{keys} {has_keys} {has_archive} {settings}{identity}").as_bytes())
     }
@@ -294,7 +296,8 @@ impl Task<'_> {
         id: Option<u64>,
         (round, flags): (u64, u32),
     ) -> io::Result<Option<i64>> {
-        let (store, location) = (self.store, inventory.location.clone());
+        let store = self.store;
+        let location = inventory.location.clone();
         // The upload checks too, but an attempt that cannot succeed should write nothing.
         let least_bytes = if location.codec().suffix().is_empty() { store.live_bytes() } else { 0 };
         run_blocking(move || location.check_room(least_bytes)).await??;
@@ -314,7 +317,8 @@ impl Task<'_> {
         let keys = self.keys().await?;
         let contents = snapshot_file::File::with_quorum(store, self.options, &keys).await;
         let contents = contents.map_err(|status| io::Error::other(status.message))?;
-        let (revision, shutdown) = (contents.revision, self.shutdown.clone());
+        let revision = contents.revision;
+        let shutdown = self.shutdown.clone();
         let base = self.link.zip(start).map(|(link, start)| link.after_backup(start, revision));
         let expire = self.expiry().await?;
         let mut job = store.backup_job();

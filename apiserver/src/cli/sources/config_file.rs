@@ -120,7 +120,8 @@ fn is_duration(flag: &Arg) -> bool {
 /// A number means nanoseconds, as in etcd, so a small one has surely lost its unit. etcd starts with it,
 /// and its own settings therefore get only a warning.
 fn check_unit(flag: &Arg, value: &Value) -> Result<Option<String>, String> {
-    let (name, second) = (settings::canonical_name(flag), 1e9);
+    let name = settings::canonical_name(flag);
+    let second = 1e9;
     if !is_duration(flag) || !value.as_f64().is_some_and(|it| 0.0 < it && it < second) {
         return Ok(None);
     }

@@ -120,7 +120,9 @@ impl KeySync {
 
     /// Runs until shutdown. After its first round, a single node only follows the rotation of its token key.
     pub(in crate::serve) async fn run(mut self, serving: Arc<Serving>, shutdown: Shutdown) {
-        let (mut pause, mut last_error, mut is_settled) = (AUTHORITY_RETRY_INITIAL, None, false);
+        let mut pause = AUTHORITY_RETRY_INITIAL;
+        let mut last_error = None;
+        let mut is_settled = false;
         while serving.wait_for(Service::Background).await {
             let version = self.store.documents_version();
             let result = match is_settled {
@@ -188,7 +190,8 @@ impl KeySync {
         let Some(own) = Shared::read(&self.data_dir)? else { return Ok(()) };
         let repair = Repair::read(&self.data_dir)?;
         let mut report = Report::default();
-        let (mut is_in_effect, mut followed) = (true, Ok(()));
+        let mut is_in_effect = true;
+        let mut followed = Ok(());
         if let Some(condition) = self.condition.clone() {
             let (cluster, action) = self.exchange(&own, repair.as_ref(), &condition).await?;
             // A failure shows in the readiness, once the keys in use are no longer accepted.

@@ -29,7 +29,8 @@ pub(super) fn check(flags: &StoreConfig) -> Result<(), String> {
     let Some(Restored { former_peer_urls: mut urls }) = Restored::read(&flags.data_dir) else {
         return Ok(());
     };
-    let (own, _held) = (peer_listeners(flags), hold_ports(flags));
+    let own = peer_listeners(flags);
+    let _held = hold_ports(flags);
     urls.retain(|url| {
         !flags.cluster.initial_advertise_peer_urls.contains(url) && !leads_to(url, &own)
     });
