@@ -19,6 +19,23 @@ pub struct Change {
     pub previous: Option<Record>,
 }
 
+impl Change {
+    /// Copies the previous version out of its snapshot chunk, which watch history must not keep in memory.
+    /// Deletions copy at most `deleted_bytes` in all, since one request can delete the whole store.
+    #[inline]
+    pub(crate) fn detach(&mut self, deleted_bytes: &mut usize) {
+        let Some(previous) = self.previous.as_mut().filter(|one| one.is_in_place()) else { return };
+        if self.record.is_tombstone() {
+            let Some(left) = deleted_bytes.checked_sub(previous.key_and_value().len()) else {
+                return;
+            };
+            *deleted_bytes = left;
+            self.record.detach();
+        }
+        previous.detach();
+    }
+}
+
 /// Everything that one transaction changed, at one revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Effect {
@@ -70,6 +87,7 @@ impl Deleted {
     /// Takes records with distinct keys, in any order.
     pub fn new(mut records: Vec<Record>) -> Deleted {
         records.sort_by(|left, right| left.key().cmp(right.key()));
+        records.shrink_to_fit();
         let bytes = records.iter().map(|record| record.key().len() + record.value().len() + 64);
         Deleted { bytes: bytes.sum(), records }
     }

@@ -488,3 +488,23 @@ pub(crate) const COMPARE_CACHE_BYTES: usize = 8 << 20;
 
 /// What such a copy takes beside its key and record.
 pub(crate) const COMPARE_CACHE_ENTRY_BYTES: usize = 192;
+
+/// The memory that the deletion of many keys takes for each, in lists of records and of changes. It is the
+/// most at a follower. The data stops growing early enough to leave this room.
+#[doc(hidden)]
+pub const DELETION_BYTES_PER_KEY: u64 = 128;
+
+/// When memory is short, a deleted value is freed before the compaction only if it is this many times as
+/// large as its tombstone. The copies of the tombstones then add at most a sixteenth to the data.
+pub(crate) const DELETED_VALUE_FACTOR: usize = 16;
+
+/// The bytes of deleted versions that one transaction or entry copies out of snapshot chunks: the largest
+/// usual value.
+pub(crate) const DETACHED_DELETED_BYTES: usize = 2 << 20;
+
+/// The copies of a written value until it is committed: its record, its entry and the WAL's buffer.
+pub(crate) const EFFECT_COPIES: usize = 3;
+
+/// A transaction with more puts that keep their values goes to the coordinator, which reserves their memory.
+/// Two allow for one in each branch.
+pub(crate) const KEPT_VALUES_ON_A_CORE: usize = 2;

@@ -8,10 +8,14 @@ use std::fmt;
 
 use bytes::Bytes;
 use chunk::Chunk;
+pub(crate) use row::{FOREIGN_TAG, has_foreign_tag};
 use row::{Metadata, RowRef};
 
 /// The store's revision: a counter over all changes. A fresh store is at revision 1, as etcd's is.
 pub type Revision = i64;
+
+/// Stands for a revision that is taken after the evaluation.
+pub(crate) const PLACEHOLDER_REVISION: Revision = Revision::MAX / 2;
 
 /// A lease's identity; 0 means "no lease".
 pub type LeaseId = i64;
@@ -21,6 +25,7 @@ pub type LeaseId = i64;
 /// A record is immutable and reference counted across cores. Metadata, key and value are a single
 /// allocation, or stay in the snapshot data that they were loaded with.
 #[derive(Clone)]
+#[repr(transparent)]
 pub struct Record(RowRef);
 
 impl PartialEq for Record {
@@ -65,6 +70,28 @@ impl Record {
         Record(RowRef::new(metadata, key, &[]))
     }
 
+    /// The tombstone that ends this version. It shares this record's memory where that is possible, and
+    /// then keeps the value allocated until it is [unshared](Record::unshare).
+    pub(crate) fn deleted_at(&self, revision: Revision) -> Record {
+        self.0.deleted_at(revision).map_or_else(|| Record::tombstone(self.key(), revision), Record)
+    }
+
+    /// Whether this is a tombstone that shares the memory of the version before it.
+    #[inline]
+    pub(crate) fn is_shared_tombstone(&self) -> bool {
+        self.0.is_deleted()
+    }
+
+    /// The bytes of the deleted value that this record keeps allocated.
+    pub(crate) fn deleted_value_bytes(&self) -> usize {
+        self.0.stored().len() - self.0.data().len()
+    }
+
+    /// Copies this record to an allocation of its own.
+    pub(crate) fn unshare(&mut self) {
+        self.0 = RowRef::new(self.0.metadata(), self.key(), self.value());
+    }
+
     /// Like [`new`](Record::new), from key and value already concatenated.
     pub(crate) fn from_joined(
         joined: &[u8],
@@ -100,7 +127,7 @@ impl Record {
     /// Copies this record to the heap if it is in a snapshot chunk.
     pub(crate) fn detach(&mut self) {
         if self.is_in_place() {
-            self.0 = RowRef::new(*self.0.metadata(), self.key(), self.value());
+            self.unshare();
         }
     }
 
@@ -122,19 +149,19 @@ impl Record {
     /// Prefetches a key of typical length, which in a snapshot is far from the metadata. It reads
     /// the metadata.
     pub(crate) fn prefetch_key(&self) {
-        crate::prefetch::from(self.0.data().as_ptr(), 128);
+        crate::prefetch::from(self.0.stored().as_ptr(), 128);
     }
 
     /// Whether both share one allocation. Separately created records do not, even if they are
     /// equal.
     pub fn is(&self, other: &Record) -> bool {
-        self.0.start() == other.0.start()
+        self.0.is(&other.0)
     }
 
     /// The key.
     #[inline]
     pub fn key(&self) -> &[u8] {
-        &self.0.data()[..self.0.key_length()]
+        &self.0.stored()[..self.0.key_length()]
     }
 
     /// The value; empty for a tombstone.
@@ -195,6 +222,27 @@ mod tests {
             (3, 7, 2, 9)
         );
         assert!(!record.is_tombstone());
+    }
+
+    #[test]
+    fn a_tombstone_shares_its_version_and_never_changes() {
+        let live = Record::new(b"key", b"value", 3, 7, 2, 9);
+        let placeholder = live.deleted_at(PLACEHOLDER_REVISION);
+        // The row can record only the first revision that is later and near enough.
+        let revisions = [(7, false), (7 + (1 << 32), false), (9, true), (10, false), (9, true)];
+        let tombstones = revisions.map(|(revision, _)| placeholder.deleted_at(revision));
+        assert_eq!(live, Record::new(b"key", b"value", 3, 7, 2, 9));
+        assert!(!live.is(&placeholder));
+        drop(live);
+        assert_eq!(placeholder, Record::tombstone(b"key", PLACEHOLDER_REVISION));
+        for (mut tombstone, (revision, is_shared)) in tombstones.into_iter().zip(revisions) {
+            assert_eq!(tombstone, Record::tombstone(b"key", revision));
+            assert_eq!(tombstone.key_and_value(), b"key");
+            assert_eq!(tombstone.deleted_value_bytes(), if is_shared { 5 } else { 0 });
+            tombstone.unshare();
+            assert_eq!(tombstone, Record::tombstone(b"key", revision));
+            assert_eq!(tombstone.deleted_value_bytes(), 0);
+        }
     }
 
     #[test]

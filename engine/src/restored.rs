@@ -216,10 +216,24 @@ pub fn follow(
     (number, count): (usize, usize),
     portions: impl IntoIterator<Item = Portion>,
 ) {
+    follow_within(shard, (number, count), portions, || usize::MAX);
+}
+
+/// Like [`follow`]. `room_bytes` measures what is left of the memory budget.
+pub(crate) fn follow_within(
+    shard: &mut Shard,
+    (number, count): (usize, usize),
+    portions: impl IntoIterator<Item = Portion>,
+    room_bytes: fn() -> usize,
+) {
     let mut restoring = Restoring::new(std::mem::take(shard));
     let mine = |hash| placement::shard_of(hash, count) == number;
     for portion in portions {
-        portion.iter().for_each(|batch| restoring.replay(batch, mine));
+        for batch in portion.iter() {
+            let is_large = batch.bytes() > crate::limits::LOG_STAGED_BYTES;
+            restoring.set_room_bytes(is_large.then(|| room_bytes() / count));
+            restoring.replay(batch, mine);
+        }
     }
     *shard = restoring.finish();
 }

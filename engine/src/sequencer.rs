@@ -19,6 +19,8 @@ use std::sync::Arc;
 use by_entry::ByEntry;
 use bytes::Bytes;
 use mainstay_raft::Node;
+use mainstay_runtime::limits::SPILLED_BYTES_MIN;
+use mainstay_runtime::memory::spill::Buffer;
 pub(crate) use packing::EncodedEffect;
 use packing::{Packed, Packing};
 use tail::Tail;
@@ -347,6 +349,7 @@ impl Sequencer {
             return None;
         }
         let Packed { items, payload, keys, summary, effect_bytes } = match self.tail {
+            _ if packing.bytes() >= SPILLED_BYTES_MIN => packing.finish(Buffer::with_capacity),
             None => packing.finish(crate::log::payload::Payload::with_capacity),
             // Raft keeps the payload for the peers, with a trailer where the WAL needs padding.
             Some(_) => packing.finish(Vec::with_capacity),

@@ -20,9 +20,11 @@ use crate::compare_cache::CompareCache;
 #[doc(hidden)]
 pub use crate::compat::shard::*;
 use crate::directories::DirectoryOwners;
-use crate::effect::{Control, Effect};
+use crate::effect::{Change, Control, Effect};
 use crate::error::StoreError;
 use crate::lease::Attachments;
+use crate::limits::DETACHED_DELETED_BYTES;
+use crate::log::decode::RawChange;
 use crate::mvcc::{Evaluation, Mvcc, Settled, View, Visible, evaluate};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{KeyRange, Transaction, TransactionResponse};
@@ -177,10 +179,10 @@ impl Shard {
         if let Err(StoreError::LeaseNotFound(lease)) = result {
             return Outcome::UnknownLease { lease, transaction, visible_at };
         }
+        let mut deleted_bytes = DETACHED_DELETED_BYTES;
         for change in &mut changes {
+            change.detach(&mut deleted_bytes);
             self.install(change.record.clone());
-            // Watch history must not keep whole snapshot chunks in memory.
-            change.previous.iter_mut().for_each(Record::detach);
         }
         let effect = (!changes.is_empty()).then_some(Effect { revision: visible_at, changes });
         Outcome::Done(Done { result, effect, visible_at })
@@ -200,6 +202,30 @@ impl Shard {
             return Some(before.clone());
         }
         (!before.is_tombstone()).then_some(before)
+    }
+
+    /// Installs a change that the leader has logged. For `deleted_bytes`, see [`Change::detach`].
+    pub(crate) fn install_logged(
+        &mut self,
+        logged: &RawChange<'_>,
+        deleted_bytes: &mut usize,
+    ) -> Change {
+        let deleted = logged.is_deletion().then(|| self.mvcc.newest(logged.key)).flatten();
+        let record = deleted.map_or_else(
+            || logged.to_record(),
+            |live| {
+                let record = live.deleted_at(logged.revision);
+                let mut change = Change { record, previous: Some(live.clone()) };
+                change.detach(deleted_bytes);
+                change.record
+            },
+        );
+        Change { previous: self.install(record.clone()), record }
+    }
+
+    /// Sets this shard's share of what is left of the memory budget.
+    pub(crate) fn set_room_bytes(&mut self, bytes: usize) {
+        self.mvcc.room_bytes = Some(bytes);
     }
 
     /// Restores a key from a snapshot; see [`Mvcc::restore`].

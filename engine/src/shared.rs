@@ -440,6 +440,12 @@ impl Shared {
         self.memory_room_bytes.load(Ordering::Relaxed)
     }
 
+    /// Takes `bytes` of that room until the next tick, if as much stays free.
+    pub(crate) fn reserve_memory(&self, bytes: usize) -> bool {
+        let take = |room: usize| room.checked_sub(bytes).filter(|left| *left >= bytes);
+        self.memory_room_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
+    }
+
     pub(crate) fn set_memory_room_bytes(&self, bytes: usize) {
         self.memory_room_bytes.store(bytes, Ordering::Relaxed);
     }

@@ -9,9 +9,9 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::effect::Change;
+use crate::log::decode::RawChange;
 use crate::log::raw::RawBatch;
 use crate::placement::Placement;
-use crate::record::Record;
 use crate::watch::Summary;
 
 /// Consecutive changes of a batch. Each owner installs those of its keys.
@@ -22,14 +22,14 @@ pub(crate) struct Share {
 }
 
 impl Share {
-    /// Decodes the records that `core` owns.
-    pub(crate) fn records(
+    /// The changes that `core` owns.
+    pub(crate) fn changes(
         &self,
         placement: Placement,
         core: usize,
-    ) -> impl Iterator<Item = Record> {
+    ) -> impl Iterator<Item = RawChange<'_>> {
         let is_own = move |hash| placement.owner_of_hash(hash) == core;
-        self.batch.changes_in(self.numbers.clone(), is_own).map(|change| change.to_record())
+        self.batch.changes_in(self.numbers.clone(), is_own)
     }
 }
 

@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use mainstay_engine::Store;
+use mainstay_engine::limits::DELETION_BYTES_PER_KEY;
 use mainstay_engine::memory_quota::MemoryQuota;
 use mainstay_engine::runtime::memory::{self, Level};
 use mainstay_engine::runtime::{blocking, busy_time, cache, huge_pages, spawn_local, timer};
@@ -81,8 +82,10 @@ async fn enforce(
             cache::follow_budget();
         }
         if let Some((store, policy)) = &mut data {
-            let (was_reached, live_bytes) = (policy.is_reached, store.live_bytes());
-            store.set_memory_quota(policy.update(used_bytes, live_bytes));
+            let was_reached = policy.is_reached;
+            let live_bytes = store.live_bytes();
+            let needed_bytes = used_bytes + deletion_reserve_bytes(store.live_keys(), budget_bytes);
+            store.set_memory_quota(policy.update(needed_bytes, live_bytes));
             match (was_reached, policy.is_reached) {
                 (false, true) => tracing::error!(
                     live_bytes,
@@ -99,6 +102,11 @@ async fn enforce(
         let [shortest, longest] = MEMORY_CHECK_INTERVAL;
         timer::sleep(Duration::from_millis(room_ms).clamp(shortest, longest)).await;
     }
+}
+
+/// What the deletion of all keys would take beyond the part of the budget that data never uses.
+fn deletion_reserve_bytes(keys: u64, budget_bytes: u64) -> u64 {
+    (keys * DELETION_BYTES_PER_KEY).saturating_sub(budget_bytes / 16)
 }
 
 /// Returns free memory to the kernel when the server is nearly idle. A busy server would need it

@@ -164,3 +164,10 @@ pub(crate) const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);
 
 /// The users whose long work one core runs at the same time, each on a thread of its own.
 pub const OFFLOADING_USERS: usize = 8;
+
+/// The smallest buffer that may be [spilled](crate::memory::spill). Ordinary log entries are smaller.
+pub const SPILLED_BYTES_MIN: usize = 4 << 20;
+
+/// A buffer is spilled if it would take more than one in so many of the free bytes of the memory budget. An
+/// entry is in several buffers at once, and the work that it causes needs memory too.
+pub(crate) const SPILLED_ROOM_SHARE: usize = 8;

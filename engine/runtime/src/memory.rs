@@ -5,6 +5,7 @@
 
 pub(crate) mod heap;
 mod limit;
+pub mod spill;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -84,6 +85,12 @@ pub fn room_bytes() -> usize {
     let room =
         BUDGET_BYTES.with(|budget| budget.load(Ordering::Relaxed)).saturating_sub(used_bytes());
     usize::try_from(room).unwrap_or(usize::MAX)
+}
+
+/// What is left of the budget at this moment. It takes a few microseconds.
+pub fn measure_room_bytes() -> usize {
+    let room = budget_bytes().map(|budget| budget.saturating_sub(resident_bytes()));
+    room.and_then(|room| usize::try_from(room).ok()).unwrap_or(usize::MAX)
 }
 
 /// Counts `new_bytes` as used until the next [`measure`], for a request that then holds `total_bytes`.

@@ -3,6 +3,8 @@
 //! Numbers are LEB128 varints, zigzagged if signed. Byte strings are length-prefixed. See
 //! storage-format.md for the layout.
 
+use mainstay_runtime::memory::spill::Buffer;
+
 use crate::effect::{Batch, Change, Control, Effect, Item};
 use crate::record::{Record, Revision};
 
@@ -35,6 +37,12 @@ impl Sink for Vec<u8> {
     #[inline]
     fn extend_from_slice(&mut self, bytes: &[u8]) {
         Vec::extend_from_slice(self, bytes);
+    }
+}
+
+impl Sink for Buffer {
+    fn extend_from_slice(&mut self, bytes: &[u8]) {
+        Buffer::extend_from_slice(self, bytes);
     }
 }
 
@@ -109,8 +117,13 @@ pub fn encode(batch: &Batch) -> EncodedEntry {
 /// Encodes a batch that is a single deletion. The payload does not depend on the revision, so it
 /// can be built before one is assigned.
 pub fn encode_deletion(records: &[Record]) -> Vec<u8> {
+    deletion_payload(records).into()
+}
+
+/// Like [`encode_deletion`], in a buffer that needs no room in memory.
+pub(crate) fn deletion_payload(records: &[Record]) -> Buffer {
     let keys: usize = records.iter().map(|record| record.key().len() + 4).sum();
-    let mut payload = Vec::with_capacity(32 + keys);
+    let mut payload = Buffer::with_capacity(32 + keys);
     put_varint(&mut payload, 1);
     put_deleted(&mut payload, records);
     payload

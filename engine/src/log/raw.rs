@@ -53,10 +53,13 @@ impl RawBatch {
         RawBatch::read_shared(header, payload.into())
     }
 
-    fn read_shared(header: FrameHeader, payload: Bytes) -> Result<RawBatch, DecodeError> {
+    pub(super) fn read_shared(
+        header: FrameHeader,
+        payload: Bytes,
+    ) -> Result<RawBatch, DecodeError> {
         let (mut changes, mut controls) = (Vec::new(), Vec::new());
         decode::walk(&header, &payload, |walked| match walked {
-            Walked::Effect { .. } => {}
+            Walked::Effect { changes: count, .. } => changes.reserve(count),
             Walked::Change { offset, change } => {
                 let offset = u32::try_from(offset).expect("a payload's length is of 32 bits");
                 let hash = placement::hash(change.key);
@@ -107,6 +110,10 @@ impl RawBatch {
     /// The payload that it was read from.
     pub fn into_payload(self) -> Vec<u8> {
         self.payload.into()
+    }
+
+    pub(super) fn into_shared_payload(self) -> Bytes {
+        self.payload
     }
 
     /// Its approximate size in memory.

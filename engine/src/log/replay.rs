@@ -4,13 +4,14 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use mainstay_raft::{Damage, EntryKind, Membership};
+use mainstay_runtime::memory::spill::Buffer;
 
 use super::decode::decode_hard_state;
 use super::encode::HardState;
 use super::error::LogError;
 use super::frame::{FrameHeader, FrameKind, frame_bytes};
 use super::raw::RawBatch;
-use super::scan::{CutTail, LogEnd, ScannedFrame, Scanner};
+use super::scan::{BufferedFrame, CutTail, LogEnd, Scanner};
 use super::segment::{Restart, SegmentBytes};
 use super::terms::Terms;
 #[doc(hidden)]
@@ -219,7 +220,7 @@ impl<S: SegmentBytes> Replay<S> {
                     return Ok(Some(batch));
                 }
             }
-            match self.scanner.next_frame()? {
+            match self.scanner.next_buffered()? {
                 Some(frame) => self.take(frame)?,
                 // The remaining segments were never part of the log.
                 None if self.overwritten_after < u64::MAX => self.overwritten_after = u64::MAX,
@@ -298,7 +299,7 @@ impl<S: SegmentBytes> Replay<S> {
         }
     }
 
-    fn take(&mut self, frame: ScannedFrame) -> Result<(), LogError> {
+    fn take(&mut self, frame: BufferedFrame) -> Result<(), LogError> {
         let (segment, offset) = (frame.header.segment, frame.offset);
         self.positions.push(FramePosition::of(&frame.header, offset));
         if frame.header.kind.begins_segment() {
@@ -320,8 +321,8 @@ impl<S: SegmentBytes> Replay<S> {
         Ok(())
     }
 
-    fn apply_frame(&mut self, frame: ScannedFrame) -> Result<(), String> {
-        let ScannedFrame { header, payload, offset, is_damaged } = frame;
+    fn apply_frame(&mut self, frame: BufferedFrame) -> Result<(), String> {
+        let BufferedFrame { header, payload, offset, is_damaged } = frame;
         match header.kind {
             FrameKind::SegmentStart => self.begin_segment(&header, offset),
             FrameKind::Restart => {
@@ -460,7 +461,7 @@ impl<S: SegmentBytes> Replay<S> {
     fn queue_pending(
         &mut self,
         header: FrameHeader,
-        payload: Vec<u8>,
+        payload: Buffer,
         damaged: bool,
     ) -> Result<(), String> {
         let too_many = self.pending_bytes > limits::PENDING_BYTES;
@@ -471,9 +472,10 @@ impl<S: SegmentBytes> Replay<S> {
         let content = if damaged || too_many {
             Content::Absent
         } else if header.kind == FrameKind::Membership {
-            Content::Membership(payload)
+            Content::Membership(payload.into())
         } else {
-            let batch = RawBatch::read(header, payload).map_err(|error| error.to_string())?;
+            let batch =
+                RawBatch::read_shared(header, payload.into()).map_err(|error| error.to_string())?;
             Content::Batch(batch)
         };
         let pending = Pending { header, content };
@@ -531,7 +533,7 @@ impl Pending {
 
     fn into_entry(self) -> LogEntry {
         let payload = match self.content {
-            Content::Batch(batch) => batch.into_payload().into(),
+            Content::Batch(batch) => batch.into_shared_payload(),
             Content::Membership(payload) => payload.into(),
             Content::Absent => Bytes::new(),
         };

@@ -8,12 +8,14 @@
 //! A cluster member may [tolerate](Scanner::tolerate_damage) an acknowledged entry with an intact
 //! header and a damaged payload, because peers have a copy.
 
+use mainstay_runtime::memory::spill::Buffer;
+
 use super::error::LogError;
 use super::frame::{
     BLOCK_BYTES, FrameDefect, FrameHeader, FrameKind, HEADER_BYTES, ReadHeader, frame_bytes,
     read_header,
 };
-use super::segment::{FORMAT_VERSION, Restart, SegmentBytes, SegmentStart, file_name};
+use super::segment::{FORMAT_VERSION, Restart, SegmentBytes, SegmentStart, file_name, read_large};
 use crate::limits;
 
 /// Read size.
@@ -28,6 +30,14 @@ pub struct ScannedFrame {
     pub offset: u64,
     /// The payload is damaged and was left empty.
     pub is_damaged: bool,
+}
+
+/// A [`ScannedFrame`] whose payload needs no room in memory.
+pub(super) struct BufferedFrame {
+    pub(super) header: FrameHeader,
+    pub(super) payload: Buffer,
+    pub(super) offset: u64,
+    pub(super) is_damaged: bool,
 }
 
 /// Where the log ends, and what the next frame must continue.
@@ -94,7 +104,7 @@ pub struct Scanner<S> {
 
 /// What is at a frame boundary.
 enum Found {
-    Frame(ReadHeader, Vec<u8>),
+    Frame(ReadHeader, Buffer),
     /// An intact header with a damaged payload.
     Header(ReadHeader),
     Not(FrameDefect),
@@ -156,6 +166,12 @@ impl<S: SegmentBytes> Scanner<S> {
 
     /// The next frame; `None` at the end of the log.
     pub fn next_frame(&mut self) -> Result<Option<ScannedFrame>, LogError> {
+        Ok(self.next_buffered()?.map(|BufferedFrame { header, payload, offset, is_damaged }| {
+            ScannedFrame { header, payload: payload.into(), offset, is_damaged }
+        }))
+    }
+
+    pub(super) fn next_buffered(&mut self) -> Result<Option<BufferedFrame>, LogError> {
         if self.finished || self.segments.is_empty() {
             self.finished = true;
             return Ok(None);
@@ -177,7 +193,7 @@ impl<S: SegmentBytes> Scanner<S> {
         if self.next_segment_continues()? {
             self.current += 1;
             self.offset = 0;
-            return self.next_frame();
+            return self.next_buffered();
         }
         self.classify_end(defect)?;
         self.finished = true;
@@ -243,13 +259,13 @@ impl<S: SegmentBytes> Scanner<S> {
         })
     }
 
-    fn accept(&mut self, read: ReadHeader, payload: Vec<u8>) -> Result<ScannedFrame, LogError> {
+    fn accept(&mut self, read: ReadHeader, payload: Buffer) -> Result<BufferedFrame, LogError> {
         let header = read.header;
         if header.kind.begins_segment() {
             self.recorded_bytes = self.check_start(header.kind, &payload)?.capacity;
         }
         let offset = self.pass(&read);
-        Ok(ScannedFrame { header, payload, offset, is_damaged: false })
+        Ok(BufferedFrame { header, payload, offset, is_damaged: false })
     }
 
     /// Advances past a frame and returns its offset.
@@ -266,7 +282,7 @@ impl<S: SegmentBytes> Scanner<S> {
 
     /// Yields the next frame, whose payload is damaged, if it is an acknowledged entry and damage
     /// is tolerated. Only headers are chained, so the scan can continue.
-    fn pass_damage(&mut self, read: &ReadHeader) -> Result<Option<ScannedFrame>, LogError> {
+    fn pass_damage(&mut self, read: &ReadHeader) -> Result<Option<BufferedFrame>, LogError> {
         if self.damages_left == 0 || !read.header.kind.is_entry() {
             return Ok(None);
         }
@@ -291,9 +307,9 @@ impl<S: SegmentBytes> Scanner<S> {
         }
         self.damages_left -= 1;
         let offset = self.pass(read);
-        Ok(Some(ScannedFrame {
+        Ok(Some(BufferedFrame {
             header: read.header,
-            payload: Vec::new(),
+            payload: Buffer::default(),
             offset,
             is_damaged: true,
         }))
@@ -440,15 +456,23 @@ impl<S: SegmentBytes> Scanner<S> {
         };
         let length = read.header.payload_length as usize;
         let start = offset + HEADER_BYTES as u64;
-        let payload = match self.window.read(segment, number, start, length)? {
-            Some(bytes) => bytes.to_vec(),
-            None => return Ok(Found::Not(FrameDefect::Short)),
+        let payload = if length > READ_BYTES && start + length as u64 <= segment.length() {
+            read_large(segment, start, length)
+                .map_err(|error| unreadable(segment, start, &error))?
+        } else if let Some(bytes) = self.window.read(segment, number, start, length)? {
+            Buffer::copy_of(bytes)
+        } else {
+            return Ok(Found::Not(FrameDefect::Short));
         };
         Ok(match read.check_payload(&payload) {
             Ok(()) => Found::Frame(read, payload),
             Err(_) => Found::Header(read),
         })
     }
+}
+
+fn unreadable(segment: &impl SegmentBytes, offset: u64, error: &std::io::Error) -> LogError {
+    LogError::Read { file: segment.name(), offset, reason: error.to_string() }
 }
 
 /// A read buffer over part of a segment.
@@ -482,11 +506,7 @@ impl Window {
             self.bytes.resize(length.max(READ_BYTES).min(available), 0);
             if let Err(error) = segment.read(offset, &mut self.bytes) {
                 self.bytes.clear();
-                return Err(LogError::Read {
-                    file: segment.name(),
-                    offset,
-                    reason: error.to_string(),
-                });
+                return Err(unreadable(segment, offset, &error));
             }
         }
         let from = (offset - self.start) as usize;

@@ -3,6 +3,8 @@
 //! Its first block is a `SegmentStart` frame. A file that starts with anything else is
 //! preallocated: zeros, or a recycled segment whose old frames are invalid under the new number.
 
+use mainstay_runtime::memory::spill::Buffer;
+
 use std::io;
 
 use mainstay_raft::Membership;
@@ -84,6 +86,20 @@ impl Restart {
         let membership = Membership::decode(rest)?;
         Some(Restart { start, hard_state, membership })
     }
+}
+
+/// Reads any number of bytes. It does so in pieces, because a segment may copy what it reads.
+pub(super) fn read_large(
+    segment: &impl SegmentBytes,
+    offset: u64,
+    length: usize,
+) -> std::io::Result<Buffer> {
+    const PIECE_BYTES: usize = 1 << 20;
+    let mut buffer = Buffer::zeroed(length);
+    for (number, piece) in buffer.chunks_mut(PIECE_BYTES).enumerate() {
+        segment.read(offset + (number * PIECE_BYTES) as u64, piece)?;
+    }
+    Ok(buffer)
 }
 
 /// Read access to a segment.

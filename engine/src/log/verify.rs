@@ -59,8 +59,8 @@ impl Verifier {
         let start = self.offset;
         let read = |bytes: usize| {
             let length = segment.length().saturating_sub(start).min(bytes as u64);
-            let mut piece = vec![0; length as usize];
-            segment.read(start, &mut piece).map(|()| piece).map_err(|error| error.to_string())
+            super::segment::read_large(segment, start, length as usize)
+                .map_err(|error| error.to_string())
         };
         let mut piece = read(max_bytes)?;
         while !self.is_done {

@@ -4,7 +4,8 @@
 use super::index::Mvcc;
 use super::version::{Handle, Versions};
 use crate::error::StoreError;
-use crate::record::Revision;
+use crate::limits::DELETED_VALUE_FACTOR;
+use crate::record::{Record, Revision};
 
 impl Mvcc {
     /// The compaction revision, or 0. Reads at it succeed; reads below it fail.
@@ -95,9 +96,26 @@ impl Mvcc {
         let usage = &mut self.usage;
         let versions = self.entries.get_mut(handle);
         versions.evict(self.floor, |record| usage.count_out(record));
-        let newest = versions.newest();
+        let newest = self.entries.get(handle).newest();
         if newest.is_tombstone() && newest.mod_revision() <= self.floor {
+            let must_unshare =
+                newest.mod_revision() > self.compacted && self.should_unshare(newest);
             self.tombstones.insert((newest.mod_revision(), handle));
+            if must_unshare {
+                self.entries.get_mut(handle).unshare_tombstone();
+            }
         }
+    }
+
+    /// Whether a tombstone should be copied, so that the deleted value can be freed before the compaction.
+    ///
+    /// The allocator returns the memory of small values only when their neighbours are freed too, so the
+    /// copies may all come first. Without room for that, a tombstone keeps a small value.
+    pub(super) fn should_unshare(&self, tombstone: &Record) -> bool {
+        let copy_bytes = Record::header_bytes() + tombstone.key().len();
+        let has_room = |room_bytes| self.usage.versions.saturating_mul(copy_bytes) <= room_bytes;
+        tombstone.is_shared_tombstone()
+            && (self.room_bytes.is_none_or(has_room)
+                || tombstone.deleted_value_bytes() >= DELETED_VALUE_FACTOR * copy_bytes)
     }
 }

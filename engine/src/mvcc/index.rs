@@ -13,6 +13,9 @@ use crate::hash_index::{HashIndex, HashIndexBuilder};
 use crate::placement;
 use crate::record::{Record, Revision};
 
+/// The queue of uncommitted changes is freed after a large transaction has grown it beyond this.
+const UNSETTLED_CAPACITY: usize = 1 << 16;
+
 /// The size of a shard.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Usage {
@@ -48,6 +51,8 @@ pub struct Mvcc {
     pub(super) settled: Revision,
     pub(super) relocation: Relocation,
     pub(crate) directories: ShardDirectories,
+    /// This shard's share of what is left of the memory budget, if that is known.
+    pub(crate) room_bytes: Option<usize>,
 }
 
 impl Usage {
@@ -211,6 +216,9 @@ impl Mvcc {
         self.settled = self.settled.max(committed);
         while self.unsettled.front().is_some_and(|&(revision, _)| revision <= committed) {
             self.unsettled.pop_front();
+        }
+        if self.unsettled.capacity() > UNSETTLED_CAPACITY && self.unsettled.is_empty() {
+            self.unsettled = VecDeque::new();
         }
     }
 

@@ -6,6 +6,7 @@
 mod compaction;
 mod compaction_queue;
 mod index;
+mod older;
 mod order;
 pub mod range;
 mod relocation;

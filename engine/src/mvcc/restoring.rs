@@ -32,6 +32,21 @@ impl Restoring {
         self.mvcc.handle_of(key, hash).is_some()
     }
 
+    /// The tombstone that ends the key's version, if it has one.
+    pub(crate) fn tombstone(&self, hash: u64, key: &[u8], revision: Revision) -> Option<Record> {
+        let newest = self.mvcc.entries.get(self.mvcc.handle_of(key, hash)?).newest();
+        let mut tombstone = newest.deleted_at(revision);
+        if self.mvcc.should_unshare(&tombstone) {
+            tombstone.unshare();
+        }
+        Some(tombstone)
+    }
+
+    /// See [`Mvcc::room_bytes`].
+    pub(crate) fn set_room_bytes(&mut self, bytes: Option<usize>) {
+        self.mvcc.room_bytes = bytes;
+    }
+
     /// Whether the key already has this version or a later one, so that no record need be built. A
     /// fuzzy snapshot contains many versions that the WAL repeats.
     ///

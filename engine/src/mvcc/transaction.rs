@@ -343,6 +343,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
 
     fn delete(&mut self, delete: &DeleteRange) -> OperationResponse {
         let records = self.live_in(&delete.range);
+        self.written.reserve(records.len());
         for record in &records {
             let revision = self.take_revision();
             // A version that this transaction wrote is not the previous one.
@@ -351,7 +352,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
             } else {
                 Some(record.clone())
             };
-            let tombstone = Record::tombstone(record.key(), revision);
+            let tombstone = record.deleted_at(revision);
             self.written.push(Change { record: tombstone, previous: base });
         }
         OperationResponse::DeleteRange {

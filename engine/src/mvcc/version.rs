@@ -1,7 +1,6 @@
 //! The in-memory versions of one key.
 
-use std::collections::VecDeque;
-
+use super::older::Older;
 use crate::record::{Record, Revision};
 use crate::slab::Slab;
 
@@ -27,20 +26,16 @@ pub(super) fn fetching_ahead(
     })
 }
 
-/// A key's versions. With one version, the usual case, it is three words and needs no allocation.
+/// A key's versions. With one or two, the usual cases, it is three words and needs no allocation.
 #[derive(Debug)]
 pub(super) struct Versions {
     newest: Record,
     /// The revision of the version, or tombstone, before the oldest one here; 0 if there was none.
     previous: Revision,
-    older: Option<Box<Older>>,
+    older: Older,
 }
 
 const _: () = assert!(size_of::<Option<Versions>>() == 24);
-
-/// Versions before the newest, oldest first.
-#[derive(Debug, Default)]
-struct Older(VecDeque<Record>);
 
 /// A key's state at a revision, as far as memory knows it.
 #[derive(Debug, PartialEq, Eq)]
@@ -70,7 +65,7 @@ pub(super) enum Left {
 impl Versions {
     /// One version; `previous` is the revision of the one before it, 0 if there was none.
     pub(super) fn new(record: Record, previous: Revision) -> Versions {
-        Versions { newest: record, previous, older: None }
+        Versions { newest: record, previous, older: Older::NONE }
     }
 
     pub(super) fn newest(&self) -> &Record {
@@ -84,9 +79,7 @@ impl Versions {
     /// Prefetches what a lookup and an install will access.
     pub(super) fn prefetch(&self) -> &Versions {
         self.newest.prefetch();
-        if let Some(older) = self.older.as_deref() {
-            crate::prefetch::from(std::ptr::from_ref(older).cast(), size_of::<Older>());
-        }
+        self.older.prefetch();
         self
     }
 
@@ -101,33 +94,27 @@ impl Versions {
             Some((record, _)) => Visible::Live(record),
             None if self.previous == 0 => Visible::Nothing,
             None => {
-                let oldest = self.older().next().unwrap_or(&self.newest);
+                let oldest = self.older.get(0).unwrap_or(&self.newest);
                 let lived = !oldest.is_tombstone() && oldest.create_revision() <= revision;
                 Visible::Evicted { upto: revision.min(self.previous), lived }
             }
         }
     }
 
-    fn older(&self) -> impl Iterator<Item = &Record> {
-        self.older.iter().flat_map(|older| &older.0)
-    }
-
     /// The version, or tombstone, that was the newest at `revision`, with the revision of the one
     /// before it (0 if there was none).
     pub(super) fn settled(&self, revision: Revision) -> Option<(&Record, Revision)> {
-        let Some(Older(older)) = self.older.as_deref() else {
-            let newest = (&self.newest, self.previous);
-            return (self.newest.mod_revision() <= revision).then_some(newest);
-        };
-        let before = |index: usize| match index {
-            0 => self.previous,
-            index => older[index - 1].mod_revision(),
+        let older = &self.older;
+        let before = |index: usize| {
+            let record = index.checked_sub(1).and_then(|index| older.get(index));
+            record.map_or(self.previous, Record::mod_revision)
         };
         if self.newest.mod_revision() <= revision {
             return Some((&self.newest, before(older.len())));
         }
-        let later = older.partition_point(|record| record.mod_revision() <= revision);
-        later.checked_sub(1).map(|index| (&older[index], before(index)))
+        let index =
+            older.partition_point(|record| record.mod_revision() <= revision).checked_sub(1)?;
+        Some((older.get(index)?, before(index)))
     }
 
     /// Adds `record` as the newest version and returns the superseded one. A version of the same
@@ -142,12 +129,14 @@ impl Versions {
         );
         let same_revision = self.newest.mod_revision() == record.mod_revision();
         let mut before = std::mem::replace(&mut self.newest, record);
-        // An old version must not keep a whole snapshot chunk in memory.
-        before.detach();
+        // An old version must not keep a whole snapshot chunk in memory, unless its tombstone does so anyway.
+        if !self.newest.is_shared_tombstone() {
+            before.detach();
+        }
         if same_revision {
             return Superseded::Replaced(before);
         }
-        self.older.get_or_insert_default().0.push_back(before.clone());
+        self.older.push_back(before.clone());
         Superseded::Retained(before)
     }
 
@@ -162,7 +151,7 @@ impl Versions {
 
     /// Makes `record`, which must not be older, the only version and returns the previous one.
     pub(super) fn replace(&mut self, record: Record) -> Record {
-        assert!(self.older.is_none() && self.newest.mod_revision() <= record.mod_revision());
+        assert!(self.older.is_empty() && self.newest.mod_revision() <= record.mod_revision());
         if self.newest.mod_revision() < record.mod_revision() {
             self.previous = self.newest.mod_revision();
         }
@@ -177,7 +166,7 @@ impl Versions {
     ) -> Left {
         while self.newest.mod_revision() > revision {
             removed(&self.newest);
-            match self.older.as_mut().and_then(|older| older.0.pop_back()) {
+            match self.older.pop_back() {
                 Some(before) => self.newest = before,
                 None => {
                     assert!(self.previous == 0, "what is superseded by no commit is not evicted");
@@ -185,40 +174,32 @@ impl Versions {
                 }
             }
         }
-        self.give_back_memory();
         Left::Some
     }
 
     /// Prefetches the versions that [`evict`](Versions::evict) reads to drop one.
     pub(super) fn prefetch_oldest(&self) {
         self.newest.prefetch();
-        self.older().skip(1).take(2).for_each(Record::prefetch);
+        self.older.iter().skip(1).take(2).for_each(Record::prefetch);
     }
 
     /// Drops the versions that no read at `floor` or later sees, passing each to `removed`.
     pub(super) fn evict(&mut self, floor: Revision, mut removed: impl FnMut(&Record)) {
-        let Some(Older(older)) = self.older.as_deref_mut() else { return };
         // Usually one version is evicted at a time, so this beats a binary search.
-        while let Some(oldest) = older.front() {
-            let superseded_at = older.get(1).unwrap_or(&self.newest).mod_revision();
+        while let Some(oldest) = self.older.get(0) {
+            let superseded_at = self.older.get(1).unwrap_or(&self.newest).mod_revision();
             if superseded_at > floor {
                 break;
             }
             self.previous = oldest.mod_revision();
             removed(oldest);
-            older.pop_front();
+            self.older.pop_front();
         }
-        self.give_back_memory();
     }
 
-    fn give_back_memory(&mut self) {
-        if let Some(older) = self.older.as_mut() {
-            if older.0.is_empty() {
-                self.older = None;
-            } else if older.0.len() < older.0.capacity() / 4 {
-                older.0.shrink_to_fit();
-            }
-        }
+    /// Lets the newest record, a tombstone, stop keeping the value that it has deleted.
+    pub(super) fn unshare_tombstone(&mut self) {
+        self.newest.unshare();
     }
 }
 

@@ -17,6 +17,7 @@
 //! still counts uncompressed bytes.
 
 use bytes::Bytes;
+use mainstay_runtime::memory::spill::Buffer;
 use rkyv::util::AlignedVec;
 
 use super::compression::{Compressor, Decompressor};
@@ -207,8 +208,46 @@ impl Received {
 /// A partially received message.
 struct Partial {
     kind: Kind,
-    payload: AlignedVec<ALIGNMENT>,
+    payload: Assembled,
     following: usize,
+}
+
+/// The received bytes of a message.
+enum Assembled {
+    Heap(AlignedVec<ALIGNMENT>),
+    /// With the capacity for the whole message.
+    Spilled(Buffer),
+}
+
+impl Assembled {
+    /// Adds the first `piece` of the `rest_bytes` that are missing.
+    fn add(&mut self, piece: &[u8], rest_bytes: usize) {
+        let heap = match self {
+            Assembled::Spilled(buffer) => return buffer.extend_from_slice(piece),
+            Assembled::Heap(heap) => heap,
+        };
+        if heap.capacity() - heap.len() < piece.len() {
+            // Allocate in proportion to the bytes received, not to the announced length.
+            let more = rest_bytes.min(heap.len().max(limits::ASSEMBLED_AT_ONCE));
+            if !heap.is_empty()
+                && let Some(mut buffer) = Buffer::spilled(heap.len() + rest_bytes)
+            {
+                buffer.extend_from_slice(heap);
+                buffer.extend_from_slice(piece);
+                *self = Assembled::Spilled(buffer);
+                return;
+            }
+            heap.reserve_exact(more);
+        }
+        heap.extend_from_slice(piece);
+    }
+
+    fn into_bytes(self) -> Bytes {
+        match self {
+            Assembled::Heap(heap) => Bytes::from_owner(heap),
+            Assembled::Spilled(buffer) => buffer.into(),
+        }
+    }
 }
 
 /// Reassembles messages from received bytes.
@@ -342,27 +381,23 @@ impl Reader {
                 if total > limit as u64 {
                     return Err(FrameError::MessageTooLong { kind, length: total, limit });
                 }
-                Partial { kind, payload: AlignedVec::new(), following: length + following }
+                Partial {
+                    kind,
+                    payload: Assembled::Heap(AlignedVec::new()),
+                    following: length + following,
+                }
             }
         };
         if partial.following != length + following || (length == 0 && following > 0) {
             return Err(FrameError::Order { kind });
         }
-        // Allocate in proportion to the bytes received, not to the announced length.
-        let more = match partial.following {
-            rest if rest <= limits::ASSEMBLED_AT_ONCE => rest,
-            rest => rest.min(partial.payload.len().max(limits::ASSEMBLED_AT_ONCE)),
-        };
-        if partial.payload.capacity() - partial.payload.len() < length {
-            partial.payload.reserve_exact(more);
-        }
-        partial.payload.extend_from_slice(payload);
+        partial.payload.add(payload, partial.following);
         partial.following = following;
         if following > 0 {
             self.partial.push(partial);
             return Ok(None);
         }
-        Ok(Some(Bytes::from_owner(partial.payload)))
+        Ok(Some(partial.payload.into_bytes()))
     }
 }
 

@@ -40,7 +40,7 @@ struct Header {
 /// A chunk that is being filled.
 pub(crate) struct ChunkMut(Chunk);
 
-/// One reference to an immutable chunk.
+/// One reference to a chunk, which is immutable apart from the atomic fields of its rows.
 pub(crate) struct Chunk(NonNull<Header>);
 
 // SAFETY: like an `Arc` of bytes: the counts are atomic, and only the one `ChunkMut` writes data.
@@ -104,7 +104,8 @@ impl Chunk {
     }
 
     pub(crate) fn bytes(&self) -> &[u8] {
-        // SAFETY: the data is mapped and initialized, and is immutable since `freeze`.
+        // SAFETY: the data is mapped and initialized. Only loading reads it this way, and no row
+        // is deleted before that has ended.
         unsafe { std::slice::from_raw_parts(self.data().as_ptr(), CAPACITY) }
     }
 

@@ -2,17 +2,34 @@
 //!
 //! Both have the layout of an archived snapshot row, so reading a record does not depend on where
 //! it is. Only cloning and dropping do.
+//!
+//! A reference with the tag `DELETED` reads as the tombstone that ends the row's version. So a deletion
+//! allocates nothing, however many keys it has.
 #![allow(unsafe_code)] // a tagged, reference-counted pointer
 
 use std::alloc::{self, Layout};
 use std::mem::{ManuallyDrop, forget, offset_of};
 use std::ptr::NonNull;
-use std::sync::atomic::{AtomicU64, Ordering, fence};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering, fence};
 
+use super::PLACEHOLDER_REVISION;
 use super::chunk::{self, Chunk, ChunkMut};
 
 /// The pointer tag of a row inside a [`Chunk`].
 const IN_PLACE: usize = 1;
+/// The pointer tag of a tombstone that shares the row of the version before it.
+const DELETED: usize = 2;
+/// With `DELETED`: the tombstone is of [`PLACEHOLDER_REVISION`].
+const PLACEHOLDER: usize = 4;
+const TAGS: usize = IN_PLACE | DELETED | PLACEHOLDER;
+
+/// A tag that no row's pointer has. A pointer to something else can carry it in a record's place.
+pub(crate) const FOREIGN_TAG: usize = PLACEHOLDER;
+
+#[inline]
+pub(crate) fn has_foreign_tag(address: usize) -> bool {
+    address & TAGS == FOREIGN_TAG
+}
 
 /// The metadata of a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,13 +52,19 @@ struct Row {
     /// The distance from this field to the key, which the value follows.
     data_offset: i32,
     data_length: u32,
+    /// The revisions from this version to its deletion. It is 0 until it is set, and never changes after
+    /// that. A snapshot row has its padding here.
+    deleted_after: AtomicU32,
 }
+
+const _: () = assert!(size_of::<Row>() == 56 && align_of::<Row>() > TAGS);
 
 /// A shared reference to an immutable row. `key_length <= data_length`, and the data lies in the
 /// same allocation or chunk.
+#[repr(transparent)]
 pub(super) struct RowRef(NonNull<u8>);
 
-// SAFETY: a row is immutable apart from its atomic reference count, and so is a chunk.
+// SAFETY: a row is immutable apart from its atomic fields, and so is a chunk.
 unsafe impl Send for RowRef {}
 // SAFETY: as for `Send`.
 unsafe impl Sync for RowRef {}
@@ -69,6 +92,7 @@ unsafe fn write(start: NonNull<u8>, metadata: Metadata, key: &[u8], value: &[u8]
         key_length: key.len() as u32,
         data_offset: (size_of::<Row>() - offset_of!(Row, data_offset)) as i32,
         data_length: (key.len() + value.len()) as u32,
+        deleted_after: AtomicU32::new(0),
     };
     // SAFETY: guaranteed by the caller.
     unsafe {
@@ -130,7 +154,8 @@ impl RowRef {
         let field = offset + offset_of!(Row, data_offset);
         let data_end =
             field.checked_add_signed(row.data_offset as isize)? + row.data_length as usize;
-        if data_end > chunk::CAPACITY || row.key_length > row.data_length {
+        let is_padded = row.deleted_after.load(Ordering::Relaxed) == 0;
+        if data_end > chunk::CAPACITY || row.key_length > row.data_length || !is_padded {
             return None;
         }
         forget(chunk.clone());
@@ -145,7 +170,7 @@ impl RowRef {
     /// The address of the row.
     #[inline]
     pub(super) fn start(&self) -> *mut u8 {
-        self.0.as_ptr().map_addr(|address| address & !IN_PLACE)
+        self.0.as_ptr().map_addr(|address| address & !TAGS)
     }
 
     #[inline]
@@ -165,18 +190,69 @@ impl RowRef {
         self.chunk().is_some_and(|chunk| chunk.is_sparse())
     }
 
+    /// Whether this is a tombstone that keeps the row of the version before it.
     #[inline]
-    pub(super) fn metadata(&self) -> &Metadata {
-        &self.row().metadata
+    pub(super) fn is_deleted(&self) -> bool {
+        self.0.addr().get() & DELETED != 0
+    }
+
+    /// The row's version as deleted at `revision`. `None` if the row cannot record that: the revision is
+    /// not a little later, or a deletion that was rolled back had another.
+    pub(super) fn deleted_at(&self, revision: i64) -> Option<RowRef> {
+        let tags = if revision == PLACEHOLDER_REVISION {
+            DELETED | PLACEHOLDER
+        } else {
+            let row = self.row();
+            let after = u32::try_from(revision - row.metadata.mod_revision).ok()?;
+            let set =
+                row.deleted_after.compare_exchange(0, after, Ordering::Relaxed, Ordering::Relaxed);
+            if after == 0 || set.is_err_and(|known| known != after) {
+                return None;
+            }
+            DELETED
+        };
+        let mut tombstone = self.clone();
+        let tagged = tombstone.0.as_ptr().map_addr(|address| address & !PLACEHOLDER | tags);
+        tombstone.0 = NonNull::new(tagged).expect("it has a tag");
+        Some(tombstone)
+    }
+
+    /// Whether both are the same version or tombstone of one row.
+    pub(super) fn is(&self, other: &RowRef) -> bool {
+        self.0 == other.0
+    }
+
+    #[inline]
+    pub(super) fn metadata(&self) -> Metadata {
+        if self.is_deleted() {
+            Metadata { create_revision: 0, mod_revision: self.deletion(), version: 0, lease: 0 }
+        } else {
+            self.row().metadata
+        }
+    }
+
+    #[inline]
+    fn deletion(&self) -> i64 {
+        if self.0.addr().get() & PLACEHOLDER != 0 {
+            return PLACEHOLDER_REVISION;
+        }
+        let row = self.row();
+        row.metadata.mod_revision + i64::from(row.deleted_after.load(Ordering::Relaxed))
+    }
+
+    /// The row's key followed by its value, also if this is a tombstone.
+    #[inline]
+    pub(super) fn stored(&self) -> &[u8] {
+        let row = self.row();
+        let offset = offset_of!(Row, data_offset) as isize + row.data_offset as isize;
+        // SAFETY: the data is immutable and lies in the memory that this reference keeps alive.
+        unsafe { std::slice::from_raw_parts(self.start().offset(offset), row.data_length as usize) }
     }
 
     /// The key followed by the value.
     #[inline]
     pub(super) fn data(&self) -> &[u8] {
-        let row = self.row();
-        let offset = offset_of!(Row, data_offset) as isize + row.data_offset as isize;
-        // SAFETY: the data is immutable and lies in the memory that this reference keeps alive.
-        unsafe { std::slice::from_raw_parts(self.start().offset(offset), row.data_length as usize) }
+        if self.is_deleted() { &self.stored()[..self.key_length()] } else { self.stored() }
     }
 
     #[inline]

@@ -464,6 +464,7 @@ impl Replica {
 
     /// Time passes: leases expire, and a huge batch leaves memory.
     pub fn tick(&mut self, now_ms: u64, out: &mut Output) {
+        self.shard.set_room_bytes(self.shared.memory_room_bytes() / self.placement.cores());
         self.free_replaced_shard();
         if self.hub.evict_oversized(now_ms) {
             self.dropping.extend(self.hub.take_gone());

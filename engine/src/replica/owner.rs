@@ -106,6 +106,16 @@ pub(super) fn has_many_intervals(transaction: &Transaction) -> bool {
     count > crate::limits::INTERVALS_ON_A_CORE
 }
 
+/// The puts of both branches that keep their keys' values, and so copy more than the request has.
+pub(super) fn kept_values(transaction: &Transaction) -> usize {
+    let count = |operation: &Operation| match operation {
+        Operation::Put(put) => usize::from(put.ignore_value),
+        Operation::Transaction(nested) => kept_values(nested),
+        _ => 0,
+    };
+    transaction.success.iter().chain(&transaction.failure).map(count).sum()
+}
+
 /// Whether a transaction could change anything.
 pub(super) fn writes(transaction: &Transaction) -> bool {
     transaction.success.iter().chain(&transaction.failure).any(|operation| match operation {

@@ -1,4 +1,5 @@
-//! Bounds the ranges of one transaction, which may each return the same keys.
+//! Bounds what a small request can make the store copy: the ranges of one transaction, which may each return
+//! the same keys, the values that its puts keep, and the keys of a lease.
 //!
 //! The leader evaluates a transaction for whichever member received it. So the evaluation has an owner of
 //! its own, which is charged for the response before anything is changed.
@@ -8,7 +9,9 @@ use std::sync::Arc;
 use mainstay_request::{Owner, Section, Stop};
 
 use crate::error::StoreError;
-use crate::limits::LOOKUP_BYTES;
+use crate::limits::{EFFECT_COPIES, ENTRY_BYTES, LOOKUP_BYTES};
+use crate::mvcc::View;
+use crate::request::{Operation, Transaction};
 
 /// Whether the budget has room for a response. The last quarter is left to other requests.
 pub(super) fn fits(bytes: usize, room_bytes: usize) -> bool {
@@ -26,6 +29,50 @@ fn refusal(reason: &str) -> StoreError {
     ))
 }
 
+pub(super) fn no_room_for_keys(count: usize) -> StoreError {
+    StoreError::HistoryUnreadable(format!(
+        "the {count} keys of the lease do not fit into the server's memory budget (--max-memory-bytes)"
+    ))
+}
+
+/// Refuses a transaction unless it can `reserve` the memory for the values that its puts keep.
+pub(super) fn check_kept_values(
+    transaction: &Transaction,
+    view: &impl View,
+    reserve: impl FnOnce(usize) -> bool,
+) -> Result<(), StoreError> {
+    let bytes = kept_bytes(transaction, view);
+    if bytes <= 2 * ENTRY_BYTES || reserve(EFFECT_COPIES * bytes) {
+        return Ok(());
+    }
+    Err(StoreError::HistoryUnreadable(format!(
+        "nothing was changed: the transaction keeps {bytes} bytes of values (ignore_value), whose new \
+         versions do not fit into the server's memory budget (--max-memory-bytes); put fewer keys at a time"
+    )))
+}
+
+/// The most that either branch copies.
+fn kept_bytes(transaction: &Transaction, view: &impl View) -> usize {
+    let of_operation = |operation: &Operation| match operation {
+        Operation::Put(put) if put.ignore_value => {
+            view.newest(&put.key).map_or(0, |record| record.value().len())
+        }
+        Operation::Transaction(nested) => kept_bytes(nested, view),
+        _ => 0,
+    };
+    let of_branch = |branch: &[Operation]| branch.iter().map(of_operation).sum::<usize>();
+    of_branch(&transaction.success).max(of_branch(&transaction.failure))
+}
+
+/// Whether the transaction reads no range and puts nothing.
+fn only_deletes(transaction: &Transaction) -> bool {
+    transaction.success.iter().chain(&transaction.failure).all(|operation| match operation {
+        Operation::DeleteRange(delete) => !delete.previous,
+        Operation::Transaction(nested) => only_deletes(nested),
+        _ => false,
+    })
+}
+
 struct Evaluator {
     room_bytes: usize,
 }
@@ -37,8 +84,14 @@ impl Owner for Evaluator {
     }
 }
 
-/// Runs an evaluation that has no effects yet, and may therefore be interrupted.
-pub(super) fn limited<T>(room_bytes: usize, evaluate: impl FnOnce() -> T) -> Result<T, StoreError> {
+/// Runs an evaluation that has no effects yet, and may therefore be interrupted. A deletion is never refused
+/// for its memory, because the quota has [left room](crate::limits::DELETION_BYTES_PER_KEY) for it.
+pub(super) fn limited<T>(
+    room_bytes: usize,
+    transaction: &Transaction,
+    evaluate: impl FnOnce() -> T,
+) -> Result<T, StoreError> {
+    let room_bytes = if only_deletes(transaction) { usize::MAX } else { room_bytes };
     let owner: Arc<dyn Owner> = Arc::new(Evaluator { room_bytes });
     mainstay_request::enter(Some(&owner), || Section::LIMITED.call(evaluate)).map_err(|stop| {
         match stop {

@@ -21,7 +21,7 @@ use crate::log::raw::RawBatch;
 use crate::log::replay::{Commitment, LogPosition, Replayed, Voter};
 use crate::log::terms::Terms;
 use crate::placement::Placement;
-use crate::restored::{Portion, Restart, State, follow};
+use crate::restored::{Portion, Restart, State, follow_within};
 
 use super::executor::StartError;
 use crate::cluster::{self, MemberInfo};
@@ -365,7 +365,10 @@ fn replay_on_shards<E>(
             // No key is in shard `count`, so the serial core gets only the controls.
             let number = placement.shard_of_core(core).unwrap_or(count);
             let (sender, portions) = sync_channel::<Portion>(PORTIONS_READY);
-            scope.spawn(in_this_context(move || follow(shard, (number, count), portions)));
+            let follow = move || {
+                follow_within(shard, (number, count), portions, super::memory::measure_room_bytes)
+            };
+            scope.spawn(in_this_context(follow));
             shard_senders.push(sender);
         }
         let mut portion = Vec::new();

@@ -145,6 +145,7 @@ pub(super) struct Identity {
 
 /// Locks the data directory.
 pub(super) fn open(data_dir: &Path) -> Result<DataDirectory, StartError> {
+    super::memory::spill::set_directory(data_dir, crate::limits::DISK_RESERVE_BYTES);
     Ok(DataDirectory::open(data_dir)?)
 }
 

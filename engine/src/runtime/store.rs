@@ -331,6 +331,13 @@ impl Store {
         self.core().shared().live_bytes()
     }
 
+    /// The number of live keys, as of each core's last tick.
+    #[doc(hidden)]
+    pub fn live_keys(&self) -> u64 {
+        let statuses = self.core().shared().core_statuses().iter();
+        statuses.map(|status| status.keys.load(Ordering::Relaxed)).sum()
+    }
+
     /// Whether this member's disk has no room for the WAL to grow.
     pub fn disk_is_full(&self) -> bool {
         self.core().shared().disk_is_full()

@@ -171,7 +171,9 @@ async fn read_log(
 ) -> LogRead {
     // Load this before the read, during which uncommitted entries may be overwritten.
     let committed = core.shared().committed_revision();
-    let read = core.history.page(from_revision, committed, limits::WATCH_DISK_READ_TIMEOUT).await;
+    let range = core.with_hub(|hub| hub.range(id).clone());
+    let read =
+        core.history.page(&range, from_revision, committed, limits::WATCH_DISK_READ_TIMEOUT).await;
     let page = read.map_err(|error| {
         // A compacted revision may have left the WAL; report that as `Compacted`.
         let compacted = core.shared().compacted_revision();
@@ -248,10 +250,7 @@ async fn read_rest(core: Rc<CoreState>, Rest { from_log, at_once }: Rest) -> Log
 }
 
 fn no_room(revision: Revision) -> StoreError {
-    StoreError::HistoryUnreadable(format!(
-        "the memory budget (--max-memory-bytes) has no room for the events of revision {revision}: \
-         read the keys again, and watch from a later revision"
-    ))
+    unreadable(HistoryError::NoRoom { revision })
 }
 
 fn unreadable(error: HistoryError) -> StoreError {

@@ -3,8 +3,9 @@
 //! Raft carries an entry's payload with the store's revisions before and after it as a trailer; the
 //! log stores them in the frame header.
 
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::Bytes;
 use mainstay_raft::{Entry, EntryKind, HardState, SnapshotPart};
+use mainstay_runtime::memory::spill::Buffer;
 
 use crate::effect::Batch;
 use crate::log;
@@ -123,11 +124,11 @@ impl LogEntry {
 
 /// An entry's payload with the revisions around it, as raft carries it.
 pub(crate) fn with_trailer(payload: &[u8], before: Revision, after: Revision) -> Bytes {
-    let mut data = BytesMut::with_capacity(payload.len() + TRAILER_BYTES);
-    data.put_slice(payload);
-    data.put_i64_le(before);
-    data.put_i64_le(after);
-    data.freeze()
+    let mut data = Buffer::with_capacity(payload.len() + TRAILER_BYTES);
+    data.extend_from_slice(payload);
+    data.extend_from_slice(&before.to_le_bytes());
+    data.extend_from_slice(&after.to_le_bytes());
+    data.into()
 }
 
 /// The revisions before and after a batch, from raft's data; `None` if there are none.

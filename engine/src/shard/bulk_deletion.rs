@@ -58,7 +58,7 @@ impl Shard {
             let revision = deletion.revision;
             for record in chunk.records {
                 if !record.is_tombstone() && record.mod_revision() < revision {
-                    self.install(Record::tombstone(record.key(), revision));
+                    self.install(record.deleted_at(revision));
                 }
             }
         }

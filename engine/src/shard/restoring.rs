@@ -33,6 +33,11 @@ impl Restoring {
         Restoring { mvcc: mvcc::Restoring::new(mvcc), attachments, packer: Packer::default() }
     }
 
+    /// Sets the memory that the tombstones of the next batches may take. `None` is no limit.
+    pub(crate) fn set_room_bytes(&mut self, bytes: Option<usize>) {
+        self.mvcc.set_room_bytes(bytes);
+    }
+
     /// Replays a batch. `wanted` selects this shard's key hashes.
     pub fn replay(&mut self, batch: &RawBatch, wanted: impl Fn(u64) -> bool) {
         let mut ahead = batch.hashes().filter(|&hash| wanted(hash));
@@ -54,10 +59,14 @@ impl Restoring {
         if self.mvcc.has(hash, change.key, change.revision, change.version()) {
             return;
         }
-        // A key that changes once is likely to change again, which would leave a gap in a chunk.
-        let record = match self.mvcc.contains(hash, change.key) {
-            true => change.to_record(),
-            false => change.pack(&mut self.packer),
+        let record = if change.is_deletion() {
+            let tombstone = self.mvcc.tombstone(hash, change.key, change.revision);
+            tombstone.unwrap_or_else(|| change.to_record())
+        } else if self.mvcc.contains(hash, change.key) {
+            // A key that changes once is likely to change again, which would leave a gap in a chunk.
+            change.to_record()
+        } else {
+            change.pack(&mut self.packer)
         };
         if let Some((before, now)) = self.mvcc.install(hash, record) {
             self.attachments.update_key(change.key, before.as_ref(), Some(now));

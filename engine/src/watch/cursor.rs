@@ -4,7 +4,7 @@ use super::page::Page;
 use super::ring::bytes_of_record;
 use crate::effect::{Change, Revised};
 use crate::limits::WATCH_STEP_CHANGES;
-use crate::record::{Record, Revision};
+use crate::record::Revision;
 use crate::request::{Event, KeyRange, WatchBatch, WatchRequest};
 
 #[derive(Debug)]
@@ -121,8 +121,9 @@ impl Cursor {
                 Revised::Deletion(deletion) => {
                     let records = deletion.deleted.records_in(range);
                     looked_at += records.len();
+                    events.reserve(if self.no_delete { 0 } else { records.len() });
                     for record in records.iter().filter(|_| !self.no_delete) {
-                        let tombstone = Record::tombstone(record.key(), deletion.revision);
+                        let tombstone = record.deleted_at(deletion.revision);
                         let previous = self.has_previous(deletion.revision).then(|| record.clone());
                         bytes += bytes_of_record(&tombstone)
                             + previous.as_ref().map_or(0, bytes_of_record);

@@ -365,6 +365,10 @@ impl WatchHub {
         FromLog { batch, previous_missing }
     }
 
+    pub(crate) fn range(&self, id: WatcherId) -> &crate::request::KeyRange {
+        &self.groups.get(self.get(id).group).range
+    }
+
     /// `None` if the watcher is synced.
     pub(crate) fn backlog(&self, id: WatcherId) -> Option<Backlog> {
         let Watcher { cursor, group, .. } = self.get(id);

@@ -46,7 +46,7 @@ impl Page {
                 Revised::Effect(effect) => changes.extend_from_slice(&effect.changes),
                 Revised::Deletion(deletion) => {
                     changes.extend(deletion.deleted.records().iter().map(|record| Change {
-                        record: Record::tombstone(record.key(), deletion.revision),
+                        record: record.deleted_at(deletion.revision),
                         previous: Some(record.clone()),
                     }));
                 }

@@ -24,6 +24,8 @@ use mainstay_engine::log::EntryKind;
 use mainstay_engine::log::decode::DecodeError;
 use mainstay_engine::log::encode::encode;
 use mainstay_engine::log::frame::payload_crc as crc;
+use mainstay_engine::log::raw::RawBatch;
+use mainstay_engine::runtime::memory::spill::Buffer;
 use mainstay_engine::sequencer::LogEntry;
 
 /// The format number, which follows the magic in every file.
@@ -243,48 +245,56 @@ pub(super) fn last_index_in(segment: &[u8], start: u64) -> u64 {
 
 /// Appends a block of `entries`, which end at `end`. Returns the checksum of its header.
 pub(super) fn put_block(
-    out: &mut Vec<u8>,
+    out: &mut Buffer,
     previous_crc: u32,
     entries: &[LogEntry],
     end: Point,
     window: Window,
 ) -> Result<u32, DecodeError> {
-    let mut payload = Vec::new();
+    let mut pieces = Vec::new();
     for entry in entries {
         let items = archived_items(entry)?;
-        payload.put_i64_le(entry.revision_after);
-        payload.put_u32_le(length_of(&items));
-        payload.put_slice(&items);
+        let mut prefix = Vec::new();
+        prefix.put_i64_le(entry.revision_after);
+        prefix.put_u32_le(length(items.len()));
+        pieces.extend([prefix.into(), items]);
     }
-    let start = out.len();
-    out.put_u32_le(previous_crc);
-    out.put_u32_le(length_of(&payload));
-    out.put_u32_le(crc(&payload));
-    end.put(out);
-    out.put_i64_le(window.earliest_ms);
-    out.put_i64_le(window.latest_ms);
-    let sum = seal(out, start);
-    out.put_slice(&payload);
+    let payload_bytes = pieces.iter().map(Bytes::len).sum();
+    let mut payload_crc = crc32fast::Hasher::new();
+    pieces.iter().for_each(|piece| payload_crc.update(piece));
+    let mut header = Vec::new();
+    header.put_u32_le(previous_crc);
+    header.put_u32_le(length(payload_bytes));
+    header.put_u32_le(payload_crc.finalize());
+    end.put(&mut header);
+    header.put_i64_le(window.earliest_ms);
+    header.put_i64_le(window.latest_ms);
+    let sum = seal(&mut header, 0);
+    out.reserve(header.len() + payload_bytes);
+    out.extend_from_slice(&header);
+    pieces.iter().for_each(|piece| out.extend_from_slice(piece));
     Ok(sum)
 }
 
-fn length_of(bytes: &[u8]) -> u32 {
-    bytes.len().try_into().expect("one read of the WAL returns at most 3 GiB")
+fn length(bytes: usize) -> u32 {
+    bytes.try_into().expect("one read of the WAL returns at most 3 GiB")
 }
 
 /// An entry's items without the documents that a backup lacks. Those describe the members, and hold
 /// the certificate authority's key and the secret of tokens.
 fn archived_items(entry: &LogEntry) -> Result<Bytes, DecodeError> {
-    let mut batch = entry.batch()?;
-    let count = batch.items.len();
-    batch.items.retain(
-        |item| !matches!(item, Item::Control(Control::Document { name, .. }) if name != document::NAME),
-    );
-    Ok(match batch.items.len() {
-        0 => Bytes::new(),
-        retained if retained == count => entry.payload.clone(),
-        _ => encode(&batch).payload.into(),
-    })
+    let is_left_out = |control: &Control| matches!(control, Control::Document { name, .. } if name != document::NAME);
+    // Decoding a large deletion would copy all its keys.
+    let raw = RawBatch::of(entry)?;
+    if raw.hashes().next().is_none() && raw.controls().all(is_left_out) {
+        return Ok(Bytes::new());
+    }
+    if !raw.controls().any(is_left_out) {
+        return Ok(entry.payload.clone());
+    }
+    let mut batch = raw.to_batch();
+    batch.items.retain(|item| !matches!(item, Item::Control(control) if is_left_out(control)));
+    Ok(encode(&batch).payload.into())
 }
 
 /// Where a backup lies in an archive. A backup reads its keys at one revision, and its leases and

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use mainstay_engine::log::replay::LogPosition;
 use mainstay_engine::runtime::archive_source::ArchiveSource;
 use mainstay_engine::runtime::disk::EntriesRead;
+use mainstay_engine::runtime::memory::spill::Buffer;
 use mainstay_engine::sequencer::LogEntry;
 use mainstay_location::{Folder, Object};
 
@@ -312,7 +313,7 @@ impl Tail {
         // After a failure it stays taken, because the state of its end is unknown.
         let open = self.segment.take().filter(|open| open.length < limits::ARCHIVE_SEGMENT_BYTES);
         let mut segment = open.map_or_else(|| self.new_segment(), Ok)?;
-        let mut bytes = Vec::new();
+        let mut bytes = Buffer::default();
         let end = self.put_blocks(&mut bytes, &mut segment.crc, entries, marks)?;
         segment.file.write_all(&bytes)?;
         segment.file.sync_data()?;
@@ -322,7 +323,8 @@ impl Tail {
     }
 
     fn append_sealed(&mut self, entries: &[LogEntry], marks: &[Mark]) -> Result<(), Stop> {
-        let (mut bytes, mut crc) = self.header();
+        let (header, mut crc) = self.header();
+        let mut bytes = Buffer::from(header);
         let end = self.put_blocks(&mut bytes, &mut crc, entries, marks)?;
         let path = self.archive.sealed_path(self.end.index, end);
         path.write(DRAFT, &bytes)?;
@@ -339,7 +341,7 @@ impl Tail {
     /// Encodes `entries` after the header whose checksum is `crc`. Returns their end.
     fn put_blocks(
         &self,
-        bytes: &mut Vec<u8>,
+        bytes: &mut Buffer,
         crc: &mut u32,
         mut entries: &[LogEntry],
         marks: &[Mark],

@@ -1,13 +1,17 @@
 //! Builds watch responses: creation, cancellation, events and progress.
 
-use bytes::Bytes;
+use bytes::{BufMut, Bytes};
 use mainstay_engine::request::Event;
-use mainstay_net::grpc::encode;
+use mainstay_net::grpc::{PREFIX_BYTES, encode};
 use mainstay_proto::ResponseHeader;
 use mainstay_proto::watch::WatchResponse;
 use prost::Message;
 
 use crate::convert;
+use crate::limits::INLINE_ITEMS;
+
+/// The number of a response's last field.
+const EVENTS_FIELD: u32 = 11;
 
 /// The watch ID in responses that concern no watcher, or all of them.
 pub(super) const NO_WATCHER: i64 = -1;
@@ -49,8 +53,22 @@ pub(super) fn progress(header: ResponseHeader, watch_id: i64) -> Bytes {
 
 /// The events of whole revisions, in one message.
 pub(super) fn events(header: ResponseHeader, watch_id: i64, events: &[Event]) -> Bytes {
-    let events = events.iter().map(convert::event).collect();
-    encode(&WatchResponse { events, ..about(header, watch_id) })
+    if events.len() <= INLINE_ITEMS {
+        let events = events.iter().map(convert::event).collect();
+        return encode(&WatchResponse { events, ..about(header, watch_id) });
+    }
+    // A converted event takes several times its encoding, so these are converted one at a time.
+    let head = about(header, watch_id);
+    let event_bytes = |event| framed_bytes(convert::event(event).encoded_len());
+    let length = head.encoded_len() + events.iter().map(event_bytes).sum::<usize>();
+    let mut message = Vec::with_capacity(PREFIX_BYTES + length);
+    message.put_u8(0);
+    message.put_u32(u32::try_from(length).expect("a message is smaller than 4 GiB"));
+    head.encode_raw(&mut message);
+    for event in events {
+        prost::encoding::message::encode(EVENTS_FIELD, &convert::event(event), &mut message);
+    }
+    message.into()
 }
 
 /// The same events in messages of at most `limit` bytes, for a client that allows fragments. All
@@ -117,6 +135,8 @@ mod tests {
         let batch: Vec<_> = (0..10).map(event).collect();
         let header = ResponseHeader { revision: 5, ..ResponseHeader::default() };
         assert_eq!(fragments(header, 3, &batch, 1 << 20), [events(header, 3, &batch)]);
+        let many: Vec<_> = (0..=INLINE_ITEMS as i64).map(event).collect();
+        assert_eq!(fragments(header, 3, &many, 1 << 30), [events(header, 3, &many)]);
         for limit in [1, 130, 300, 1_000] {
             let parts: Vec<_> = fragments(header, 3, &batch, limit).iter().map(decode).collect();
             assert!(parts.len() > 1, "limit {limit}");

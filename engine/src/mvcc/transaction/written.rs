@@ -22,10 +22,17 @@ impl Written {
     pub(super) fn push(&mut self, change: Change) {
         // Most transactions have one change, which watchers retain: avoid the default capacity of
         // four.
-        if self.changes.is_empty() {
+        if self.changes.capacity() == 0 {
             self.changes = Vec::with_capacity(1);
         }
         self.changes.push(change);
+    }
+
+    /// Makes room for exactly `count` further changes, if they are the first.
+    pub(super) fn reserve(&mut self, count: usize) {
+        if self.changes.is_empty() {
+            self.changes.reserve_exact(count);
+        }
     }
 
     pub(super) fn into_changes(self) -> Vec<Change> {

@@ -14,7 +14,6 @@ pub(super) mod stopping;
 mod transfer;
 
 use super::{GlobalRequestId, Output, Replica};
-use crate::effect::Change;
 use crate::error::StoreError;
 use crate::message::{LeadershipEpoch, Message};
 use crate::record::Record;
@@ -77,8 +76,11 @@ impl Replica {
         let share = mailbox.lock().to_install.pop_front();
         if let Some(share) = share {
             let mut installed = InstalledShare::default();
-            for record in share.records(self.placement, self.core) {
-                let change = Change { previous: self.shard.install(record.clone()), record };
+            let is_first = share.numbers.start == 0;
+            let mut deleted_bytes =
+                if is_first { crate::limits::DETACHED_DELETED_BYTES } else { 0 };
+            for logged in share.changes(self.placement, self.core) {
+                let change = self.shard.install_logged(&logged, &mut deleted_bytes);
                 installed.summary.add(ChangeSummary::of(&change));
                 installed.changes.push(change);
             }

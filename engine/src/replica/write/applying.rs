@@ -212,7 +212,12 @@ impl Foreign {
                 Some(Item::Effect(effect)) if effect.revision == revision => {
                     effect.changes.push(change);
                 }
-                _ => items.push(Item::Effect(Effect { revision, changes: vec![change] })),
+                _ => {
+                    let mut changes =
+                        Vec::with_capacity(if effects == 1 { batch.change_count() } else { 1 });
+                    changes.push(change);
+                    items.push(Item::Effect(Effect { revision, changes }));
+                }
             }
         }
         items.extend(controls.map(|(_, control)| Item::Control(control.clone())));

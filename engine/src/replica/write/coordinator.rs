@@ -21,7 +21,7 @@ use crate::placement::Placement;
 use crate::record::{LeaseId, Record, Revision};
 use crate::replica::owner::Owner;
 use crate::replica::thresholds::Threshold;
-use crate::replica::{GlobalRequestId, Outbox, owner};
+use crate::replica::{GlobalRequestId, Outbox, owner, response_room};
 use crate::request::{KeyRange, Transaction};
 use crate::sequencer::Payload;
 use crate::shard::Footprint;
@@ -273,8 +273,12 @@ impl Coordinator {
                 let view = (!needs_offloading).then(|| view.ready()).filter(|view| {
                     quota.is_none_or(|quota| quota.allows(shared.live_bytes(), transaction, view))
                 });
+                let view = view.ok_or(StoreError::NoSpace).and_then(|view| {
+                    let reserve = |bytes| shared.reserve_memory(bytes);
+                    response_room::check_kept_values(transaction, &view, reserve).map(|()| view)
+                });
                 let Evaluation { result, changes, visible_at } = match view {
-                    Some(view) => {
+                    Ok(view) => {
                         if owner::of_operations(transaction, self.placement) != Owner::Many {
                             shared.compare_cache().fill(
                                 transaction,
@@ -284,11 +288,9 @@ impl Coordinator {
                         }
                         mvcc::evaluate(&view, committed, || shared.take_revision(), transaction)
                     }
-                    None => Evaluation {
-                        result: Err(StoreError::NoSpace),
-                        changes: Vec::new(),
-                        visible_at: 0,
-                    },
+                    Err(error) => {
+                        Evaluation { result: Err(error), changes: Vec::new(), visible_at: 0 }
+                    }
                 };
                 let (requester, outcome) = (*requester, result.map(Response::Transact));
                 results.finished.push(Finished::Response { requester, outcome, visible_at });
@@ -307,12 +309,7 @@ impl Coordinator {
                 }
             }
             Work::LeaseKeys { requester, lease } => {
-                let mut keys: Vec<Bytes> = attached(&gathered, 0)
-                    .map(|record| Bytes::copy_from_slice(record.key()))
-                    .collect();
-                keys.sort_unstable();
-                let (requester, lease) = (*requester, *lease);
-                results.finished.push(Finished::LeaseKeys { requester, lease, keys });
+                results.finished.push(lease_keys(*requester, *lease, &gathered, shared));
                 // Nothing was held and nothing changes.
                 return;
             }
@@ -426,6 +423,25 @@ fn attached(gathered: &[(usize, Gathered)], position: usize) -> impl Iterator<It
     gathered.iter().flat_map(move |(_, gathered)| &gathered.attached[position])
 }
 
+/// The keys of a lease in order, if there is room for them and for their response.
+fn lease_keys(
+    requester: GlobalRequestId,
+    lease: LeaseId,
+    gathered: &[(usize, Gathered)],
+    shared: &Shared,
+) -> Finished {
+    let size = |record: &Record| size_of::<Bytes>() + 2 * record.key().len();
+    let bytes: usize = attached(gathered, 0).map(size).sum();
+    if bytes > limits::LOOKUP_BYTES && !shared.reserve_memory(bytes) {
+        let outcome = Err(response_room::no_room_for_keys(attached(gathered, 0).count()));
+        return Finished::Response { requester, outcome, visible_at: 0 };
+    }
+    let mut keys: Vec<Bytes> =
+        attached(gathered, 0).map(|record| Bytes::copy_from_slice(record.key())).collect();
+    keys.sort_unstable();
+    Finished::LeaseKeys { requester, lease, keys }
+}
+
 /// The deletion of a lease's keys in key order: one effect, or several if the keys are too large
 /// for one.
 fn deletions(gathered: &[(usize, Gathered)], position: usize, shared: &Shared) -> Vec<Effect> {
@@ -441,7 +457,7 @@ fn deletions(gathered: &[(usize, Gathered)], position: usize, shared: &Shared) -
         }
         let effect = effects.last_mut().expect("the first record begins one");
         effect.changes.push(Change {
-            record: Record::tombstone(record.key(), effect.revision),
+            record: record.deleted_at(effect.revision),
             previous: Some(record.clone()),
         });
     }

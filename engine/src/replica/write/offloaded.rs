@@ -6,16 +6,13 @@
 
 use crate::effect::{Change, Deleted};
 use crate::error::StoreError;
-use crate::log::encode::encode_deletion;
+use crate::log::encode::deletion_payload;
 use crate::mvcc::{self, Evaluation};
-use crate::record::{Record, Revision};
+use crate::record::{PLACEHOLDER_REVISION, Record, Revision};
 use crate::replica::response_room;
 use crate::replica::thresholds::Threshold;
 use crate::request::{KeyRange, Operation, OperationResponse, Transaction, TransactionResponse};
 use crate::sequencer::Payload;
-
-/// Stands for the revision that is taken later.
-const PLACEHOLDER_REVISION: Revision = Revision::MAX / 2;
 
 /// Deletions of more keys than this are installed and logged as a
 /// [`Deletion`](crate::effect::Deletion).
@@ -68,7 +65,9 @@ impl OffloadedEvaluation {
         let evaluate = || mvcc::evaluate(&view, committed, || PLACEHOLDER_REVISION, &transaction);
         let refused = |error| Evaluation { result: Err(error), changes: Vec::new(), visible_at: 0 };
         let Evaluation { result, changes, visible_at } =
-            response_room::limited(room_bytes, evaluate).unwrap_or_else(refused);
+            response_room::check_kept_values(&transaction, &view, |bytes| bytes <= room_bytes / 2)
+                .and_then(|()| response_room::limited(room_bytes, &transaction, evaluate))
+                .unwrap_or_else(refused);
         let mut done = OffloadedResult { job, result, visible_at, changes, deletion: None };
         let is_deletion =
             |change: &Change| change.record.is_tombstone() && change.previous.is_some();
@@ -77,9 +76,11 @@ impl OffloadedEvaluation {
             && done.changes.iter().all(is_deletion)
             && !puts(&transaction, response)
         {
-            let previous = done.changes.drain(..).filter_map(|change| change.previous);
+            drop(view);
+            let previous =
+                std::mem::take(&mut done.changes).into_iter().filter_map(|change| change.previous);
             let deleted = Deleted::new(previous.collect());
-            let data = encode_deletion(deleted.records()).into();
+            let data = deletion_payload(deleted.records()).into();
             let payload = Payload { data, staged: None };
             let mut ranges = Vec::new();
             deleted_ranges(&transaction, response, &mut ranges);
@@ -152,7 +153,7 @@ fn assign_to_record(record: &mut Record, revision: Revision) {
         return;
     }
     *record = if record.is_tombstone() {
-        Record::tombstone(record.key(), revision)
+        record.deleted_at(revision)
     } else {
         let created = record.create_revision();
         let created = if created == PLACEHOLDER_REVISION { revision } else { created };

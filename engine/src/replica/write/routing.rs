@@ -12,6 +12,9 @@ const RETURNED: RequestId = 1 << 63;
 
 impl Replica {
     pub(in crate::replica) fn evaluator_of(&self, transaction: &Transaction) -> Owner {
+        if owner::kept_values(transaction) > crate::limits::KEPT_VALUES_ON_A_CORE {
+            return Owner::Many;
+        }
         match owner::of_transaction(transaction, self.placement) {
             Owner::One(core)
                 if core == self.core

@@ -1,12 +1,14 @@
 //! Block-aligned buffers for direct I/O.
 
+use mainstay_runtime::memory::spill::Buffer;
+
 use crate::log::frame::BLOCK_BYTES;
 
 /// Zeroed bytes whose address and length are multiples of [`BLOCK_BYTES`].
 #[derive(Debug, Default)]
 pub(crate) struct AlignedBuffer {
     /// Never reallocated, so `start` stays aligned.
-    bytes: Vec<u8>,
+    bytes: Buffer,
     start: usize,
     length: usize,
 }
@@ -15,7 +17,7 @@ impl AlignedBuffer {
     /// At least `length` bytes, all zero.
     pub(super) fn zeroed(length: usize) -> AlignedBuffer {
         let length = length.next_multiple_of(BLOCK_BYTES);
-        let bytes = vec![0; length + BLOCK_BYTES];
+        let bytes = Buffer::zeroed(length + BLOCK_BYTES);
         let start = bytes.as_ptr().align_offset(BLOCK_BYTES);
         assert!(start < BLOCK_BYTES);
         AlignedBuffer { bytes, start, length }

@@ -119,7 +119,7 @@ impl Core {
 #[doc(hidden)]
 pub fn last_record_to_install(shared: &Shared, core: usize) -> Option<Record> {
     let share = shared.mailbox(core).lock().to_install.back()?.clone();
-    share.records(shared.placement(), core).last()
+    share.changes(shared.placement(), core).map(|change| change.to_record()).last()
 }
 
 /// The hash that a store reports for these live records, which are in key order.

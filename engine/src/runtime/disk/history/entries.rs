@@ -1,8 +1,8 @@
 //! Reads WAL entries by index, for followers that lag behind Raft's in-memory log and for a member
 //! whose apply backlog exceeds it.
 
-use bytes::Bytes;
 use mainstay_raft::{Damage, EntriesWanted, EntryKind};
+use mainstay_runtime::memory::spill::Buffer;
 
 use super::frames::Frames;
 use super::index::Extent;
@@ -144,7 +144,7 @@ impl Collected {
             match frames.payload(offset, &read) {
                 Ok(payload) => {
                     self.bytes += room;
-                    self.entries.push(entry_of(&header, Bytes::copy_from_slice(payload)));
+                    self.entries.push(entry_of(&header, Buffer::copy_of(payload).into()));
                 }
                 Err(_) if is_first => {
                     self.damage = Some(damage_of(&header));

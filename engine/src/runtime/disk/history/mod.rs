@@ -16,6 +16,7 @@ mod lookup_tests;
 pub(super) mod pack;
 #[cfg(test)]
 mod pack_tests;
+mod pages;
 pub(super) mod sealed;
 mod shared_reads;
 #[cfg(test)]
@@ -55,6 +56,12 @@ pub enum HistoryError {
     Damaged { file: String, offset: u64, reason: String },
     #[error("the disk did not deliver the history in time. Check the disk (dmesg, iostat)")]
     TimedOut,
+    /// The events of one revision cannot be split, and those of a deletion have no limit.
+    #[error(
+        "the memory budget (--max-memory-bytes) has no room for the events of revision {revision}: \
+         read the keys again, and watch from a later revision"
+    )]
+    NoRoom { revision: Revision },
 }
 
 /// Total size of the files in a directory. Files removed during the scan count as empty.

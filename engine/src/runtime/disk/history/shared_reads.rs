@@ -11,16 +11,13 @@ use futures_util::future::{FutureExt as _, Shared};
 use mainstay_runtime::cache::{Allowance, Size};
 
 use super::cache::{Generation, HistoryCache};
-use super::frames::Frames;
-use super::index::Extent;
 use super::lookup::Versions;
+use super::pages::{Coverage, read_page};
 use super::{HistoryError, HistoryReader};
-use crate::effect::Change;
 use crate::limits;
-use crate::log::decode::visit_changes;
-use crate::log::frame::FrameKind;
 use crate::mvcc::Lookup;
 use crate::record::{Record, Revision};
+use crate::request::KeyRange;
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 use crate::runtime::{blocking, simulated};
 use crate::watch::Page;
@@ -102,9 +99,11 @@ impl Drop for Job {
 
 impl HistoryReader {
     /// The page that contains `revision`, which must be at most `committed`. Waits for the WAL to
-    /// hold it, and for each read, for at most `max_wait`.
+    /// hold it, and for each read, for at most `max_wait`. If the page has no room in memory, it
+    /// holds only the changes in `range`.
     pub(in crate::runtime) async fn page(
         &self,
+        range: &KeyRange,
         revision: Revision,
         committed: Revision,
         max_wait: Duration,
@@ -117,9 +116,10 @@ impl HistoryReader {
             let extent = self.lock_index().find_page(revision)?;
             match extent.map(|extent| self.begin_load((extent.file.sequence, extent.offset))) {
                 Some(Ok(load)) => {
+                    let range = range.clone();
                     let read = move |history: &HistoryReader| {
                         let _load = load;
-                        history.load_page(revision, committed)
+                        history.load_page(&range, revision, committed)
                     };
                     if let Some(page) = self.run_within(max_wait, read).await?? {
                         return Ok(page);
@@ -150,6 +150,7 @@ impl HistoryReader {
 
     fn load_page(
         &self,
+        range: &KeyRange,
         revision: Revision,
         committed: Revision,
     ) -> Result<Option<Arc<Page>>, HistoryError> {
@@ -159,10 +160,15 @@ impl HistoryReader {
         }
         let page = self.retry_after_release(|| {
             let extent = self.outlined(|index| index.find_page(revision))?;
-            extent.map_or(Ok(None), |extent| read_page(&extent, self.salt, revision, committed))
+            extent.map_or(Ok(None), |extent| {
+                read_page(&extent, self.salt, range, revision, committed)
+            })
         })?;
-        let Some(page) = page.map(Arc::new) else { return Ok(None) };
-        let _evicted = self.reads.change(|cache| cache.add_page(Arc::clone(&page)));
+        let Some((page, coverage)) = page else { return Ok(None) };
+        let page = Arc::new(page);
+        if coverage == Coverage::AllKeys {
+            let _evicted = self.reads.change(|cache| cache.add_page(Arc::clone(&page)));
+        }
         Ok(Some(page))
     }
 
@@ -283,46 +289,4 @@ async fn pause(begun_ms: u64, max_wait: Duration) -> Result<(), HistoryError> {
     }
     sleep(LOG_POLL_INTERVAL).await;
     Ok(())
-}
-
-/// Decodes the committed entries of an extent. A damaged entry is an error only if it holds
-/// `revision`; otherwise the page starts after it or ends before it.
-fn read_page(
-    extent: &Extent,
-    salt: u64,
-    revision: Revision,
-    committed: Revision,
-) -> Result<Option<Page>, HistoryError> {
-    let mut frames = Frames::of(extent, salt);
-    let mut changes = Vec::new();
-    let mut revisions: Option<(Revision, Revision)> = None;
-    loop {
-        let has_revision = revisions.is_some_and(|(_, after)| after >= revision);
-        let (offset, read) = match frames.next() {
-            Ok(Some(frame)) => frame,
-            Err(error) if !has_revision => return Err(error),
-            Ok(None) | Err(_) => break,
-        };
-        let (before, after) = (read.header.revision_before, read.header.revision_after);
-        if read.header.kind != FrameKind::Entry || before == after {
-            continue;
-        }
-        if !extent.is_current(&read.header) || after > committed {
-            break;
-        }
-        match frames.payload(offset, &read) {
-            Ok(payload) => {
-                let visited = visit_changes(before, after, payload, |change| {
-                    changes.push(Change { record: change.to_record(), previous: None });
-                });
-                visited.map_err(|error| extent.damaged(offset, error.to_string()))?;
-                revisions = Some((revisions.map_or(before, |(first, _)| first), after));
-            }
-            Err(_) if has_revision => break,
-            Err(_) if after < revision => (changes, revisions) = (Vec::new(), None),
-            Err(error) => return Err(error),
-        }
-    }
-    let revisions = revisions.filter(|&(before, after)| before < revision && revision <= after);
-    Ok(revisions.map(|(before, after)| Page::new(before, after, changes)))
 }

@@ -13,6 +13,7 @@ use crate::mvcc::Lookup;
 use crate::runtime::disk::wal::tests::{TestDirectory, append_all};
 use crate::runtime::run_standalone;
 
+static ALL_KEYS: crate::request::KeyRange = crate::request::KeyRange::From(bytes::Bytes::new());
 const LONG: Duration = Duration::from_secs(60);
 const SHORT: Duration = Duration::from_millis(20);
 
@@ -41,7 +42,8 @@ fn lookup(index: u64, revision: i64) -> Vec<Lookup> {
 #[test]
 fn concurrent_readers_share_each_page() {
     with_history(700, |history, _| async move {
-        let pages = join_all((2..=701).map(|revision| history.page(revision, 701, LONG))).await;
+        let pages =
+            join_all((2..=701).map(|revision| history.page(&ALL_KEYS, revision, 701, LONG))).await;
         let mut pages: Vec<_> = pages.into_iter().map(Result::unwrap).collect();
         assert!(pages.iter().zip(2..).all(|(page, revision)| page.contains(revision)));
         pages.dedup_by(|left, right| Arc::ptr_eq(left, right));
@@ -53,8 +55,8 @@ fn concurrent_readers_share_each_page() {
 #[test]
 fn page_holds_nothing_uncommitted() {
     with_history(10, |history, _| async move {
-        assert_eq!(history.page(3, 5, LONG).await.unwrap().revision_after, 5);
-        assert_eq!(history.page(6, 9, LONG).await.unwrap().revision_after, 9);
+        assert_eq!(history.page(&ALL_KEYS, 3, 5, LONG).await.unwrap().revision_after, 5);
+        assert_eq!(history.page(&ALL_KEYS, 6, 9, LONG).await.unwrap().revision_after, 9);
     });
 }
 
@@ -62,9 +64,12 @@ fn page_holds_nothing_uncommitted() {
 fn damaged_entry_fails_only_its_own_revision() {
     with_history(10, |history, directory| async move {
         damage(&directory, 5);
-        assert_eq!(history.page(7, 11, LONG).await.unwrap().revision_before, 6);
-        assert_eq!(history.page(2, 11, LONG).await.unwrap().revision_after, 5);
-        assert!(matches!(history.page(6, 11, LONG).await, Err(HistoryError::Damaged { .. })));
+        assert_eq!(history.page(&ALL_KEYS, 7, 11, LONG).await.unwrap().revision_before, 6);
+        assert_eq!(history.page(&ALL_KEYS, 2, 11, LONG).await.unwrap().revision_after, 5);
+        assert!(matches!(
+            history.page(&ALL_KEYS, 6, 11, LONG).await,
+            Err(HistoryError::Damaged { .. })
+        ));
     });
 }
 
@@ -87,7 +92,7 @@ fn lookups_use_earlier_lookups_and_pages() {
             found
         );
         assert!(history.versions(lookup(3, 8), 11, LONG, usize::MAX).await.is_err());
-        history.page(7, 11, LONG).await.unwrap();
+        history.page(&ALL_KEYS, 7, 11, LONG).await.unwrap();
         damage(&directory, 6);
         let found = history.versions(lookup(6, 9), 11, LONG, usize::MAX).await.unwrap().unwrap();
         assert_eq!(found[0].as_ref().unwrap().mod_revision(), 7);
@@ -97,7 +102,7 @@ fn lookups_use_earlier_lookups_and_pages() {
 #[test]
 fn wait_for_a_lagging_wal_has_a_deadline() {
     with_history(3, |history, _| async move {
-        assert_eq!(history.page(5, 5, SHORT).await.unwrap_err(), HistoryError::TimedOut);
+        assert_eq!(history.page(&ALL_KEYS, 5, 5, SHORT).await.unwrap_err(), HistoryError::TimedOut);
         assert_eq!(history.logged(4, 5, SHORT).await, Err(HistoryError::TimedOut));
         assert_eq!(history.logged(4, 4, SHORT).await, Ok(()));
     });
@@ -113,13 +118,13 @@ fn stalled_reads_time_out_and_their_queue_is_bounded() {
         let results = join_all(stalled.into_iter().map(stall)).await;
         assert!(results.iter().all(|result| *result == Err(HistoryError::TimedOut)));
         let never = Duration::from_secs(1 << 20);
-        assert_eq!(history.page(2, 4, never).await.unwrap_err(), HistoryError::TimedOut);
+        assert_eq!(history.page(&ALL_KEYS, 2, 4, never).await.unwrap_err(), HistoryError::TimedOut);
         assert_eq!(
             history.versions(lookup(1, 2), 4, never, usize::MAX).await,
             Err(HistoryError::TimedOut)
         );
         drop(resume);
-        while history.page(2, 4, LONG).await.is_err() {
+        while history.page(&ALL_KEYS, 2, 4, LONG).await.is_err() {
             crate::runtime::timer::sleep(SHORT).await;
         }
     });

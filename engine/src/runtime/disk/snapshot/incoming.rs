@@ -17,6 +17,7 @@ use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use mainstay_runtime::memory::spill::Buffer;
 
 use super::draft::{IO_BYTES, Verification};
 use super::file::SnapshotFile;
@@ -136,7 +137,7 @@ impl IncomingEntries {
         if length > self.end.saturating_sub(self.next) {
             return Err(invalid("an entry that is too long"));
         }
-        let mut payload = vec![0; header.payload_length];
+        let mut payload = Buffer::zeroed(header.payload_length);
         self.file.read_exact_at(&mut payload, self.next)?;
         self.next += length;
         let entry = header.with(Bytes::from(payload));
