@@ -33,8 +33,8 @@ pub(super) const INLINE_ITEMS: usize = 8192;
 
 /// Copies of a response on a follower: the leader's message, its records, and their encoding.
 pub(super) const FORWARDED_RESPONSE_COPIES: usize = 3;
-/// Further copies at the gateway: its JSON has base64, and is in a buffer that doubles.
-pub(super) const GATEWAY_RESPONSE_COPIES: usize = 4;
+/// The gateway converts a longer response in pieces of this size, each in under a millisecond.
+pub(super) const GATEWAY_PIECE_BYTES: usize = 64 << 10;
 /// A write may always return this many single keys. kube-apiserver's return one.
 pub(super) const UNCHECKED_RESPONSE_KEYS: usize = 4;
 /// A write reserves no room for its response if so many would fit that each return the whole store.

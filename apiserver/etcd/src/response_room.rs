@@ -2,8 +2,8 @@
 //! would repeat a write that was refused after its commit, and deleted values would be lost.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicBool, AtomicUsize};
 
 use bytes::Bytes;
 use mainstay_engine::limits::RESPONSE_RECORD_BYTES;
@@ -11,16 +11,15 @@ use mainstay_engine::request::{DeleteRange, KeyRange, Operation, RangeRequest, T
 use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::yield_now;
 use mainstay_engine::{Record, StoreError};
-use mainstay_net::client_memory;
+use mainstay_net::client_memory::fits;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::limits::PENDING_BYTES;
-use mainstay_net::request::{Purpose, RequestScope, with_current};
+use mainstay_net::request::RequestScope;
 
 use crate::Authorized;
 use crate::errors::from_store;
 use crate::limits::{
-    FORWARDED_RESPONSE_COPIES, GATEWAY_RESPONSE_COPIES, INLINE_ITEMS, UNCHECKED_RESPONSE_KEYS,
-    UNRESERVED_RESPONSES,
+    FORWARDED_RESPONSE_COPIES, INLINE_ITEMS, UNCHECKED_RESPONSE_KEYS, UNRESERVED_RESPONSES,
 };
 use crate::placement::by_size;
 
@@ -28,14 +27,13 @@ static RESERVED_BYTES: ServerLocal<AtomicUsize> = ServerLocal::new(AtomicUsize::
 
 /// The room that a request keeps for its response, until it ends.
 struct Room {
-    is_checked: AtomicBool,
     bytes: AtomicUsize,
     of_server: Arc<AtomicUsize>,
 }
 
 impl Default for Room {
     fn default() -> Room {
-        Room { is_checked: false.into(), bytes: 0.into(), of_server: RESERVED_BYTES.get() }
+        Room { bytes: 0.into(), of_server: RESERVED_BYTES.get() }
     }
 }
 
@@ -53,19 +51,11 @@ impl Drop for Room {
     }
 }
 
-/// Whether the gateway's current request is a write, whose response has room and must not be refused.
-pub(super) fn is_checked() -> bool {
-    with_current(|request| request.journal::<Room>().is_checked.load(Relaxed)) == Some(true)
-}
-
 /// Checks both branches. It reads their keys unless many copies of the whole store would fit.
 pub(super) async fn check_room(
     server: &Authorized,
     transaction: &Transaction,
 ) -> Result<(), Status> {
-    if server.at_gateway {
-        with_current(|request| request.journal::<Room>().is_checked.store(true, Relaxed));
-    }
     let (mut keys, mut intervals) = (0, 0);
     visit_returned(transaction, &mut |read| match read.range {
         KeyRange::Single(_) => keys += 1,
@@ -114,14 +104,7 @@ async fn check_reads(
     intervals: usize,
 ) -> Result<(), Status> {
     let store = &server.store;
-    let copies = if store.is_leader() { 1 } else { FORWARDED_RESPONSE_COPIES }
-        + if server.at_gateway { GATEWAY_RESPONSE_COPIES } else { 0 };
-    // The gateway sends its base64 in one piece, and a client that holds too much loses its response.
-    let fits = |all_copies: usize| {
-        client_memory::fits(all_copies)
-            && (!server.at_gateway
-                || all_copies / copies / 2 * 3 <= Purpose::Creation.limit_bytes())
-    };
+    let copies = if store.is_leader() { 1 } else { FORWARDED_RESPONSE_COPIES };
     let (mut reads, mut puts) = (Vec::new(), Vec::new());
     visit_returned(transaction, &mut |read| {
         reads.push(RangeRequest { serializable: true, ..read.clone() })

@@ -10,7 +10,9 @@ use futures_util::future::LocalBoxFuture;
 use http::Response;
 use mainstay_engine::runtime::classes::{Class, Group};
 use mainstay_engine::runtime::thread::offload;
+use mainstay_net::client_memory::{self, Pressure};
 use mainstay_net::grpc::{Code, Status};
+use mainstay_net::limits::CLIENT_MEMORY_BYTES_ALWAYS;
 use mainstay_net::request::latency::{self, Api};
 use mainstay_net::request::{Held, wait_to_begin};
 use mainstay_net::usage::key_prefix;
@@ -173,6 +175,14 @@ impl Unary {
         call.sent(bytes);
         call.end(result.as_ref().map_or_else(|status| status.code, |_| Code::Ok));
         match result {
+            Ok(message)
+                if !Q::READS
+                    && bytes > CLIENT_MEMORY_BYTES_ALWAYS
+                    && client_memory::pressure() == Pressure::Over =>
+            {
+                let encoded = async move { offload(move || grpc::encode(&message)).await };
+                grpc::deferred_response(bytes, encoded)
+            }
             Ok(message) if has_many_keys || bytes > limits::INLINE_RESPONSE_BYTES => {
                 let encoded = offload(move || grpc::encode(&message));
                 Box::pin(grpc::large_response(bytes, Q::READS, encoded)).await

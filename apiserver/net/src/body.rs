@@ -14,11 +14,13 @@ use hyper::body::Incoming;
 
 use super::client_memory::{self, ReservedBytes};
 use super::http2::ReceivedBody;
-use super::limits::{CLIENT_MEMORY_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
+use super::limits::{
+    CLIENT_MEMORY_BYTES_ALWAYS, FIRST_STREAM_WINDOW_BYTES, RECEIVED_BYTES_PER_CORE,
+};
 use super::outlet::Outlet;
 use super::pace::MinimumRate;
 use super::usage::{self, Cost, Payer};
-use crate::request::{Awaited, RequestScope};
+use crate::request::{Awaited, RequestScope, Room};
 
 /// The error of a body that ends early.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -310,9 +312,9 @@ impl Body for RequestBody {
                 has_ended.set(body.is_end_stream() || matches!(polled, Poll::Ready(None)));
                 polled.map(|frame| frame.map(|result| result.map_err(BoxError::from)))
             }
-            RequestBody::Http2(body) => Pin::new(body)
-                .poll_frame(context)
-                .map(|frame| frame.map(|result| result.map_err(BoxError::from))),
+            RequestBody::Http2(body) => Pin::new(&mut *body).poll_frame(context).map_err(|error| {
+                if body.is_refused() { CollectError::Busy.into() } else { error.into() }
+            }),
             RequestBody::Made(body) => Pin::new(body).poll_frame(context),
         }
     }
@@ -353,8 +355,42 @@ pub enum CollectError {
     Broken(BoxError),
 }
 
+impl CollectError {
+    /// The meaning of a body's error.
+    pub(crate) fn of(error: BoxError) -> CollectError {
+        error.downcast().map_or_else(CollectError::Broken, |own| *own)
+    }
+}
+
 /// Reads a whole body of at most `limit` bytes.
 pub async fn collect<B>(body: B, limit: usize) -> Result<Bytes, CollectError>
+where
+    B: Body<Data = Bytes>,
+    B::Error: Into<BoxError>,
+{
+    read_whole(body, limit, false).await
+}
+
+/// Like [`collect`], for the body of the current request. A large one is read only when there is room for the
+/// whole request, which the caller keeps until it has the response. Without a [`Room`], the bytes are
+/// charged by themselves.
+#[doc(hidden)]
+pub async fn receive<B>(body: B, limit: usize) -> Result<(Bytes, Option<Room>), CollectError>
+where
+    B: Body<Data = Bytes>,
+    B::Error: Into<BoxError>,
+{
+    let room = match body.size_hint().exact().map(|length| length as usize) {
+        Some(length) if (FIRST_STREAM_WINDOW_BYTES as usize..=limit).contains(&length) => {
+            Box::pin(Room::for_body(length)).await.map_err(|_| CollectError::Busy)?
+        }
+        _ => None,
+    };
+    let bytes = read_whole(body, limit, room.is_some()).await?;
+    Ok((if room.is_some() { bytes } else { client_memory::charged(bytes) }, room))
+}
+
+async fn read_whole<B>(body: B, limit: usize, has_room: bool) -> Result<Bytes, CollectError>
 where
     B: Body<Data = Bytes>,
     B::Error: Into<BoxError>,
@@ -362,9 +398,10 @@ where
     if body.size_hint().lower() > limit as u64 {
         return Err(CollectError::TooLarge { limit });
     }
+    let capacity = if has_room { body.size_hint().lower() as usize } else { 0 };
     let mut body = std::pin::pin!(body);
     let mut first = Bytes::new();
-    let mut joined = BytesMut::new();
+    let mut joined = BytesMut::with_capacity(capacity);
     let mut reserved = ReservedBytes::received();
     let mut pace = MinimumRate::default();
     loop {
@@ -373,7 +410,7 @@ where
             Poll::Pending => Poll::Pending,
             Poll::Ready(frame) => {
                 let frame = frame.transpose();
-                Poll::Ready(frame.map_err(|error| CollectError::Broken(error.into())))
+                Poll::Ready(frame.map_err(|error| CollectError::of(error.into())))
             }
         });
         let Some(frame) = next.await? else { break };
@@ -383,10 +420,13 @@ where
         if length > limit {
             return Err(CollectError::TooLarge { limit });
         }
-        reserved.set(length);
-        let is_over_budget = length > CLIENT_MEMORY_BYTES_ALWAYS && client_memory::refuses_input();
-        if is_over_budget || reserved.total() > RECEIVED_BYTES_PER_CORE {
-            return Err(CollectError::Busy);
+        if !has_room {
+            reserved.set(length);
+            let is_over_budget =
+                length > CLIENT_MEMORY_BYTES_ALWAYS && client_memory::refuses_input();
+            if is_over_budget || reserved.total() > RECEIVED_BYTES_PER_CORE {
+                return Err(CollectError::Busy);
+            }
         }
         if first.is_empty() && joined.is_empty() {
             first = data;

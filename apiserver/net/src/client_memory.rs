@@ -22,6 +22,7 @@ pub(crate) use charge::Charge;
 pub use charge::charged;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::memory::{self, Level};
+pub(crate) use reservation::wait_for;
 #[doc(hidden)]
 pub use reservation::{Requester, Reservation};
 
@@ -39,12 +40,14 @@ struct Ledger {
     budget: AtomicUsize,
     /// Responses that were ended to stay within the budget.
     shed: AtomicU64,
+    /// How often a request has released much memory, which shows that waiting for it is worthwhile.
+    releases: AtomicU64,
     buffers: charge::Buffers,
 }
 
 static LEDGER: ServerLocal<Ledger> = ServerLocal::new(|| {
-    let (reserved, shed, buffers) = Default::default();
-    Ledger { reserved, budget: limits::CLIENT_MEMORY_BYTES.into(), shed, buffers }
+    let (reserved, shed, releases, buffers) = Default::default();
+    Ledger { reserved, budget: limits::CLIENT_MEMORY_BYTES.into(), shed, releases, buffers }
 });
 
 /// The bytes that are reserved, and the budget.

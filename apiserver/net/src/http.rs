@@ -233,12 +233,14 @@ impl Server {
         let lines = RequestLines::new(between_bodies.clone());
         let (buffer, timer) = (self.buffer.clone(), self.timer.clone());
         let stream = HyperStream::new(stream, prefix, buffer, timer, lines);
+        let is_response_owed = stream.is_response_owed();
         let has_read_all = between_bodies.clone();
         let saw_request = Rc::new(Cell::new(false));
         let has_seen_request = saw_request.clone();
         let takeover = info.takeover.clone();
         let service = service_fn(move |request: Request<Incoming>| {
             saw_request.set(true);
+            is_response_owed.set(!request.method().is_safe());
             http1::serve(request, &between_bodies, &info, &handler).map(Ok::<_, Infallible>)
         });
         let mut connection = self.http1().serve_connection(stream, service);

@@ -153,10 +153,14 @@ pub const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2 * 3600);
 /// The connection is closed if the ping is unacknowledged for this long, as in grpc-go.
 pub const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The receive window of a stream: one large request.
+/// The receive window with which a stream begins, which is the protocol's default. It is all that a request
+/// holds while it waits for room or for seats.
+pub(crate) const FIRST_STREAM_WINDOW_BYTES: u32 = 65_535;
+
+/// The receive window of a stream whose body is being read: one large request.
 pub const STREAM_WINDOW_BYTES: u32 = 2 << 20;
 
-/// The receive window of a connection.
+/// The receive window of a connection, beside the first window of each of its streams.
 pub const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
 
 /// The data buffered per stream for a slow reader. A watch is a cursor, so nothing more is encoded
@@ -256,9 +260,24 @@ pub(crate) const HEAVY_USER_SHARE: usize = 16;
 /// Milliseconds between searches for the user who holds most. One reads every user's total.
 pub(crate) const LARGEST_USER_MS: u64 = 100;
 
-/// How a request waits for memory that others hold: a second in all.
-#[doc(hidden)]
-pub const RESERVATION_PAUSES: [Duration; 20] = [Duration::from_millis(50); 20];
+/// How often a request looks for the memory that it waits for.
+pub(crate) const ROOM_POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// It gives up if no large request has released memory for this long, because then the memory is not held
+/// by a queue that moves.
+pub(crate) const ROOM_IDLE_MS: u64 = 1500;
+
+/// It also gives up after this long, or after half of the time to its deadline. The client then gets a
+/// refusal that it repeats, and not a timeout.
+pub(crate) const ROOM_WAIT_MS: u64 = 30_000;
+
+/// A request is read once there is room for this many times its body: for the body, its tree, what is stored
+/// and the response.
+pub(crate) const REQUEST_BODY_COPIES: usize = 4;
+
+/// Reads and priority users may fill the process's budget except for one part in so many, which is for the
+/// kernel and for what was allocated since the last check.
+pub(crate) const PROCESS_MARGIN_SHARE: u64 = 20;
 
 /// The memory that a request may always have, so that probes and Leases go on while memory is short.
 pub(crate) const UNRESERVED_REQUEST_BYTES: usize = 256 << 10;

@@ -1,6 +1,6 @@
 //! hyper's runtime traits, I/O and timers, implemented on this core's executor.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::io;
@@ -42,6 +42,8 @@ pub(super) struct HyperStream<S> {
     /// The incomplete head of a request.
     head: ReservedBytes,
     lines: RequestLines,
+    /// The current request may have changed something, so its response must reach a client that reads.
+    is_response_owed: Rc<Cell<bool>>,
 }
 
 impl<S> HyperStream<S> {
@@ -66,7 +68,12 @@ impl<S> HyperStream<S> {
             charges: Vec::new(),
             head: ReservedBytes::received(),
             lines,
+            is_response_owed: Rc::default(),
         }
+    }
+
+    pub(super) fn is_response_owed(&self) -> Rc<Cell<bool>> {
+        self.is_response_owed.clone()
     }
 
     /// Accounts for the buffers that wait for the socket. Returns the bytes of the large ones that
@@ -94,7 +101,9 @@ impl<S> HyperStream<S> {
         buffers: &[io::IoSlice<'_>],
     ) -> Poll<io::Error> {
         let stopped = || io::Error::new(io::ErrorKind::TimedOut, "the peer stopped reading");
-        let mut is_wasteful = self.hold(buffers) > limits::STREAM_SEND_BUFFER_BYTES;
+        let new_bytes = self.hold(buffers);
+        let mut is_wasteful =
+            new_bytes > limits::STREAM_SEND_BUFFER_BYTES && !self.is_response_owed.get();
         loop {
             if is_wasteful && client_memory::pressure() == Pressure::Over {
                 client_memory::note_shed();

@@ -17,14 +17,12 @@ pub(crate) struct Authorized {
     pub(crate) server: Rc<EtcdServer>,
     /// Hides the server's own. Its requests fail if the users and roles have changed.
     pub(crate) store: Store,
-    /// The response is converted to JSON.
-    pub(crate) at_gateway: bool,
 }
 
 impl Authorized {
     /// For the steps that complete or undo a request's first write, and for a renewal after a read index.
     pub(crate) fn unconditionally(server: &Rc<EtcdServer>) -> Authorized {
-        Authorized { server: server.clone(), store: server.store.clone(), at_gateway: false }
+        Authorized { server: server.clone(), store: server.store.clone() }
     }
 }
 
@@ -53,11 +51,9 @@ impl EtcdServer {
             let (version, permit) = self.auth.admit(caller, &request).await?;
             let authorized = match Q::IS_RENEWAL && attempt > 0 {
                 true => Authorized::unconditionally(self),
-                false => Authorized {
-                    server: self.clone(),
-                    store: self.store.authorized_by(version),
-                    at_gateway: caller.gateway,
-                },
+                false => {
+                    Authorized { server: self.clone(), store: self.store.authorized_by(version) }
+                }
             };
             let is_read = request.is_read();
             let outcome = match &permit {

@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use prost::bytes::Buf as _;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 
 use super::shape::{Field, Kind, Shape};
@@ -18,55 +17,99 @@ pub(super) struct Malformed;
 
 /// Appends `bytes`, a message of `shape`, to `out`.
 pub(super) fn message(bytes: &[u8], shape: &Shape, out: &mut String) -> Result<(), Malformed> {
-    nested(bytes, shape, limits::GATEWAY_DEPTH, out)
+    Encoder::new(bytes.len(), shape).write(bytes, out, usize::MAX)
 }
 
-/// Writes fields in wire order; the elements of a repeated field must be adjacent.
-fn nested(
-    mut bytes: &[u8],
-    shape: &Shape,
-    depth: usize,
-    out: &mut String,
-) -> Result<(), Malformed> {
-    let depth = depth.checked_sub(1).ok_or(Malformed)?;
-    out.push('{');
-    let mut last: Option<&Field> = None;
-    while bytes.has_remaining() {
-        let (number, wire_type) = decode_key(&mut bytes).map_err(|_| Malformed)?;
-        let Some(field) = shape.numbered(number) else {
-            let context = DecodeContext::default();
-            skip_field(wire_type, number, &mut bytes, context).map_err(|_| Malformed)?;
-            continue;
+/// Converts one message a piece at a time.
+pub(super) struct Encoder<'a> {
+    /// The offset of the next field.
+    position: usize,
+    /// The messages that are not finished, outermost first.
+    open: Vec<Open<'a>>,
+}
+
+struct Open<'a> {
+    shape: &'a Shape,
+    /// The offset at which it ends.
+    end: usize,
+    /// The field that was written last. Before the first, the opening brace is missing too.
+    last: Option<&'a Field>,
+}
+
+impl<'a> Encoder<'a> {
+    pub(super) fn new(length: usize, shape: &'a Shape) -> Encoder<'a> {
+        Encoder { position: 0, open: vec![Open { shape, end: length, last: None }] }
+    }
+
+    pub(super) fn is_done(&self) -> bool {
+        self.open.is_empty()
+    }
+
+    /// Appends the next fields of `message` until `out` has at least `enough_bytes`. Fields are written in
+    /// wire order, so the elements of a repeated one must be adjacent.
+    pub(super) fn write(
+        &mut self,
+        message: &[u8],
+        out: &mut String,
+        enough_bytes: usize,
+    ) -> Result<(), Malformed> {
+        while out.len() < enough_bytes
+            && let Some(open) = self.open.last_mut()
+        {
+            let mut rest = message.get(self.position..open.end).ok_or(Malformed)?;
+            if rest.is_empty() {
+                out.push_str(open.last.map_or("{}", |last| if last.repeated { "]}" } else { "}" }));
+                self.open.pop();
+                continue;
+            }
+            let nested = open.field(&mut rest, out)?;
+            self.position = open.end - rest.len();
+            if let Some((shape, length)) = nested {
+                if self.open.len() >= limits::GATEWAY_DEPTH {
+                    return Err(Malformed);
+                }
+                self.open.push(Open { shape, end: self.position, last: None });
+                self.position -= length;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl<'a> Open<'a> {
+    /// Writes the next field and moves past it. Of a nested message it writes only the name, and returns the
+    /// shape and the length.
+    fn field(
+        &mut self,
+        bytes: &mut &[u8],
+        out: &mut String,
+    ) -> Result<Option<(&'a Shape, usize)>, Malformed> {
+        let (number, wire_type) = decode_key(bytes).map_err(|_| Malformed)?;
+        let Some(field) = self.shape.numbered(number) else {
+            skip_field(wire_type, number, bytes, DecodeContext::default())
+                .map_err(|_| Malformed)?;
+            return Ok(None);
         };
-        match last {
+        match self.last.replace(field) {
             Some(last) if last.number == number && last.repeated => out.push(','),
             Some(last) if last.number >= number => return Err(Malformed),
             last => {
-                if let Some(last) = last {
-                    out.push_str(if last.repeated { "]," } else { "," });
-                }
+                let before = last.map_or("{", |last| if last.repeated { "]," } else { "," });
                 let open = if field.repeated { "[" } else { "" };
                 // Writing to a String cannot fail.
-                let _infallible = write!(out, "\"{}\":{open}", field.name);
+                let _infallible = write!(out, "{before}\"{}\":{open}", field.name);
             }
         }
-        value(&mut bytes, wire_type, field, depth, out)?;
-        last = Some(field);
+        value(bytes, wire_type, field, out)
     }
-    if last.is_some_and(|last| last.repeated) {
-        out.push(']');
-    }
-    out.push('}');
-    Ok(())
 }
 
-fn value(
+fn value<'a>(
     bytes: &mut &[u8],
     wire_type: WireType,
-    field: &Field,
-    depth: usize,
+    field: &'a Field,
     out: &mut String,
-) -> Result<(), Malformed> {
+) -> Result<Option<(&'a Shape, usize)>, Malformed> {
     mainstay_request::step();
     let varint = |bytes: &mut &[u8]| match wire_type {
         WireType::Varint => decode_varint(bytes).map_err(|_| Malformed),
@@ -94,11 +137,9 @@ fn value(
             out.push('"');
             Ok(())
         }
-        Kind::Message(shape) => {
-            return nested(delimited(bytes, wire_type)?, shape, depth, out);
-        }
+        Kind::Message(shape) => return Ok(Some((shape, delimited(bytes, wire_type)?.len()))),
     };
-    Ok(())
+    Ok(None)
 }
 
 fn delimited<'a>(bytes: &mut &'a [u8], wire_type: WireType) -> Result<&'a [u8], Malformed> {

@@ -23,20 +23,22 @@ use bytes::Bytes;
 use futures_util::stream;
 use http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
-use mainstay_engine::runtime::thread;
+use mainstay_engine::runtime::pacer;
 use mainstay_json::json;
-use mainstay_net::body::{CollectError, collect};
+use mainstay_net::body::{CollectError, receive};
 use mainstay_net::grpc::{Code, Replies, Status};
-use mainstay_net::{BoxedBody, RequestBody, grpc};
+use mainstay_net::request::Room;
+use mainstay_net::{BoxedBody, RequestBody, client_memory, grpc};
 
 use self::decode::DecodeError;
+use self::encode::Encoder;
 use self::requests::Requests;
 use self::routes::Route;
 use self::scan::{Extent, Scanner};
 use self::shape::Shape;
 pub(super) use self::websocket::adopt_token;
 use super::{Caller, EtcdServer, Kind, limits};
-use crate::placement::{after_success, by_cost};
+use crate::placement::by_cost;
 
 /// etcd's error for a client certificate with a common name, which the gateway does not
 /// authenticate.
@@ -86,10 +88,10 @@ async fn call(
     };
     let limit = limits::gateway_bytes(server.options.request_bytes);
     let body = request.into_body();
-    let body = match route.method.kind() {
-        Kind::BidiStream => BoxedBody::new(Requests::new(body, route.request)),
+    let (body, _room) = match route.method.kind() {
+        Kind::BidiStream => (BoxedBody::new(Requests::new(body, route.request)), None),
         Kind::Unary | Kind::ServerStream => match whole(body, limit, route.request).await {
-            Ok(message) => BoxedBody::full(message),
+            Ok((message, room)) => (BoxedBody::full(message), room),
             Err(status) => return refuse(&status),
         },
     };
@@ -133,14 +135,18 @@ fn timeout(headers: &HeaderMap) -> Result<Option<Duration>, Status> {
 
 /// Reads a single request message. Only the body's first value counts, and an empty body is an
 /// empty message.
-async fn whole(body: RequestBody, limit: usize, shape: &'static Shape) -> Result<Bytes, Status> {
-    let text = collect(body, limit).await.map_err(|error| match error {
+async fn whole(
+    body: RequestBody,
+    limit: usize,
+    shape: &'static Shape,
+) -> Result<(Bytes, Option<Room>), Status> {
+    let (text, room) = receive(body, limit).await.map_err(|error| match error {
         CollectError::TooLarge { limit } => too_large(limit),
         CollectError::Busy => grpc::too_busy(),
         slow @ CollectError::Slow => Status::new(Code::DeadlineExceeded, slow.to_string()),
         broken @ CollectError::Broken(_) => Status::new(Code::Canceled, broken.to_string()),
     })?;
-    by_cost(move || first_value(&text, shape)).await?
+    Ok((by_cost(move || first_value(&text, shape)).await??, room))
 }
 
 fn first_value(text: &[u8], shape: &Shape) -> Result<Bytes, Status> {
@@ -154,25 +160,35 @@ fn first_value(text: &[u8], shape: &Shape) -> Result<Bytes, Status> {
 
 async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     match replies.next().await {
+        Ok(Some(message)) if message.len() > limits::GATEWAY_PIECE_BYTES => {
+            respond(StatusCode::OK, in_pieces(message, route.response))
+        }
         Ok(Some(message)) => {
-            let encode = move || {
-                let mut text = String::new();
-                encode::message(&message, route.response, &mut text).map(|()| text)
-            };
-            let encoded = match crate::response_room::is_checked() {
-                true => Ok(thread::compute(encode).await),
-                false => by_cost(encode).await,
-            };
-            match encoded {
-                Ok(Ok(text)) => respond(StatusCode::OK, BoxedBody::full(text)),
-                Ok(Err(error)) => refuse(&Status::new(Code::Internal, error.to_string())),
-                Err(status) if route.method == crate::Method::Range => refuse(&status),
-                Err(status) => refuse(&after_success(status)),
+            let mut text = String::new();
+            match encode::message(&message, route.response, &mut text) {
+                Ok(()) => respond(StatusCode::OK, BoxedBody::full(text)),
+                Err(error) => refuse(&Status::new(Code::Internal, error.to_string())),
             }
         }
         Ok(None) => refuse(&Status::new(Code::Internal, "the method returned no response")),
         Err(status) => refuse(&status),
     }
+}
+
+/// Converts a large message as fast as the client reads it. So it takes the memory that it would in gRPC,
+/// for which its method has found room.
+fn in_pieces(message: Bytes, shape: &'static Shape) -> BoxedBody {
+    let encoder = Encoder::new(message.len(), shape);
+    let state = (encoder, client_memory::charged(message));
+    BoxedBody::stream(stream::try_unfold(state, async |(mut encoder, message)| {
+        if encoder.is_done() {
+            return Ok(None);
+        }
+        pacer::pace().await;
+        let mut piece = String::new();
+        encoder.write(&message, &mut piece, limits::GATEWAY_PIECE_BYTES)?;
+        Ok(Some((Bytes::from(piece), (encoder, message))))
+    }))
 }
 
 /// Streams one message per line. An error before the first message sets the HTTP status.

@@ -20,7 +20,7 @@ use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::path::{RequestInfo, has_valid_escapes};
 use mainstay_machinery::status::{ApiError, Origin};
-use mainstay_net::body::{CollectError, collect};
+use mainstay_net::body::{CollectError, receive};
 use mainstay_net::request::latency::{self, Api};
 use mainstay_net::request::{self, Held, RequestState};
 use mainstay_net::serving::State;
@@ -343,10 +343,9 @@ where
         }
         return Ok(Reply::Now(response));
     }
-    let body = timing::waiting(Stage::Receive, pin!(read_body(body))).await?;
-    let body = mainstay_net::client_memory::charged(body);
+    let (body, room) = timing::waiting(Stage::Receive, pin!(read_body(body))).await?;
     usage::add(Cost::ReceivedBytes, body.len());
-    let write = (memory::reserve(call).await?, WriteInFlight::begin(kube.clone())?);
+    let write = (room, memory::reserve(call).await?, WriteInFlight::begin(kube.clone())?);
     handlers::begin_write(kube, call, user, body, write).await.map(Reply::Later)
 }
 
@@ -385,7 +384,7 @@ fn may_change_cluster(info: &RequestInfo) -> bool {
     (is_write(info) && !is_review) || proxy::is_connection(info)
 }
 
-async fn read_body<B>(body: B) -> Result<Bytes, ApiError>
+async fn read_body<B>(body: B) -> Result<(Bytes, Option<request::Room>), ApiError>
 where
     B: Body<Data = Bytes>,
     B::Error: Into<BoxError>,
@@ -394,7 +393,7 @@ where
         drain(body).await;
         return Err(ApiError::too_large(BODY_BYTES));
     }
-    collect(body, BODY_BYTES).await.map_err(|error| match error {
+    receive(body, BODY_BYTES).await.map_err(|error| match error {
         CollectError::TooLarge { limit } => ApiError::too_large(limit),
         CollectError::Busy => ApiError::too_many_requests(error.to_string(), 1),
         CollectError::Slow => ApiError::bad_request(error.to_string()),

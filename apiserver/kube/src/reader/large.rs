@@ -3,11 +3,9 @@
 use std::pin::pin;
 use std::rc::Rc;
 
-use mainstay_engine::runtime::timer;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::limits::RESERVATION_PAUSES;
-use mainstay_net::request::{Purpose, RequestScope};
+use mainstay_net::request::{Purpose, Room};
 use mainstay_request::{Section, Stop};
 
 use super::ObjectReader;
@@ -37,25 +35,19 @@ impl ObjectReader {
         }
     }
 
-    /// Repeats work that ended with `stop`, if another executor or a short wait for memory may help.
+    /// Repeats work that ended with `stop`, if another executor or a wait for memory may help.
     pub(crate) async fn repeat<'a, T>(
         &self,
         mut stop: Stop,
         attempt: &dyn Fn(Executor) -> LocalFuture<'a, Attempt<T>>,
     ) -> Result<T, ApiError> {
         let Some(Role::Core(background)) = self.role.get() else { return Err(fail(stop)) };
-        let mut pauses = RESERVATION_PAUSES.into_iter();
         for _ in 0..BACKGROUND_ATTEMPTS {
-            match stop {
-                Stop::Slice => {}
-                Stop::Busy { bytes } => loop {
-                    timer::sleep(pauses.next().ok_or_else(|| fail(stop))?).await;
-                    if RequestScope::current().has_room(bytes) {
-                        break;
-                    }
-                },
+            let _room = match stop {
+                Stop::Slice => None,
+                Stop::Busy { bytes } => Some(Room::wait_for(bytes).await.map_err(fail)?),
                 _ => break,
-            }
+            };
             match attempt(background()).await {
                 Ok(result) => return result,
                 Err(again) => stop = again,

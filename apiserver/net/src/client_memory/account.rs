@@ -37,6 +37,8 @@ pub(crate) enum Name {
 pub(super) struct User {
     name: Name,
     pub(super) bytes: AtomicUsize,
+    /// The part of them that is in the [rooms](request::Room) of requests.
+    pub(super) admitted_bytes: AtomicUsize,
 }
 
 #[derive(Default)]
@@ -62,7 +64,9 @@ impl User {
             users.by_name.retain(|_, user| Arc::strong_count(user) > 1);
             users.sweep_at = 2 * users.by_name.len() + 1;
         }
-        let new = |name: &Name| Arc::new(User { name: name.clone(), bytes: AtomicUsize::new(0) });
+        let new = |name: &Name| {
+            Arc::new(User { name: name.clone(), bytes: 0.into(), admitted_bytes: 0.into() })
+        };
         users.by_name.entry(name).or_insert_with_key(new).clone()
     }
 

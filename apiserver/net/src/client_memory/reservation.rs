@@ -9,7 +9,9 @@ use mainstay_runtime::timer;
 
 use super::account::User;
 use super::{LEDGER, Ledger, Standing, budget};
-use crate::limits::{HEAVY_USER_SHARE, RESERVATION_PAUSES};
+use crate::limits::{
+    HEAVY_USER_SHARE, ROOM_IDLE_MS, ROOM_POLL_INTERVAL, ROOM_WAIT_MS, UNRESERVED_REQUEST_BYTES,
+};
 use crate::request::{self, RequestState};
 
 /// Released when it is dropped, on any thread.
@@ -17,6 +19,8 @@ use crate::request::{self, RequestState};
 pub struct Reservation {
     ledger: Arc<Ledger>,
     bytes: usize,
+    /// What its request was admitted with.
+    admitted_bytes: usize,
     user: Option<Arc<User>>,
 }
 
@@ -38,6 +42,47 @@ impl Reservation {
         self.bytes -= less;
         self.ledger.reserved.fetch_sub(less, Relaxed);
         self.user.iter().for_each(|user| _ = user.bytes.fetch_sub(less, Relaxed));
+        if less >= UNRESERVED_REQUEST_BYTES {
+            self.ledger.releases.fetch_add(1, Relaxed);
+        }
+    }
+
+    pub(crate) fn add_admitted(&mut self, bytes: usize) {
+        self.admitted_bytes += bytes;
+        if let Some(user) = &self.user {
+            user.admitted_bytes.fetch_add(bytes, Relaxed);
+        }
+    }
+
+    pub(crate) fn remove_admitted(&mut self, bytes: usize) {
+        self.admitted_bytes -= bytes;
+        if let Some(user) = &self.user {
+            user.admitted_bytes.fetch_sub(bytes, Relaxed);
+        }
+    }
+}
+
+/// Repeats `reserve` until it succeeds, for as long as other requests release memory and the `deadline_ms`
+/// is far.
+pub(crate) async fn wait_for<T>(deadline_ms: u64, reserve: impl Fn() -> Option<T>) -> Option<T> {
+    let releases = || LEDGER.with(|ledger| ledger.releases.load(Relaxed));
+    let begun_ms = timer::monotonic_ms();
+    let end_ms = begun_ms + ROOM_WAIT_MS.min(deadline_ms.saturating_sub(begun_ms) / 2);
+    let mut seen_releases = releases();
+    let mut released_ms = begun_ms;
+    loop {
+        if let Some(reserved) = reserve() {
+            return Some(reserved);
+        }
+        let now_ms = timer::monotonic_ms();
+        let before = std::mem::replace(&mut seen_releases, releases());
+        if before != seen_releases {
+            released_ms = now_ms;
+        }
+        if now_ms >= end_ms.min(released_ms + ROOM_IDLE_MS) {
+            return None;
+        }
+        timer::sleep(ROOM_POLL_INTERVAL).await;
     }
 }
 
@@ -65,19 +110,23 @@ impl Requester {
             .map_or(Standing::Reserved, |user| user.standing(self.has_reserve, budget))
     }
 
-    /// Reserves a buffer of a known size. Waits briefly if other requests have the memory.
+    /// Reserves a buffer of a known size. Waits if other requests have the memory.
     pub async fn reserve(&self, bytes: usize) -> Result<Reservation, Stop> {
         let limit_bytes = Reservation::limit_bytes();
         if bytes > limit_bytes {
             return Err(Stop::TooLarge { limit_bytes });
         }
-        let mut pauses = RESERVATION_PAUSES.into_iter();
-        loop {
-            match self.try_reserve(bytes) {
-                Some(reservation) => return Ok(reservation),
-                None => timer::sleep(pauses.next().ok_or(Stop::Busy { bytes })?).await,
-            }
-        }
+        let deadline_ms = request::with_current(RequestState::deadline_ms).unwrap_or(u64::MAX);
+        wait_for(deadline_ms, || self.try_reserve(bytes)).await.ok_or(Stop::Busy { bytes })
+    }
+
+    /// Whether a request that has `own` may be admitted with `more_bytes`. A user's first one may. Further
+    /// ones must leave as much free as the others were admitted with.
+    pub(crate) fn may_admit(&self, own: Option<&Reservation>, more_bytes: usize) -> bool {
+        let of_user = self.user.as_ref().map_or(0, |user| user.admitted_bytes.load(Relaxed));
+        let of_others = of_user.saturating_sub(own.map_or(0, |own| own.admitted_bytes));
+        let limit_bytes = Standing::Largest.limit_bytes(budget(), memory::level());
+        of_others == 0 || super::total_bytes() + more_bytes + of_others <= limit_bytes
     }
 
     pub fn try_reserve(&self, bytes: usize) -> Option<Reservation> {
@@ -104,14 +153,21 @@ impl Requester {
         level: Level,
     ) -> bool {
         let budget = budget();
-        let standing = match bytes >= budget / HEAVY_USER_SHARE {
-            _ if self.is_privileged() => Standing::Reserved,
-            true => Standing::Largest,
-            false => self.standing(budget),
+        let user = || self.user.clone();
+        let new =
+            || Reservation { ledger: LEDGER.get(), bytes: 0, admitted_bytes: 0, user: user() };
+        let own = reservation.get_or_insert_with(new);
+        let is_heavy = |bytes| bytes >= budget / HEAVY_USER_SHARE;
+        let of_user = self.user.as_ref().map_or(0, |user| user.bytes.load(Relaxed));
+        // The reserve is for a priority user's one large request, and not for a burst of them.
+        let standing = if self.is_privileged() && !is_heavy(of_user.saturating_sub(own.bytes)) {
+            Standing::Reserved
+        } else if is_heavy(bytes) {
+            Standing::Largest
+        } else {
+            self.standing(budget)
         };
-        let new = || Reservation { ledger: LEDGER.get(), bytes: 0, user: self.user.clone() };
-        let (own, limit) =
-            (reservation.get_or_insert_with(new), standing.limit_bytes(budget, level));
+        let limit = standing.limit_bytes(budget, level);
         let more = bytes.saturating_sub(own.bytes);
         let add = |total| Some(total + more).filter(|total| *total <= limit);
         let has_room = own.ledger.reserved.fetch_update(Relaxed, Relaxed, add).is_ok();

@@ -15,7 +15,7 @@ use mainstay_runtime::timer;
 use mainstay_runtime::timing::{self, Stage};
 use prost::Message;
 
-use super::frame::{Messages, encode_sized, too_busy, unknown_outcome};
+use super::frame::{Messages, encode_sized, too_busy};
 use super::status::{Code, Status};
 use crate::client_memory::Pressure;
 use crate::{BoxError, BoxedBody, client_memory, limits};
@@ -172,7 +172,7 @@ where
 {
     // Pinned in place: moving the future would copy it, and double the space that it takes.
     let call = pin!(async move {
-        let message = timing::waiting(Stage::Receive, pin!(single(body, limit))).await?;
+        let (message, _room) = timing::waiting(Stage::Receive, pin!(single(body, limit))).await?;
         handle(message).await
     });
     match timeout {
@@ -190,17 +190,17 @@ where
     B::Error: Into<BoxError>,
     Q: Message + Default,
 {
-    decode(single(body, limit).await?)
+    decode(single(body, limit).await?.0)
 }
 
 /// Reads exactly one message.
-async fn single<B>(body: B, limit: usize) -> Result<Bytes, Status>
+async fn single<B>(body: B, limit: usize) -> Result<(Bytes, Option<crate::request::Room>), Status>
 where
     B: Body<Data = Bytes> + Unpin,
     B::Error: Into<BoxError>,
 {
     let mut messages = Messages::paced(body, limit);
-    let Some(message) = messages.next().await? else {
+    let Some(message) = messages.first().await? else {
         return Err(Status::new(Code::Internal, "the call has no request message"));
     };
     if !messages.is_done() && messages.next().await?.is_some() {
@@ -223,13 +223,40 @@ pub fn decode_from<Q: Message + Default>(bytes: impl bytes::Buf) -> Result<Q, St
 
 /// The response to a read-only unary call. Under memory pressure the client is asked to retry.
 pub fn read_response<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
-    whole(result, client_memory::pressure(), too_busy)
+    whole(result, client_memory::pressure())
 }
 
-/// The response to a unary call that may have changed state. Under memory pressure the outcome is
-/// reported as unknown, not as failed: see `BoxedBody::with_side_effects`.
+/// The response to a unary call that may have changed state. Memory pressure does not replace it,
+/// because the client could not tell what has happened.
 pub fn write_response<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
-    whole(result, client_memory::pressure(), unknown_outcome).map(BoxedBody::with_side_effects)
+    whole(result, Pressure::Low).map(BoxedBody::with_side_effects)
+}
+
+/// Like [`write_response`], for a client that holds too much: `encoded` is awaited only when the client can
+/// take the message. Its `bytes` are charged meanwhile.
+#[doc(hidden)]
+pub fn deferred_response(
+    bytes: usize,
+    encoded: impl Future<Output = Bytes> + 'static,
+) -> Response<BoxedBody> {
+    let reserved = reserve(bytes);
+    let message = async move {
+        drop(reserved);
+        check_sent(bytes).map_err(after_success)?;
+        let _reserved = reserve(bytes);
+        Ok(encoded.await)
+    };
+    stream(futures_util::stream::once(Box::pin(message))).map(BoxedBody::with_side_effects)
+}
+
+fn reserve(bytes: usize) -> client_memory::ReservedBytes {
+    let mut reserved = client_memory::ReservedBytes::connection();
+    reserved.set(bytes);
+    reserved
+}
+
+fn after_success(status: Status) -> Status {
+    Status::new(status.code, format!("the request succeeded, but {}", status.message))
 }
 
 /// Like [`read_response`] and [`write_response`], for a message of `bytes` that takes long to encode.
@@ -240,31 +267,26 @@ pub async fn large_response(
     encoded: impl Future<Output = Bytes>,
 ) -> Response<BoxedBody> {
     let response = match check_sent(bytes) {
-        _ if client_memory::pressure() == Pressure::Over => {
-            refuse(&if is_read { too_busy() } else { unknown_outcome() })
-        }
-        Err(status) if !is_read => refuse(&Status::new(
-            status.code,
-            format!("the request succeeded, but {}", status.message),
-        )),
+        _ if is_read && client_memory::pressure() == Pressure::Over => refuse(&too_busy()),
+        Err(status) if !is_read => refuse(&after_success(status)),
         Err(status) => refuse(&status),
-        Ok(()) => respond(BoxedBody::with_trailers(encoded.await, Status::ok_trailers())),
+        Ok(()) => {
+            // Other responses must not count on the same room meanwhile.
+            let _reserved = reserve(bytes);
+            respond(BoxedBody::with_trailers(encoded.await, Status::ok_trailers()))
+        }
     };
     if is_read { response } else { response.map(BoxedBody::with_side_effects) }
 }
 
-fn whole<A: Message>(
-    result: Result<A, Status>,
-    pressure: Pressure,
-    no_room: fn() -> Status,
-) -> Response<BoxedBody> {
+fn whole<A: Message>(result: Result<A, Status>, pressure: Pressure) -> Response<BoxedBody> {
     let message = match result {
         Ok(message) => message,
         Err(status) => return refuse(&status),
     };
     let bytes = message.encoded_len();
     if pressure == Pressure::Over && bytes > limits::PENDING_BYTES_FREE {
-        return refuse(&no_room());
+        return refuse(&too_busy());
     }
     match check_sent(bytes) {
         Err(status) => refuse(&status),
@@ -430,7 +452,7 @@ mod tests {
     }
 
     #[test]
-    fn response_over_budget_returns_the_given_status() {
+    fn a_large_read_over_budget_is_refused() {
         let status = |response: &Response<BoxedBody>| Status::read_from(response.headers());
         let (much, little) = (limits::PENDING_BYTES_FREE + 1, 1);
         for (pressure, bytes, refused) in [
@@ -438,10 +460,8 @@ mod tests {
             (Pressure::Over, little, false),
             (Pressure::High, much, false),
         ] {
-            for no_room in [too_busy, unknown_outcome] {
-                let response = whole(Ok(vec![7u8; bytes]), pressure, no_room);
-                assert_eq!(status(&response), refused.then(no_room), "{pressure:?}, {bytes}");
-            }
+            let response = whole(Ok(vec![7u8; bytes]), pressure);
+            assert_eq!(status(&response), refused.then(too_busy), "{pressure:?}, {bytes}");
         }
         let marked = |response: Response<BoxedBody>| response.body().has_side_effects();
         assert!(marked(write_response(Ok(vec![7u8]))));

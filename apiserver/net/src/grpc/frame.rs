@@ -11,9 +11,11 @@ use prost::Message;
 
 use super::gzip::gunzip;
 use super::status::{Code, Status};
+use crate::body::CollectError;
 use crate::client_memory::{Pressure, ReservedBytes};
 use crate::limits::{CLIENT_MEMORY_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
 use crate::pace::MinimumRate;
+use crate::request::Room;
 use crate::{BoxError, client_memory};
 
 /// The length of the prefix before each message.
@@ -62,9 +64,21 @@ pub struct Messages<B> {
     reserved: ReservedBytes,
     /// The minimum transfer rate, if any.
     pace: Option<MinimumRate>,
+    admission: Admission,
     ended: bool,
     /// The trailers that followed the last message.
     trailers: Option<HeaderMap>,
+}
+
+/// How the memory of an incomplete message is accounted for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Admission {
+    /// Its bytes are charged as they arrive, and refused if the client holds too much.
+    Charged,
+    /// The same, but reading stops at the prefix of a large message.
+    Asked,
+    /// Its request has room for it.
+    Granted,
 }
 
 impl<B> Messages<B>
@@ -83,6 +97,7 @@ where
             is_gzipped: false,
             reserved: ReservedBytes::received(),
             pace: None,
+            admission: Admission::Charged,
             ended: false,
             trailers: None,
         }
@@ -117,11 +132,16 @@ where
                 let whole = self.partial.is_empty() && self.chunk.is_empty();
                 return Poll::Ready(if whole { Ok(None) } else { Err(broken_off()) });
             }
-            self.reserved.set(self.partial.len() + self.chunk.len());
-            let is_over_budget = self.reserved.bytes() > CLIENT_MEMORY_BYTES_ALWAYS
-                && client_memory::pressure() == Pressure::Over;
-            if is_over_budget || self.reserved.total() > RECEIVED_BYTES_PER_CORE {
-                return Poll::Ready(Err(too_busy()));
+            if self.admission == Admission::Asked && self.large_length().is_some() {
+                return Poll::Ready(Ok(None));
+            }
+            if self.admission != Admission::Granted {
+                self.reserved.set(self.partial.len() + self.chunk.len());
+                let is_over_budget = self.reserved.bytes() > CLIENT_MEMORY_BYTES_ALWAYS
+                    && client_memory::pressure() == Pressure::Over;
+                if is_over_budget || self.reserved.total() > RECEIVED_BYTES_PER_CORE {
+                    return Poll::Ready(Err(too_busy()));
+                }
             }
             let next = Pin::new(&mut self.body).poll_frame(context);
             if next.is_pending()
@@ -144,6 +164,29 @@ where
                 Some(Err(error)) => return Poll::Ready(Err(broken_by(error.into()))),
             }
         }
+    }
+
+    /// The first message of a call. A large one is read only when there is room for the whole request.
+    pub(super) async fn first(&mut self) -> Result<Option<(Bytes, Option<Room>)>, Status> {
+        self.admission = Admission::Asked;
+        let mut message = self.next().await?;
+        let mut room = None;
+        if let Some(length) = message.is_none().then(|| self.large_length()).flatten() {
+            room = Box::pin(Room::for_body(length)).await.map_err(|_| too_busy())?;
+            self.admission = if room.is_some() { Admission::Granted } else { Admission::Charged };
+            // The wait was not the client's.
+            self.pace = self.pace.take().map(|_| MinimumRate::default());
+            message = self.next().await?;
+        }
+        self.admission = Admission::Charged;
+        Ok(message.map(|message| (message, room)))
+    }
+
+    /// The length of the incomplete message, if that exceeds the first window of a stream.
+    fn large_length(&self) -> Option<usize> {
+        let here: &[u8] = if self.partial.is_empty() { &self.chunk } else { &self.partial };
+        let length = message_length(here, self.limit, self.is_gzipped).ok()??;
+        (length > crate::limits::FIRST_STREAM_WINDOW_BYTES as usize).then_some(length)
     }
 
     /// The trailers, once received.
@@ -191,6 +234,7 @@ where
 fn broken_by(error: BoxError) -> Status {
     match error.downcast::<Status>() {
         Ok(status) => *status,
+        Err(reason) if matches!(reason.downcast_ref(), Some(CollectError::Busy)) => too_busy(),
         Err(reason) => {
             Status::new(Code::Canceled, format!("the request was interrupted: {reason}"))
         }

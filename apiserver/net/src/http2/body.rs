@@ -78,6 +78,8 @@ struct State {
     trailers: Option<HeaderMap>,
     ended: bool,
     error: Option<BodyError>,
+    /// The body was discarded, because there was no memory for it.
+    is_refused: bool,
     reader: Option<Waker>,
 }
 
@@ -138,9 +140,9 @@ pub(super) fn channel(
 }
 
 impl Sender {
-    /// Queues data. Returns `false` if the body was dropped.
+    /// Queues data. Returns `false` if the body was dropped or refused.
     pub(super) fn data(&self, data: Bytes, end: bool) -> bool {
-        if Rc::strong_count(&self.0) == 1 {
+        if Rc::strong_count(&self.0) == 1 || self.0.borrow().is_refused {
             return false;
         }
         let mut state = self.0.borrow_mut();
@@ -154,9 +156,28 @@ impl Sender {
 
     pub(super) fn trailers(&self, trailers: HeaderMap) {
         let mut state = self.0.borrow_mut();
+        if state.is_refused {
+            return;
+        }
         state.ended = true;
         state.trailers = Some(trailers);
         wake(state);
+    }
+
+    /// Discards a large body that waits for its handler, which then gets an error that it can respond to.
+    /// Returns the discarded bytes.
+    pub(super) fn refuse_if_large(&self) -> usize {
+        let mut state = self.0.borrow_mut();
+        let frames = state.next.iter().chain(&state.later);
+        let bytes = frames.map(Bytes::len).sum::<usize>() + state.tail.len();
+        if bytes <= limits::CLIENT_MEMORY_BYTES_ALWAYS {
+            return 0;
+        }
+        let reader = state.reader.take();
+        *state =
+            State { error: Some(BodyError::Closed), is_refused: true, reader, ..State::default() };
+        wake(state);
+        bytes
     }
 
     /// Ends the body early with an error.
@@ -175,6 +196,12 @@ fn wake(mut state: RefMut<'_, State>) {
     drop(state);
     if let Some(reader) = reader {
         reader.wake();
+    }
+}
+
+impl ReceivedBody {
+    pub(crate) fn is_refused(&self) -> bool {
+        self.state.borrow().is_refused
     }
 }
 

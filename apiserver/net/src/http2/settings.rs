@@ -76,7 +76,7 @@ impl ClientSettings {
 pub(super) fn write_own(output: &mut BytesMut, streams: u32) {
     let settings = [
         (MAX_CONCURRENT_STREAMS, streams),
-        (INITIAL_WINDOW_SIZE, limits::STREAM_WINDOW_BYTES),
+        (INITIAL_WINDOW_SIZE, limits::FIRST_STREAM_WINDOW_BYTES),
         (MAX_HEADER_LIST_SIZE, limits::HEADER_LIST_BYTES),
     ];
     Head { length: settings.len() * 6, kind: kind::SETTINGS, flags: 0, stream: 0 }.write(output);

@@ -56,9 +56,17 @@ impl ReceiveWindow {
         Ok(())
     }
 
-    /// Whether the client may send `bytes` without further credit.
-    pub(super) fn admits(&self, bytes: u64) -> bool {
-        bytes <= u64::from(self.available)
+    /// The credit that the client lacks to send `bytes`.
+    pub(super) fn lacks(&self, bytes: u64) -> u64 {
+        bytes.saturating_sub(self.available.into())
+    }
+
+    /// Enlarges the window to `size`, and returns the credit that this adds.
+    pub(super) fn grow(&mut self, size: u32) -> u32 {
+        let more = size.saturating_sub(self.size);
+        self.size += more;
+        self.available += more;
+        more
     }
 
     /// Bytes received but not yet consumed.

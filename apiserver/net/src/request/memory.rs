@@ -8,7 +8,9 @@ use mainstay_request::{Interval, Stop};
 use mainstay_runtime::memory::{self, Level};
 
 use crate::client_memory::{self, Requester, Reservation};
-use crate::limits::{HEAVY_USER_SHARE, STORED_OBJECT_SHARES, UNRESERVED_REQUEST_BYTES};
+use crate::limits::{
+    HEAVY_USER_SHARE, PROCESS_MARGIN_SHARE, STORED_OBJECT_SHARES, UNRESERVED_REQUEST_BYTES,
+};
 
 /// What a request does with its memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,6 +42,8 @@ pub(super) struct Memory {
 struct Large {
     /// The request may grow to this size without asking.
     granted_bytes: usize,
+    /// The sum of its [rooms](super::Room), below which the reservation does not shrink.
+    floor_bytes: usize,
     reservation: Option<Reservation>,
     peak_bytes: usize,
     /// The most time and the most growth between two checks.
@@ -80,7 +84,7 @@ impl Memory {
         }
         let mut large = self.large();
         large.peak_bytes = large.peak_bytes.max(bytes);
-        if bytes <= large.granted_bytes {
+        if bytes <= large.granted_bytes.max(large.floor_bytes) {
             return Ok(());
         }
         let limit_bytes = self.purpose().limit_bytes();
@@ -95,8 +99,27 @@ impl Memory {
         Ok(())
     }
 
-    pub(super) fn has_room(&self, requester: &Requester, bytes: usize) -> bool {
-        self.reserve(requester, &mut None, bytes)
+    /// Reserves `bytes` in all until [`lower_floor`](Self::lower_floor). Returns by how much the floor has
+    /// risen, or `None` if there is no room.
+    pub(super) fn raise_floor(&self, requester: &Requester, bytes: usize) -> Option<usize> {
+        let mut large = self.large();
+        let more = bytes.saturating_sub(large.floor_bytes);
+        let is_reserved = requester.may_admit(large.reservation.as_ref(), more)
+            && self.reserve(requester, &mut large.reservation, bytes);
+        let reservation = large.reservation.as_mut().filter(|_| is_reserved)?;
+        reservation.add_admitted(more);
+        large.floor_bytes += more;
+        Some(more)
+    }
+
+    pub(super) fn lower_floor(&self, bytes: usize) {
+        let mut large = self.large();
+        large.floor_bytes -= bytes;
+        if let Some(reservation) = &mut large.reservation {
+            reservation.remove_admitted(bytes);
+        }
+        drop(large);
+        self.release_above(self.bytes.load(Relaxed).max(0).cast_unsigned());
     }
 
     /// One request takes at most half of the clients' memory, so that others go on. What it needs beyond
@@ -107,26 +130,29 @@ impl Memory {
         reservation: &mut Option<Reservation>,
         bytes: usize,
     ) -> bool {
-        let (of_clients, is_read) = (client_memory::budget(), self.purpose() == Purpose::Read);
+        let of_clients = client_memory::budget();
+        let is_read = self.purpose() == Purpose::Read;
         let held_bytes = bytes.min(of_clients / 2);
-        if let Some(budget_bytes) =
-            memory::budget_bytes().filter(|_| bytes >= of_clients / HEAVY_USER_SHARE)
+        let is_heavy = |bytes| bytes >= of_clients / HEAVY_USER_SHARE;
+        // Many small requests add up too.
+        if let Some(budget_bytes) = memory::budget_bytes()
+            && (is_heavy(bytes) || is_heavy(client_memory::total_bytes() / 2))
         {
             // The periodic measurement is too old for this. A vector may double before the next check.
             let used_bytes = memory::resident_bytes() + bytes as u64 / 2;
-            let is_full = match held_bytes == bytes && (is_read || requester.is_privileged()) {
-                true => used_bytes >= budget_bytes,
-                false => Level::of(used_bytes, budget_bytes) == Level::Refuse,
+            let may_use_last_part =
+                held_bytes == bytes && (is_read || requester.is_privileged() || !is_heavy(bytes));
+            let is_full = if may_use_last_part {
+                used_bytes >= budget_bytes - budget_bytes / PROCESS_MARGIN_SHARE
+            } else {
+                Level::of(used_bytes, budget_bytes) == Level::Refuse
             };
             if is_full {
                 return false;
             }
         }
-        requester.try_grow(
-            reservation,
-            held_bytes,
-            if is_read { Level::Normal } else { memory::level() },
-        )
+        let level = if is_read { Level::Normal } else { memory::level() };
+        requester.try_grow(reservation, held_bytes, level)
     }
 
     #[inline]
@@ -142,7 +168,10 @@ impl Memory {
         if self.large.get().is_some() {
             let mut large = self.large();
             large.granted_bytes = large.granted_bytes.min(bytes);
-            large.reservation.iter_mut().for_each(|reservation| reservation.shrink_to(bytes));
+            let kept_bytes = bytes.max(large.floor_bytes);
+            if let Some(reservation) = &mut large.reservation {
+                reservation.shrink_to(kept_bytes);
+            }
         }
     }
 

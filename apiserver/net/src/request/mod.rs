@@ -9,6 +9,7 @@
 pub mod latency;
 mod memory;
 mod metrics;
+mod room;
 mod scheduling;
 
 use std::any::Any;
@@ -31,6 +32,7 @@ use self::memory::Memory;
 pub use self::memory::Purpose;
 pub(crate) use self::metrics::encode_metrics;
 pub use self::metrics::report;
+pub use self::room::Room;
 pub(crate) use self::scheduling::Resumption;
 pub use self::scheduling::{
     Exemption, Held, call_timeout, set_class, wait_to_begin, wait_to_resume,
@@ -239,11 +241,6 @@ impl RequestState {
     /// The most memory that the work has held, or 0 if that was little.
     pub fn peak_bytes(&self) -> usize {
         self.memory.peak_bytes()
-    }
-
-    /// Whether the work could have `bytes` at this moment.
-    pub fn has_room(&self, bytes: usize) -> bool {
-        self.memory.has_room(&self.requester(), bytes)
     }
 }
 

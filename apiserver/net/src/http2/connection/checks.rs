@@ -14,9 +14,14 @@ impl Connection {
                 + self.output.len()
                 + self.partial.len()
                 + block
-                + self.receive_window.unconsumed()
+                + self.unread
                 + self.streams.len() * limits::STREAM_BYTES,
         );
+    }
+
+    /// Whether bodies that their handlers have not read take memory that this client may not have.
+    pub(in crate::http2) fn has_too_much_unread(&self) -> bool {
+        self.unread > limits::CLIENT_MEMORY_BYTES_ALWAYS && client_memory::refuses_input()
     }
 
     /// Whether [`check`](Connection::check) has anything to examine.

@@ -3,7 +3,8 @@
 use std::mem;
 
 use bytes::BytesMut;
-use http::StatusCode;
+use http::header::RETRY_AFTER;
+use http::{HeaderMap, HeaderValue, StatusCode};
 
 use super::receive::Received;
 use super::{Closed, Connection, Draining, ErrorCode, Event, Fault, StreamKey};
@@ -100,7 +101,7 @@ impl Connection {
             return self.refuse(block.stream, ErrorCode::PROTOCOL_ERROR).map(|()| None);
         }
         let most = self.bounds.streams_per_connection as usize;
-        if self.streams.len() >= most || self.is_held_up() {
+        if self.streams.len() >= most {
             return self.refuse(block.stream, ErrorCode::REFUSED_STREAM).map(|()| None);
         }
         match fields.request() {
@@ -111,6 +112,9 @@ impl Connection {
             Outcome::TooLarge(limit) => self.respond_with_limit(block, limit).map(|()| None),
             Outcome::Request(_, Some(1..)) if block.end_stream => {
                 self.refuse(block.stream, ErrorCode::PROTOCOL_ERROR).map(|()| None)
+            }
+            Outcome::Request(request, content_left) if self.is_held_up() => {
+                self.turn_away(block, request.headers(), content_left).map(|()| None)
             }
             Outcome::Request(request, content_left) => {
                 self.floods.earn();
@@ -123,7 +127,7 @@ impl Connection {
     fn open(&mut self, block: &Block, content_left: Option<u64>) -> StreamKey {
         self.streams.insert(Stream {
             id: block.stream,
-            receive_window: ReceiveWindow::new(limits::STREAM_WINDOW_BYTES),
+            receive_window: ReceiveWindow::new(limits::FIRST_STREAM_WINDOW_BYTES),
             receive_ended: block.end_stream,
             content_left,
             position: Position::default(),
@@ -145,6 +149,25 @@ impl Connection {
             return self.floods.control_frame();
         }
         self.refuse(block.stream, ErrorCode::NO_ERROR)
+    }
+
+    /// Refuses a request for lack of memory, in the way that its client repeats.
+    #[cold]
+    fn turn_away(
+        &mut self,
+        block: &Block,
+        headers: &HeaderMap,
+        content_left: Option<u64>,
+    ) -> Result<(), Fault> {
+        if crate::grpc::is_grpc(headers) {
+            return self.refuse(block.stream, ErrorCode::REFUSED_STREAM);
+        }
+        let (mut head, ()) = http::Response::new(()).into_parts();
+        head.status = StatusCode::TOO_MANY_REQUESTS;
+        head.headers.insert(RETRY_AFTER, HeaderValue::from_static("1"));
+        let key = self.open(block, content_left);
+        self.respond(key, &head, super::Extra::default(), true);
+        self.floods.control_frame()
     }
 
     #[cold]

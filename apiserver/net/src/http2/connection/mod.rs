@@ -70,6 +70,8 @@ pub struct Connection {
     /// The highest stream ID that the client opened.
     last_stream: u32,
     receive_window: ReceiveWindow,
+    /// Received bytes that no handler has read yet.
+    unread: usize,
     send_window: SendWindow,
     /// Bytes to write to the client.
     output: Output,
@@ -136,6 +138,7 @@ impl Connection {
             recently_closed: RecentlyClosed::default(),
             last_stream: 0,
             receive_window: ReceiveWindow::new(limits::CONNECTION_WINDOW_BYTES),
+            unread: 0,
             send_window: SendWindow::new(DEFAULT_WINDOW),
             output,
             scratch: BytesMut::new(),

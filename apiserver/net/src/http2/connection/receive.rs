@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::{Closed, Connection, DRAIN_PING, ErrorCode, Event, Fault, StreamKey};
 use crate::http2::frame::{FRAME_BYTES, HEAD_BYTES, Head, flag, kind};
 use crate::http2::{PREFACE, frame};
-use crate::{client_memory, limits};
+use crate::limits;
 
 /// The result of processing a frame.
 pub(super) type Received = Result<Option<Event>, Fault>;
@@ -119,6 +119,7 @@ impl Connection {
         self.receive_window.receive(length).map_err(|_| {
             Fault::new(ErrorCode::FLOW_CONTROL_ERROR, "more data than the connection's window")
         })?;
+        self.unread += payload.len();
         let end = head.has(flag::END_STREAM);
         let stream = self.streams.find(head.stream);
         let open = stream.and_then(|stream| self.streams.get(stream));
@@ -140,12 +141,6 @@ impl Connection {
         if let Err(code) = self.count_data(key, length, data.len(), end) {
             self.consume_of_connection(length);
             return self.stream_error(key, code);
-        }
-        if self.receive_window.unconsumed() > limits::CLIENT_MEMORY_BYTES_ALWAYS
-            && client_memory::refuses_input()
-        {
-            self.consume_of_connection(length);
-            return self.stream_error(key, ErrorCode::ENHANCE_YOUR_CALM);
         }
         self.consume(key, length - data.len() as u32);
         if data.is_empty() && !end {

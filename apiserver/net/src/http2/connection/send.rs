@@ -12,6 +12,9 @@ use crate::http2::hpack::Encoder;
 use crate::http2::stream::{Ending, Room, Waiting};
 use crate::limits;
 
+/// The longest rest of a request that its client may go on sending after the response: any valid body.
+const IGNORED_BODY_BYTES: u64 = limits::BODY_BYTES as u64;
+
 /// Headers to add to a response.
 #[derive(Debug, Default, Clone, Copy)]
 pub struct Extra<'a> {
@@ -138,12 +141,20 @@ impl Connection {
             && let Some(increment) = stream.receive_window.consume(bytes)
             && !stream.receive_ended
         {
-            frame::write_window_update(self.output.tail(), key.id, increment);
+            let more = stream.receive_window.grow(limits::STREAM_WINDOW_BYTES);
+            frame::write_window_update(self.output.tail(), key.id, increment + more);
         }
     }
 
-    pub(super) fn consume_of_connection(&mut self, bytes: u32) {
-        if let Some(increment) = self.receive_window.consume(bytes) {
+    /// The streams' first windows do not count against the connection's. Requests that wait would otherwise
+    /// use it up, and block the bodies of those that they wait for.
+    pub(in crate::http2) fn consume_of_connection(&mut self, bytes: u32) {
+        self.unread -= bytes as usize;
+        let first_windows = self.streams.len() * limits::FIRST_STREAM_WINDOW_BYTES as usize;
+        let withheld = self.unread.saturating_sub(first_windows);
+        // At most one window, which is below 2^31.
+        let due = self.receive_window.unconsumed().saturating_sub(withheld) as u32;
+        if let Some(increment) = self.receive_window.consume(due) {
             frame::write_window_update(self.output.tail(), 0, increment);
         }
     }
@@ -312,8 +323,11 @@ impl Connection {
         let Some(stream) = self.streams.get(key) else { return };
         if stream.receive_ended {
             self.close(key, Closed::Finished);
-        } else if stream.content_left.is_some_and(|left| stream.receive_window.admits(left)) {
+        } else if let Some(left) = stream.content_left.filter(|left| *left <= IGNORED_BODY_BYTES) {
             // The rest is ignored as after a reset. curl 7.88 drops a response that a reset follows.
+            if let increment @ 1.. = stream.receive_window.lacks(left) as u32 {
+                frame::write_window_update(self.output.tail(), key.id, increment);
+            }
             self.close(key, Closed::ResetByUs);
         } else {
             self.reset(key, ErrorCode::NO_ERROR);

@@ -274,6 +274,9 @@ where
         }
         self.fresh = fresh;
         self.return_window_credit();
+        if self.connection.has_too_much_unread() {
+            self.refuse_unread_bodies();
+        }
         self.connection.send_pending();
         while let Some(key) = self.connection.next_with_room() {
             self.work(key.slot);

@@ -42,8 +42,9 @@ pub(super) struct Slot<F> {
     outlet: Option<Outlet>,
     /// A HEAD request: the response body is not sent.
     head_only: bool,
-    /// The HTTP method is not safe, so the request may change state.
-    is_unsafe_method: bool,
+    /// The request may have changed something, so its response must reach a client that reads. Until there
+    /// is a response, this goes by the HTTP method.
+    is_response_owed: bool,
     waker: Waker,
 }
 
@@ -109,7 +110,7 @@ where
                 is_producing: false,
                 outlet: None,
                 head_only: false,
-                is_unsafe_method: false,
+                is_response_owed: false,
                 waker: ready::waker(&self.ready, number),
             });
         }
@@ -120,7 +121,7 @@ where
         slot.body = sender;
         slot.is_producing = false;
         slot.head_only = head_only;
-        slot.is_unsafe_method = is_unsafe_method;
+        slot.is_response_owed = is_unsafe_method;
         self.fresh.push(key.slot);
     }
 
@@ -139,6 +140,21 @@ where
     pub(super) fn drop_all(&mut self, error: BodyError) {
         for at in 0..self.slots.len() {
             self.forget(self.slots[at].key, error);
+        }
+    }
+
+    /// Frees large bodies that wait for their handlers, until the client is within its share of memory.
+    #[cold]
+    pub(super) fn refuse_unread_bodies(&mut self) {
+        for slot in self.slots.iter().rev() {
+            if let Some(bytes @ 1..) = slot.body.as_ref().map(body::Sender::refuse_if_large) {
+                // At most one window, which is below 2^31.
+                self.connection.consume_of_connection(bytes as u32);
+                self.connection.account();
+                if !self.connection.has_too_much_unread() {
+                    break;
+                }
+            }
         }
     }
 
@@ -192,12 +208,15 @@ where
         self.send_body(at);
     }
 
-    /// Replaces a response that is too large to buffer for this client with an error.
-    fn shed(&self, at: u32, response: Response<BoxedBody>) -> Response<BoxedBody> {
-        if self.connection.keeps(response.body().buffered_bytes()) {
+    /// Replaces a response that is too large to buffer for this client with a refusal, unless it is owed. The
+    /// memory of an owed one was reserved before its request changed anything.
+    fn shed(&mut self, at: u32, response: Response<BoxedBody>) -> Response<BoxedBody> {
+        let slot = &mut self.slots[at as usize];
+        slot.is_response_owed = is_owed(&response, slot.is_response_owed);
+        if slot.is_response_owed || self.connection.keeps(response.body().buffered_bytes()) {
             return response;
         }
-        over_budget_response(&response, self.slots[at as usize].is_unsafe_method)
+        over_budget_response(&response)
     }
 
     /// Sends the available response data while there is capacity.
@@ -217,7 +236,7 @@ where
                 Poll::Ready(None) => self.connection.send_data(key, Bytes::new(), true),
                 Poll::Ready(Some(Err(_))) => self.connection.reset(key, ErrorCode::INTERNAL_ERROR),
                 Poll::Ready(Some(Ok(frame))) => match frame.into_data() {
-                    Ok(data) if self.connection.shed(key, &data) => {}
+                    Ok(data) if !slot.is_response_owed && self.connection.shed(key, &data) => {}
                     Ok(data) => {
                         self.connection.send_data(key, data, end);
                         if !end {
@@ -267,25 +286,20 @@ where
     }
 }
 
-/// The error for a client with too much buffered. A request that may have been applied is not
-/// reported as retryable: `is_unsafe_method` marks that for plain HTTP, and
-/// [`BoxedBody::with_side_effects`] for gRPC, where every call is a POST.
-fn over_budget_response(
-    response: &Response<BoxedBody>,
-    is_unsafe_method: bool,
-) -> Response<BoxedBody> {
-    let effective = response.body().has_side_effects();
-    match is_grpc(response.headers()) {
-        true if effective => return grpc::refuse(&grpc::unknown_outcome()),
-        true => return grpc::refuse(&grpc::too_busy()),
-        false if is_unsafe_method && !response.status().is_client_error() => {
-            let text =
-                "the request may have been applied, but its response exceeds the memory budget\n";
-            let mut result = Response::new(BoxedBody::full(text));
-            *result.status_mut() = StatusCode::GATEWAY_TIMEOUT;
-            return result;
-        }
-        false => {}
+/// Whether the request may have been applied. In gRPC every call is a POST, so
+/// [`BoxedBody::with_side_effects`] says that.
+fn is_owed(response: &Response<BoxedBody>, is_unsafe_method: bool) -> bool {
+    if is_grpc(response.headers()) {
+        response.body().has_side_effects()
+    } else {
+        is_unsafe_method && !response.status().is_client_error()
+    }
+}
+
+/// The refusal for a client with too much buffered, which it may repeat.
+fn over_budget_response(response: &Response<BoxedBody>) -> Response<BoxedBody> {
+    if is_grpc(response.headers()) {
+        return grpc::refuse(&grpc::too_busy());
     }
     let mut result = Response::new(BoxedBody::full("too many requests, try again later\n"));
     *result.status_mut() = StatusCode::TOO_MANY_REQUESTS;
@@ -298,7 +312,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn applied_requests_are_not_reported_as_retryable() {
+    fn only_responses_to_requests_without_effects_are_replaced() {
         let plain = |status: StatusCode| {
             let mut response = Response::new(BoxedBody::empty());
             *response.status_mut() = status;
@@ -311,15 +325,17 @@ mod tests {
             }
             response
         };
-        for (name, response, is_unsafe_method, status, grpc_status) in [
-            ("a call that reads", call(false), true, 200, Some("8")),
-            ("a call that writes", call(true), true, 200, Some("14")),
-            ("GET", plain(StatusCode::OK), false, 429, None),
-            ("POST", plain(StatusCode::CREATED), true, 504, None),
-            ("a POST that was refused", plain(StatusCode::CONFLICT), true, 429, None),
-            ("a POST that went wrong", plain(StatusCode::INTERNAL_SERVER_ERROR), true, 504, None),
+        for (name, response, is_unsafe_method, refusal) in [
+            ("a call that reads", call(false), true, Some((200, Some("8")))),
+            ("a call that writes", call(true), true, None),
+            ("GET", plain(StatusCode::OK), false, Some((429, None))),
+            ("POST", plain(StatusCode::CREATED), true, None),
+            ("a POST that was refused", plain(StatusCode::CONFLICT), true, Some((429, None))),
+            ("a POST that went wrong", plain(StatusCode::INTERNAL_SERVER_ERROR), true, None),
         ] {
-            let response_sent = over_budget_response(&response, is_unsafe_method);
+            assert_eq!(is_owed(&response, is_unsafe_method), refusal.is_none(), "{name}");
+            let Some((status, grpc_status)) = refusal else { continue };
+            let response_sent = over_budget_response(&response);
             assert_eq!(response_sent.status(), status, "{name}");
             let code = response_sent.headers().get("grpc-status").map(|value| value.as_bytes());
             assert_eq!(code, grpc_status.map(str::as_bytes), "{name}");
