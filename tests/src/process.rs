@@ -275,8 +275,12 @@ impl Drop for Mainstay {
 }
 
 /// Applies `MAINSTAY_TEST_CORES`, `MAINSTAY_TEST_IO_BACKEND` and `MAINSTAY_TEST_IO_POLLING`, unless
-/// the test sets the flag.
+/// the test sets the flag. A request that lacks a check of its limits ends the server, unless
+/// `MAINSTAY_TEST_UNCHECKED` says otherwise.
 pub fn add_runtime_flags(command: &mut Command) {
+    if std::env::var_os("MAINSTAY_TEST_UNCHECKED").is_none() {
+        command.env("MAINSTAY_TEST_UNCHECKED", "abort");
+    }
     let polls = command.get_args().any(|given| given == "--io-polling");
     if std::env::var_os("MAINSTAY_TEST_IO_POLLING").is_some() && !polls {
         command.arg("--io-polling");

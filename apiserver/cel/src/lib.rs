@@ -43,6 +43,7 @@
 //!
 //! The stages: `parse` builds the tree (`ast`) and expands macros, `check` infers types and reports
 //! errors, `cost` estimates, and `evaluate` walks the tree with the functions of `library`.
+#![warn(clippy::disallowed_types)]
 
 mod ast;
 mod check;

@@ -10,8 +10,9 @@ mod parse;
 mod search;
 
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::Arc;
 
+use mainstay_request::{Lazy, Lock};
 use mainstay_runtime::cache::Cache;
 use mainstay_runtime::context::ServerLocal;
 
@@ -26,7 +27,7 @@ use crate::limits::PATTERN_CACHE_BYTES;
 type Compiled = (Box<str>, Arc<Automaton>);
 
 /// The only owner of automata. Expressions and schemas keep the text.
-static CACHE: ServerLocal<Mutex<Cache<Compiled>>> =
+static CACHE: ServerLocal<Lock<Cache<Compiled>>> =
     ServerLocal::new(|| Cache::new("patterns", PATTERN_CACHE_BYTES).into());
 
 /// Checks a pattern without compiling it. The error is that of Go's `regexp.Compile`.
@@ -43,7 +44,7 @@ pub fn is_match(pattern: &str, text: &str) -> Result<bool, EvaluationError> {
 }
 
 pub(crate) fn cached(pattern: &str, meter: &mut Meter) -> Result<Arc<Automaton>, EvaluationError> {
-    static HASHER: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    static HASHER: Lazy<RandomState> = Lazy::new(RandomState::new);
     let key = HASHER.hash_one(pattern).into();
     let if_same = |(text, known): &Compiled| (**text == *pattern).then(|| known.clone());
     if let Some(known) = CACHE.locked(|cache| cache.get(key, if_same)) {

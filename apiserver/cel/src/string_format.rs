@@ -1,8 +1,8 @@
 //! The string formats of OpenAPI schemas, as kube-apiserver validates them.
 
 use std::net::{Ipv4Addr, Ipv6Addr};
-use std::sync::LazyLock;
 
+use mainstay_request::Lazy;
 use regex::Regex;
 
 use crate::library::time::{parse_duration, parse_timestamp};
@@ -65,7 +65,7 @@ fn is_label(text: &str) -> bool {
 
 /// A single label may have a dash only in second position; the last of several has only letters.
 fn is_hostname(text: &str) -> bool {
-    static NAME: LazyLock<Regex> = LazyLock::new(|| {
+    static NAME: Lazy<Regex> = Lazy::new(|| {
         let any = r"[0-9\pS\pL]";
         let pattern = format!(r"^(?:{any}-?{any}*|(?:{any}(?:[-{any}]*{any})?\.)+\pL\pL+)$");
         Regex::new(&pattern).expect("the pattern is valid")
@@ -199,7 +199,7 @@ pub(crate) fn is_date(text: &str) -> bool {
 
 /// RFC 3339 in either case. Only the syntax of the offset is checked.
 pub fn is_date_time(text: &str) -> bool {
-    static TIME: LazyLock<Regex> = LazyLock::new(|| {
+    static TIME: Lazy<Regex> = Lazy::new(|| {
         let pattern =
             r"^(?:[01][0-9]|2[0-3])(?::[0-5][0-9]){2}(?:.[0-9]+)?(?:[zZ]|[+-][0-9]{2}:[0-9]{2})$";
         Regex::new(pattern).expect("the pattern is valid")
@@ -222,7 +222,7 @@ pub(crate) fn duration(text: &str) -> Option<i64> {
         (&["d"], "day", 86_400 * SECOND),
         (&["w", "wk"], "week", 604_800 * SECOND),
     ];
-    static PART: LazyLock<Regex> = LazyLock::new(|| {
+    static PART: Lazy<Regex> = Lazy::new(|| {
         Regex::new(r"([0-9]+)[\t\n\f\r ]*([A-Za-z\x{b5}]+)").expect("the pattern is valid")
     });
     if let Some(nanoseconds) = parse_duration(text) {
@@ -242,7 +242,7 @@ pub(crate) fn duration(text: &str) -> Option<i64> {
 
 /// An RFC 5322 mailbox: `a@b`, `a@b (Name)` or `Name <a@b>`.
 fn is_email(text: &str) -> bool {
-    static MAILBOX: LazyLock<Regex> = LazyLock::new(|| {
+    static MAILBOX: Lazy<Regex> = Lazy::new(|| {
         let atom = r#"[^\x00-\x20\x7f()<>\[\]:;@\\,".]+"#;
         let quoted = r#""(?:[^\x00-\x08\x0a-\x1f\x7f"\\]|\\[^\x00-\x08\x0a-\x1f\x7f])"#;
         let dotted = format!(r"{atom}(?:\.{atom})*");

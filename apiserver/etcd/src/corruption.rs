@@ -70,7 +70,7 @@ pub async fn check_periodically(
 ) {
     let (Schedule::Every(interval) | Schedule::AfterCompaction(interval)) = schedule;
     let mut checked_compaction = 0;
-    while timer::timeout(interval, shutdown.requested()).await.is_none() {
+    while timer::wait_timeout(interval, shutdown.requested()).await.is_none() {
         let compacted = store.status().compacted_revision;
         let is_due = matches!(schedule, Schedule::Every(_)) || compacted > checked_compaction;
         if !is_due || !store.is_leader() {

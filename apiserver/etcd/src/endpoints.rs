@@ -243,7 +243,7 @@ impl EtcdServer {
             serializable,
             ..RangeRequest::new(KeyRange::Single("health".into()))
         };
-        match timer::timeout(limits::HEALTH_TIMEOUT, self.store.range(request)).await {
+        match timer::wait_timeout(limits::HEALTH_TIMEOUT, self.store.range(request)).await {
             Some(Ok(_)) => Ok(()),
             Some(Err(error)) => Err(errors::from_store(error).message),
             None => Err("context deadline exceeded".to_owned()),

@@ -60,7 +60,7 @@ impl EtcdServer {
 async fn respond(
     mut messages: LocalBoxStream<'static, Result<Bytes, Status>>,
 ) -> Response<BoxedBody> {
-    match timer::timeout(STREAM_HEADERS_DELAY, messages.next()).await {
+    match timer::wait_timeout(STREAM_HEADERS_DELAY, messages.next()).await {
         Some(Some(Err(status))) => grpc::refuse(&status),
         Some(None) => grpc::stream(stream::empty()),
         first => grpc::stream(stream::iter(first.flatten()).chain(messages)),
@@ -135,7 +135,7 @@ impl Leaderless {
         shutdown: Shutdown,
     ) {
         let mut without = 0;
-        while timer::timeout(election, shutdown.requested()).await.is_none() {
+        while timer::wait_timeout(election, shutdown.requested()).await.is_none() {
             without = if is_a_leader() { 0 } else { without + 1 };
             if without >= ELECTIONS_WITHOUT_LEADER {
                 self.notify();

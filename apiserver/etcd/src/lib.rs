@@ -3,6 +3,7 @@
 //! [`EtcdServer::handle`] routes a request, and each service has its own file. A request is
 //! validated and converted for the store, and the result is converted back. This layer keeps no
 //! data.
+#![warn(clippy::disallowed_types, clippy::disallowed_methods)]
 
 pub mod access;
 mod admission;

@@ -162,7 +162,7 @@ impl Pending {
 async fn supervise(pending: Weak<RefCell<Pending>>, shutdown: Shutdown) {
     let (mut last_messages, mut since) = (0, timer::monotonic_ms());
     let used_before = memory::used_bytes();
-    while timer::timeout(limits::SNAPSHOT_STALL_CHECK, shutdown.requested()).await.is_none() {
+    while timer::wait_timeout(limits::SNAPSHOT_STALL_CHECK, shutdown.requested()).await.is_none() {
         let Some(pending) = pending.upgrade() else { return };
         let (now, messages) = (timer::monotonic_ms(), pending.borrow().messages);
         if messages != last_messages {

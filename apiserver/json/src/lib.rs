@@ -5,6 +5,7 @@
 //! layout differs: an object is an exactly sized vector, because half of all objects in Kubernetes
 //! have at most three members, and strings of up to 23 bytes are inline. Objects and longer strings
 //! are shared between clones, so a write pays for the part of a document that it changes.
+#![warn(clippy::disallowed_types)]
 
 mod access;
 mod compare;

@@ -77,7 +77,7 @@ pub(crate) async fn create_until_done(
             }
             Err(error) => tracing::warn!(%error, "cannot create the bootstrap objects, retrying"),
         }
-        if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
+        if timer::wait_timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
             return;
         }
     }
@@ -92,7 +92,7 @@ pub(crate) async fn keep(
     shutdown: &Shutdown,
 ) {
     let mut was_failing = false;
-    while timer::timeout(SYSTEM_OBJECTS_INTERVAL, shutdown.requested()).await.is_none() {
+    while timer::wait_timeout(SYSTEM_OBJECTS_INTERVAL, shutdown.requested()).await.is_none() {
         let publish = Publish::Add.unless_failing(keys);
         // One object that cannot be restored must not hold up the others.
         let results = [
@@ -165,7 +165,7 @@ async fn create_all(
         ),
         service,
         create_service_cidr(client, options),
-        timer::timeout(OPTIONAL_OBJECTS_WAIT, optional),
+        timer::wait_timeout(OPTIONAL_OBJECTS_WAIT, optional),
         unserved::warn(client),
     );
     unless_disabled(priorities.map(drop)).and(access).and(unless_disabled(flows))?;

@@ -18,7 +18,7 @@ pub async fn run(storage: &dyn Storage, shutdown: &Shutdown, interval: Duration)
     let mut revision = 0;
     loop {
         let stopped = shutdown.requested();
-        if timer::timeout(interval, stopped).await.is_some() {
+        if timer::wait_timeout(interval, stopped).await.is_some() {
             return;
         }
         match round(storage, last_version, revision).await {

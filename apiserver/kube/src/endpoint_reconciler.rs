@@ -68,12 +68,13 @@ pub(super) async fn run(client: &dyn Client, address: SocketAddr, shutdown: &Shu
         return;
     }
     let mut observer = LeaseObserver::default();
-    while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
+    while timer::wait_timeout(INTERVAL, shutdown.requested()).await.is_none() {
         if let Err(error) = announce(client, address, &mut observer).await {
             tracing::warn!(%error, "the endpoints of the service kubernetes are not up to date");
         }
     }
-    let _in_time = timer::timeout(DEREGISTER_TIMEOUT, leave(client, address, &mut observer)).await;
+    let _in_time =
+        timer::wait_timeout(DEREGISTER_TIMEOUT, leave(client, address, &mut observer)).await;
 }
 
 /// Renews this server's key and reconciles the endpoints once.

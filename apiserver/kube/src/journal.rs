@@ -5,13 +5,12 @@
 //! the webhooks are called, as after a conflict.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
 use http::Response;
 use mainstay_machinery::clock::Now;
 use mainstay_net::request;
-use mainstay_request::{Section, Unmetered};
+use mainstay_request::{Lock, Section, Unmetered};
 
 use crate::limits::JOURNAL_BYTES;
 
@@ -43,11 +42,7 @@ impl Call {
 }
 
 fn with_journal<T>(change: impl FnOnce(&mut Journal) -> T) -> Option<T> {
-    request::with_current(|request| {
-        change(
-            &mut request.journal::<Mutex<Journal>>().lock().unwrap_or_else(PoisonError::into_inner),
-        )
-    })
+    request::with_current(|request| change(&mut request.journal::<Lock<Journal>>().lock()))
 }
 
 fn while_repeatable<T>(change: impl FnOnce(&mut Journal) -> T) -> Option<T> {

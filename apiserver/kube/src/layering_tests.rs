@@ -118,7 +118,7 @@ fn interruptible_code_has_no_lazy_lock() {
             .filter(|file| file.ends_with(".rs") && !file.ends_with("tests.rs"))
         {
             let text = fs::read_to_string(root.join(file)).unwrap();
-            assert!(!text.contains("LazyLock"), "{name}/src/{file}: use mainstay_request::Lazy");
+            assert!(!text.contains("Lazy"), "{name}/src/{file}: use mainstay_request::Lazy");
         }
     }
 }

@@ -3,6 +3,7 @@
 //! A request passes the `filters` and reaches one of the `handlers`. That calls the `registry` to write or
 //! the `reader` to read, both on a `storage`, and builds a `response`. A module imports only those below
 //! it; `layering_tests.rs` has the order.
+#![warn(clippy::disallowed_types, clippy::disallowed_methods)]
 
 pub mod admission;
 pub mod aggregation;

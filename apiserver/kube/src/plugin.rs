@@ -4,7 +4,7 @@
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{future, lock};
@@ -12,6 +12,7 @@ use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_net::grpc::unary_unix;
 use mainstay_net::request::call_timeout;
+use mainstay_request::Lock;
 use prost::Message;
 
 use crate::limits::PLUGIN_CALLS;
@@ -19,8 +20,7 @@ use crate::limits::PLUGIN_CALLS;
 type Permits = [lock::Mutex<()>; PLUGIN_CALLS];
 
 /// By the sockets that the operator has configured.
-static PERMITS: ServerLocal<Mutex<HashMap<PathBuf, Arc<Permits>>>> =
-    ServerLocal::new(Mutex::default);
+static PERMITS: ServerLocal<Lock<HashMap<PathBuf, Arc<Permits>>>> = ServerLocal::new(Lock::default);
 
 /// Makes one call on a new connection. The wait for a permit counts towards `timeout`.
 pub(crate) async fn call<A: Message + Default>(

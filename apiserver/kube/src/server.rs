@@ -160,6 +160,7 @@ pub struct Kube {
     pub(crate) keys: OnceCell<Arc<Condition>>,
     /// Writes in flight, including those whose client has disconnected.
     pub writes_in_flight: Cell<usize>,
+    pub(crate) allows_test_interruption: Cell<bool>,
     /// This core's flow control.
     pub fairness: Rc<Fairness>,
 }
@@ -272,6 +273,7 @@ impl Kube {
             drain: Drain::default(),
             keys: Default::default(),
             writes_in_flight: Cell::new(0),
+            allows_test_interruption: Cell::new(false),
         })
     }
 

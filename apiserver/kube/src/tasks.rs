@@ -75,7 +75,8 @@ impl Kube {
     #[doc(hidden)]
     pub async fn prepare_for_nodes(&self) {
         // After a failure, the first request builds the index or reports the error.
-        let building = timer::timeout(ACCEPT_WAIT, authz::node::build_index(self.reader.lister()));
+        let building =
+            timer::wait_timeout(ACCEPT_WAIT, authz::node::build_index(self.reader.lister()));
         let preparing = join(self.wait_for_permissions(), building);
         select(pin!(preparing), pin!(self.shutdown.requested())).await;
     }
@@ -156,12 +157,13 @@ impl Kube {
         if let Some(deregistration) = self.deregistration.take() {
             // Doubled to allow for a round that is in progress.
             let _in_time =
-                timer::timeout(2 * endpoint_reconciler::DEREGISTER_TIMEOUT, deregistration).await;
+                timer::wait_timeout(2 * endpoint_reconciler::DEREGISTER_TIMEOUT, deregistration)
+                    .await;
         }
         let webhook = self.options.audit.as_ref().and_then(|audit| audit.webhook.as_ref());
         if let Some(webhook) = webhook {
             let sending = webhook.finish(&self.reader.http.control_plane);
-            let _taken = timer::timeout(AUDIT_FLUSH_TIMEOUT, sending).await;
+            let _taken = timer::wait_timeout(AUDIT_FLUSH_TIMEOUT, sending).await;
         }
         if let Some(tracer) = &self.deployment.tracer {
             tracer.flush().await;

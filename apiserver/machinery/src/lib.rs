@@ -1,5 +1,6 @@
 //! What every Kubernetes resource has in common, as plain data in and plain data out: the schema
 //! table, codecs, patches, request parsing, metadata rules and statuses. Does no I/O.
+#![warn(clippy::disallowed_types)]
 
 pub mod clock;
 pub mod codec;

@@ -174,7 +174,7 @@ impl Server {
     {
         let (protocol, prefix) = match info.protocol {
             Some(protocol) => (protocol, Bytes::new()),
-            None => timer::timeout(limits::FIRST_BYTES_TIMEOUT, detect(&mut stream))
+            None => timer::wait_timeout(limits::FIRST_BYTES_TIMEOUT, detect(&mut stream))
                 .await
                 .ok_or(ConnectionError::Silent)??,
         };
@@ -195,7 +195,7 @@ impl Server {
                 {
                     let mut input = prefix.to_vec();
                     let holding = Box::pin(hold(serving, &mut stream, &mut input));
-                    if timer::timeout(limits::IDLE_TIMEOUT, holding).await.transpose()?
+                    if timer::wait_timeout(limits::IDLE_TIMEOUT, holding).await.transpose()?
                         != Some(true)
                     {
                         return Ok(());
@@ -296,7 +296,7 @@ impl Server {
             stream.write_all(limit.http1_response().as_bytes()).await?;
             stream.close().await
         };
-        let _sent_or_gone = timer::timeout(limits::REFUSAL_TIMEOUT, sending).await;
+        let _sent_or_gone = timer::wait_timeout(limits::REFUSAL_TIMEOUT, sending).await;
         driver::linger(&mut stream, Box::pin(timer::sleep(limits::LINGER)), &self.buffer).await;
     }
 
@@ -372,7 +372,7 @@ async fn finish_within_grace<C>(connection: C) -> Result<(), ConnectionError>
 where
     C: Future<Output = Result<(), hyper::Error>>,
 {
-    match timer::timeout(limits::SHUTDOWN_GRACE, connection).await {
+    match timer::wait_timeout(limits::SHUTDOWN_GRACE, connection).await {
         Some(result) => Ok(result?),
         None => Ok(()),
     }

@@ -55,7 +55,8 @@ where
         let unread = shared.and_then(Rc::into_inner).filter(|_| !has_ended.get());
         if let Some(body) = unread {
             // Reading would ask a client that waits for 100 Continue to send what nobody wants.
-            let discarding = timer::timeout(limits::DISCARD_TIMEOUT, discard(body.into_inner()));
+            let discarding =
+                timer::wait_timeout(limits::DISCARD_TIMEOUT, discard(body.into_inner()));
             if expects_continue || Box::pin(discarding).await != Some(true) {
                 response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
             }

@@ -3,6 +3,7 @@
 //! A server calls [`listener::serve`] with a handler, which receives each request with its
 //! connection's details and returns a possibly streamed response. This layer knows neither etcd nor
 //! Kubernetes.
+#![warn(clippy::disallowed_types, clippy::disallowed_methods)]
 
 #[doc(hidden)]
 pub mod atomic_file;

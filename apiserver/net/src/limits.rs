@@ -535,3 +535,6 @@ pub(crate) const DISK_ROOM_SPARE_WAL_BYTES: u64 = 256 << 20;
 
 /// What is written to the store's disk between two checks for that room.
 pub(crate) const DISK_ROOM_CHECK_BYTES: u64 = 1 << 20;
+
+/// The routes whose missing checks are logged. Clients choose the names of some.
+pub(crate) const UNCHECKED_ROUTES: usize = 256;

@@ -165,7 +165,7 @@ async fn accept<H, F>(
                     match lifetime {
                         None => account.serve(connection).await,
                         Some(lifetime) => {
-                            _ = timer::timeout(lifetime, account.serve(connection)).await
+                            _ = timer::wait_timeout(lifetime, account.serve(connection)).await
                         }
                     }
                     drop(guard);

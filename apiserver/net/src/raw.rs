@@ -61,7 +61,7 @@ pub async fn pass_on(one: RawStream, other: RawStream) {
         select(there, back).await;
     }
     let closing = join(to_one.close(), to_other.close());
-    let _closed = timer::timeout(limits::LINGER, closing).await;
+    let _closed = timer::wait_timeout(limits::LINGER, closing).await;
 }
 
 async fn copy(

@@ -5,12 +5,14 @@
 //! numbered waker, so that one wake does not cause all of them to be polled.
 
 use std::mem;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Wake, Waker};
+
+use mainstay_request::{Lock, LockGuard};
 
 /// The woken numbers and the task to wake.
 #[derive(Debug, Default)]
-pub struct Ready(Mutex<State>);
+pub struct Ready(Lock<State>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -23,8 +25,8 @@ struct State {
 }
 
 impl Ready {
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, State> {
+        self.0.lock()
     }
 
     /// Marks the task as running and registers its waker.

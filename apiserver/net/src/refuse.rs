@@ -87,7 +87,7 @@ where
     let (busy, buffer) = (busy.clone(), buffer.clone());
     spawn_local(async move {
         let refusal = send_refusal(stream, &buffer);
-        let _gone_or_slow = timer::timeout(limits::REFUSAL_TIMEOUT, refusal).await;
+        let _gone_or_slow = timer::wait_timeout(limits::REFUSAL_TIMEOUT, refusal).await;
         busy.set(busy.get() - 1);
     });
 }

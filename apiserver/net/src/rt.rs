@@ -6,12 +6,13 @@ use std::future::Future;
 use std::io;
 use std::pin::Pin;
 use std::rc::Rc;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use bytes::{Buf, Bytes};
 use futures_util::io::{AsyncRead, AsyncWrite};
+use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::{spawn_local, timer};
 
 use super::client_memory::{self, Charge, Pressure, ReservedBytes};
@@ -227,7 +228,7 @@ impl<S: AsyncWrite + Unpin> hyper::rt::Write for HyperStream<S> {
 /// Coarse timers for hyper, which requires `Send` sleep futures that glommio does not provide.
 /// Deadlines wait in a map, and one task wakes the expired ones.
 #[derive(Clone, Default)]
-pub(super) struct CoreTimer(Arc<Mutex<Deadlines>>);
+pub(super) struct CoreTimer(Arc<Lock<Deadlines>>);
 
 #[derive(Default)]
 struct Deadlines {
@@ -237,8 +238,8 @@ struct Deadlines {
 }
 
 impl CoreTimer {
-    fn lock(&self) -> MutexGuard<'_, Deadlines> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, Deadlines> {
+        self.0.lock()
     }
 
     /// Wakes expired deadlines until none is left.

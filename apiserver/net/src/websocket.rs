@@ -128,7 +128,7 @@ impl Writer {
             let output = self.0.lock().await.take();
             output.ok_or(io::ErrorKind::BrokenPipe)?.close().await
         };
-        let _closed_or_gone = timer::timeout(limits::LINGER, closing).await;
+        let _closed_or_gone = timer::wait_timeout(limits::LINGER, closing).await;
     }
 
     async fn send_frame(&self, opcode: u8, payload: &[u8]) -> io::Result<()> {
@@ -182,7 +182,7 @@ impl Reader {
         let mut discarded = futures_util::io::sink();
         let rest = (&mut self.input).take(limits::LINGER_BYTES as u64);
         let _ended =
-            timer::timeout(limits::LINGER, futures_util::io::copy(rest, &mut discarded)).await;
+            timer::wait_timeout(limits::LINGER, futures_util::io::copy(rest, &mut discarded)).await;
     }
 
     async fn read<const N: usize>(&mut self) -> io::Result<[u8; N]> {

@@ -1,6 +1,7 @@
 //! Per-kind behaviour that the schema table cannot express: defaults, validation, warnings and tables.
 //!
 //! Each kind is a module in [`kinds`]. The other modules hold what several kinds share, and name none.
+#![warn(clippy::disallowed_types)]
 
 pub mod address_range;
 #[doc(hidden)]

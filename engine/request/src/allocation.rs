@@ -2,14 +2,20 @@
 //! counts are 0.
 
 use crate::state::STATE;
+use crate::unchecked::{NOTICE_WORK, notice};
 
 /// Charges `bytes` to the current owner. It never fails.
 #[inline]
 pub fn charge(bytes: usize) {
-    STATE.with(|state| {
+    let work_left = STATE.with(|state| {
         state.bytes.set(state.bytes.get().wrapping_add_unsigned(bytes));
-        state.work_left.set(state.work_left.get().wrapping_sub_unsigned(bytes));
+        let work_left = state.work_left.get().wrapping_sub_unsigned(bytes);
+        state.work_left.set(work_left);
+        work_left
     });
+    if work_left < -NOTICE_WORK {
+        notice();
+    }
 }
 
 /// Takes `bytes` off the current owner, because they are freed or have passed to a cache.

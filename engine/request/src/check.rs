@@ -4,7 +4,8 @@ use std::panic::resume_unwind;
 
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::state::{CHECK_WORK, Progress, STATE, State};
+use crate::state::{Progress, STATE, State};
+use crate::unchecked::{notice_growth, notice_time};
 use crate::{Section, with_owner};
 
 /// A step takes about as long as allocating and filling this many bytes of a tree.
@@ -70,14 +71,20 @@ fn check() {
 }
 
 fn judge(state: &State) -> Result<(), Stop> {
-    let work = CHECK_WORK.abs_diff(state.work_left.replace(CHECK_WORK));
+    let check_work = state.check_work.get();
+    let work = check_work.abs_diff(state.work_left.replace(check_work));
     let section = state.section.get();
     // A destructor must not unwind again.
     if section == Section::NONE || std::thread::panicking() || cfg!(panic = "abort") {
+        notice_growth(state);
         return Ok(());
     }
     let work = state.progress.get().work.saturating_add(work);
     state.progress.set(Progress { work, ..state.progress.get() });
+    if state.locks.get() > 0 {
+        notice_growth(state);
+        return Ok(());
+    }
     let slice_work = state.slice_work.get();
     if work > UNTIMED_WORK || slice_work == 0 {
         end_interval(state);
@@ -86,6 +93,11 @@ fn judge(state: &State) -> Result<(), Stop> {
     if section.has_slice() && (work > slice_work || cpu_ns > SLICE_CPU_NS) {
         Err(Stop::Slice)
     } else if !section.is_limited() {
+        with_owner(|owner| {
+            if let Some(owner) = owner {
+                owner.charge(state.bytes.get());
+            }
+        });
         Ok(())
     } else if cpu_ns > COMPUTATION_CPU_NS {
         Err(Stop::Deadline)
@@ -95,21 +107,33 @@ fn judge(state: &State) -> Result<(), Stop> {
     }
 }
 
+pub(crate) fn cpu_clock_ns() -> u64 {
+    let time = clock_gettime(ClockId::ThreadCPUTime);
+    time.tv_sec.cast_unsigned() * 1_000_000_000 + time.tv_nsec.cast_unsigned()
+}
+
 /// Reads the CPU clock, and tells the owner what has happened since the last reading.
 #[cold]
 pub(crate) fn end_interval(state: &State) {
-    let time = clock_gettime(ClockId::ThreadCPUTime);
-    let clock_ns = time.tv_sec.cast_unsigned() * 1_000_000_000 + time.tv_nsec.cast_unsigned();
-    let (last, bytes) = (state.progress.get(), state.bytes.get());
+    let clock_ns = cpu_clock_ns();
+    let last = state.progress.get();
+    let bytes = state.bytes.get();
     let cpu_ns = if last.clock_ns == 0 { 0 } else { clock_ns - last.clock_ns };
     state.progress.set(Progress { cpu_ns: last.cpu_ns + cpu_ns, clock_ns, bytes, ..last });
     let bytes = bytes.wrapping_sub(last.bytes).max(0).cast_unsigned();
     with_owner(|owner| owner.iter().for_each(|owner| owner.record(Interval { cpu_ns, bytes })));
+    notice_time(cpu_ns);
 }
 
-/// Interrupts the current section because a part of it was stopped. Returns if it is not limited.
+/// Whether the running code may be interrupted at the limits of its request.
+fn is_interruptible() -> bool {
+    Section::current().is_limited() && STATE.with(|state| state.locks.get()) == 0
+}
+
+/// Interrupts the current section because a part of it was stopped. Returns if it is not limited, or holds a
+/// lock.
 pub fn raise(stop: Stop) {
-    if Section::current().is_limited() {
+    if is_interruptible() {
         resume_unwind(Box::new(stop));
     }
 }
@@ -117,7 +141,7 @@ pub fn raise(stop: Stop) {
 /// Interrupts a limited section whose request is past its deadline or abandoned. Steps do that only in
 /// long computations, so this is for the end of a long wait.
 pub fn check_now() {
-    if Section::current().is_limited() {
+    if is_interruptible() {
         let bytes = STATE.with(|state| state.bytes.get());
         with_owner(|owner| owner.map_or(Ok(()), |owner| owner.check(bytes, true)))
             .unwrap_or_else(raise);

@@ -7,22 +7,27 @@
 //! * A failed check unwinds to the enclosing `Section`, which frees the memory and releases the locks on
 //!   the way. Outside a section nothing is interrupted, and the allocator itself never is.
 //!
-//! Code in a section must therefore not take a step while shared state is half changed.
+//! * Shared state is changed under a `Lock`, whose guard suspends interruption.
+//! * The allocator notices work that lacks a check, and reports it to the `Owner` as `Unchecked`.
 
 #[doc(hidden)]
 pub mod allocation;
 mod check;
 mod lazy;
+mod lock;
 mod owner;
 mod section;
 mod state;
 #[cfg(test)]
 mod tests;
+mod unchecked;
 
 #[doc(hidden)]
 pub use self::{
     check::{Interval, Stop, check_now, count_error_bytes, raise, step, steps},
     lazy::Lazy,
+    lock::{Guard, Lock, LockGuard, ReadGuard, SharedLock, WriteGuard},
     owner::{Owner, carry, enter, with_owner, without_request},
-    section::{Section, Unmetered, set_slice_of_thread},
+    section::{Section, Unmetered, check_every_step, set_slice_of_thread},
+    unchecked::{UNCHECKED_BYTES, Unchecked},
 };

@@ -6,13 +6,25 @@ use std::ptr;
 use std::sync::Arc;
 
 use crate::state::STATE;
-use crate::{Interval, Section, Stop, Unmetered};
+use crate::{Interval, Section, Stop, Unchecked, Unmetered};
 
 /// A request, as the layers below the network see it.
 pub trait Owner: Any + Send + Sync {
     /// Judges the request, for which this thread holds `new_bytes` that are not settled yet. Only
     /// work that `is_long` is stopped for its deadline or its client's absence.
     fn check(&self, new_bytes: isize, is_long: bool) -> Result<(), Stop>;
+
+    /// Takes the place of [`check`](Owner::check) for work that must not be stopped any more.
+    fn charge(&self, _new_bytes: isize) {}
+
+    /// The memory that the checks have granted the request. The allocator asks, so this must not allocate
+    /// or take a lock.
+    fn granted_bytes(&self) -> usize {
+        usize::MAX
+    }
+
+    /// Takes a finding of a missing check, possibly from inside the allocator, and possibly many times.
+    fn report(&self, _unchecked: Unchecked) {}
 
     /// Takes the balance of a thread that stops working for the request.
     fn settle(&self, _bytes: isize) {}

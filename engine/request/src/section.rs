@@ -15,6 +15,11 @@ pub fn set_slice_of_thread(work: usize) {
     STATE.with(|state| state.slice_work.set(work));
 }
 
+/// Makes the calling thread check at every step, so that a test can interrupt at each.
+pub fn check_every_step() {
+    STATE.with(|state| state.check_work.set(0));
+}
+
 /// For which reasons the running code may be interrupted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Section(u8);
@@ -48,7 +53,7 @@ impl Section {
     }
 
     #[inline]
-    pub(crate) fn has_slice(self) -> bool {
+    pub fn has_slice(self) -> bool {
         self.0 & SLICE != 0
     }
 
@@ -67,8 +72,8 @@ impl Section {
         before
     }
 
-    /// Precedes a change. Interrupts work that nobody waits for any more, and otherwise lets the rest of the
-    /// current section run to its end. Returns the old rule.
+    /// Call this before the first change. It interrupts work that nobody waits for any more, and otherwise
+    /// lets the rest of the current section run to its end. Returns the old rule.
     pub fn commit() -> Section {
         check::check_now();
         Section::COMMITTED.replace_current()
@@ -98,7 +103,7 @@ impl Section {
             let outer = state.section.replace(*self);
             // A nested section shares the slice, since many short ones could otherwise hold the thread.
             if outer == Section::NONE || (self.has_slice() && !outer.has_slice()) {
-                state.work_left.set(state.work_left.get().max(0));
+                state.work_left.set(state.work_left.get().max(0).min(state.check_work.get()));
                 state.progress.set(Progress::NONE);
             }
             outer
@@ -160,7 +165,7 @@ impl Unmetered {
     pub fn begin() -> Unmetered {
         STATE.with(|state| Unmetered {
             bytes: state.bytes.get(),
-            work_left: state.work_left.get(),
+            work_left: state.work_left.replace(isize::MAX),
             section: state.section.replace(Section::NONE),
             of_thread: PhantomData,
         })

@@ -6,13 +6,17 @@ use std::sync::Arc;
 use crate::{Owner, Section};
 
 /// The work between two checks, which takes some tens of microseconds.
-pub(crate) const CHECK_WORK: isize = 64 << 10;
+const CHECK_WORK: isize = 64 << 10;
 
 pub(crate) struct State {
     /// The allocated bytes minus the freed ones, since the owner was entered.
     pub(crate) bytes: Cell<isize>,
     /// The work that is left until the next check.
     pub(crate) work_left: Cell<isize>,
+    /// The work between two checks.
+    pub(crate) check_work: Cell<isize>,
+    /// The guards of [locks](crate::lock) that exist.
+    pub(crate) locks: Cell<usize>,
     /// Null, or the argument of a call of `enter` that is in progress.
     pub(crate) owner: Cell<*const Arc<dyn Owner>>,
     pub(crate) section: Cell<Section>,
@@ -44,6 +48,8 @@ thread_local! {
         State {
             bytes: Cell::new(0),
             work_left: Cell::new(CHECK_WORK),
+            check_work: Cell::new(CHECK_WORK),
+            locks: Cell::new(0),
             owner: Cell::new(std::ptr::null()),
             section: Cell::new(Section::NONE),
             progress: Cell::new(Progress::NONE),

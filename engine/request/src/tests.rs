@@ -12,11 +12,19 @@ const LIMIT: usize = 1 << 20;
 const TOO_LARGE: Stop = Stop::TooLarge { limit_bytes: LIMIT };
 
 #[derive(Default)]
-struct Capped(AtomicIsize);
+struct Capped(AtomicIsize, Lock<Option<Unchecked>>);
 
 impl Owner for Capped {
     fn check(&self, new_bytes: isize, _: bool) -> Result<(), Stop> {
         if self.0.load(Relaxed) + new_bytes > LIMIT as isize { Err(TOO_LARGE) } else { Ok(()) }
+    }
+
+    fn granted_bytes(&self) -> usize {
+        LIMIT
+    }
+
+    fn report(&self, unchecked: Unchecked) {
+        self.1.lock().get_or_insert(unchecked);
     }
 
     fn settle(&self, bytes: isize) {
@@ -107,4 +115,59 @@ fn destructors_are_not_interrupted_again_and_panics_pass() {
     };
     assert_eq!(capped(|| Section::LIMITED.call(work)).0, Err(TOO_LARGE));
     assert!(catch_unwind(|| Section::LIMITED.call(|| resume_unwind(Box::new("a bug")))).is_err());
+}
+
+#[test]
+fn nothing_is_interrupted_until_the_last_guard_is_dropped() {
+    let first = Lock::new(0);
+    let second = SharedLock::<u8>::default();
+    let work = || {
+        let outer = first.lock();
+        let mut inner = second.write();
+        drop(outer);
+        grow();
+        check_now();
+        raise(Stop::Deadline);
+        *inner = 1;
+        drop(inner);
+        let _reader = second.read();
+        grow();
+    };
+    assert_eq!(capped(|| Section::LIMITED.call(work)).0, Err(TOO_LARGE));
+    assert_eq!(*second.read(), 1);
+}
+
+#[test]
+fn growth_without_a_check_is_reported_while_it_happens() {
+    fn allocate() {
+        (0..2 * UNCHECKED_BYTES / 1024).for_each(|_| charge(1024));
+    }
+    fn allocate_in_steps() {
+        (0..2 * UNCHECKED_BYTES / (4 * LIMIT)).for_each(|_| grow());
+    }
+    let under_a_lock = || {
+        let lock = Lock::new(());
+        let _guard = lock.lock();
+        allocate_in_steps();
+    };
+    let for_the_store = || {
+        let _unmetered = Unmetered::begin();
+        allocate();
+    };
+    let cases = [
+        ("no steps", allocate as fn(), Some(Section::LIMITED), true),
+        ("no section", allocate_in_steps, None, true),
+        ("steps under a lock", under_a_lock, Some(Section::LIMITED), true),
+        ("steps", allocate_in_steps, Some(Section::LIMITED), false),
+        ("unmetered", for_the_store, Some(Section::LIMITED), false),
+    ];
+    for (name, work, section, is_reported) in cases {
+        let owner = Arc::new(Capped::default());
+        enter(Some(&(owner.clone() as Arc<dyn Owner>)), || match section {
+            Some(section) => _ = section.call(work),
+            None => work(),
+        });
+        let is_soon = |unchecked| matches!(unchecked, Unchecked::Growth { bytes } if bytes < UNCHECKED_BYTES + 2 * LIMIT);
+        assert_eq!(owner.1.lock().map(is_soon), is_reported.then_some(true), "{name}");
+    }
 }

@@ -10,7 +10,9 @@
 use std::any::Any;
 use std::cell::OnceCell;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, LazyLock, OnceLock};
+
+use mainstay_request::Lock;
 
 use crate::limits::CONTEXT_PARTS;
 
@@ -107,10 +109,10 @@ impl<T: Send + Sync + 'static> ServerLocal<T> {
     }
 }
 
-impl<T: Send + 'static> ServerLocal<Mutex<T>> {
+impl<T: Send + 'static> ServerLocal<Lock<T>> {
     /// Calls `change` under the lock.
     pub fn locked<R>(&'static self, change: impl FnOnce(&mut T) -> R) -> R {
-        self.with(|mutex| change(&mut mutex.lock().unwrap_or_else(PoisonError::into_inner)))
+        self.with(|lock| change(&mut lock.lock()))
     }
 }
 
@@ -120,7 +122,7 @@ mod tests {
 
     #[test]
     fn a_value_is_shared_by_the_threads_of_one_server_and_ends_with_them() {
-        static COUNT: ServerLocal<Mutex<usize>> = ServerLocal::new(Mutex::default);
+        static COUNT: ServerLocal<Lock<usize>> = ServerLocal::new(Lock::default);
         let add = || COUNT.locked(|count| *count += 1);
         for _ in 0..2 {
             let server = std::thread::spawn(move || {

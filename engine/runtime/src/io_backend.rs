@@ -2,7 +2,8 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::Mutex;
+
+use mainstay_request::Lock;
 
 use super::kernel::{Unsupported, check_io_uring, check_memlock};
 use crate::context::ServerLocal;
@@ -89,8 +90,8 @@ impl IoOptions {
     }
 }
 
-static SELECTED: ServerLocal<Mutex<Option<(IoOptions, IoBackend)>>> =
-    ServerLocal::new(Mutex::default);
+static SELECTED: ServerLocal<Lock<Option<(IoOptions, IoBackend)>>> =
+    ServerLocal::new(Lock::default);
 
 /// Selects the back end of all executors that start afterwards. Without a call, the first executor
 /// selects with the default options.

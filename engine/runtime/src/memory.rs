@@ -9,7 +9,7 @@ pub mod spill;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-pub use heap::allocated_bytes;
+pub use heap::{allocated_bytes, count_mapped};
 pub use limit::system_limit_bytes;
 
 use crate::context::ServerLocal;

@@ -46,6 +46,17 @@ pub fn until_tick(period: Duration) -> Duration {
     Duration::from_micros(period_us - monotonic_us() % period_us)
 }
 
+/// [`timeout`] for a wait on the server itself, such as for a stop, a commit or a client's bytes. A call to
+/// another server needs the network layer's `call_timeout`. The servers' crates let clippy forbid the plain
+/// name, so that each caller chooses.
+#[doc(hidden)]
+pub fn wait_timeout<F: Future>(
+    duration: Duration,
+    wait: F,
+) -> impl Future<Output = Option<F::Output>> {
+    timeout(duration, wait)
+}
+
 /// Runs `future` for at most `duration`. On timeout, drops it and returns `None`.
 pub async fn timeout<F: Future>(duration: Duration, future: F) -> Option<F::Output> {
     match select(pin!(future), pin!(sleep(duration))).await {

@@ -534,6 +534,7 @@ mod tests {
         reader.filled(piece.len());
         assert!(reader.next_message().expect("good so far").is_none());
         assert!(reader.is_within_message());
-        assert!(reader.partial[0].payload.capacity() <= limits::ASSEMBLED_AT_ONCE);
+        let Assembled::Heap(heap) = &reader.partial[0].payload else { panic!("it is spilled") };
+        assert!(heap.capacity() <= limits::ASSEMBLED_AT_ONCE);
     }
 }

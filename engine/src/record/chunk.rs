@@ -8,6 +8,8 @@
 use std::ptr::{self, NonNull};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering, fence};
 
+use mainstay_runtime::memory::count_mapped;
+
 /// The size and alignment of a chunk. Half a snapshot block stays unused at its end on average,
 /// which is 0.4% of this.
 const CHUNK_BYTES: usize = 8 << 20;
@@ -35,6 +37,8 @@ struct Header {
     references: AtomicUsize,
     /// With fewer references than this, the chunk is sparse.
     dense_references: AtomicUsize,
+    /// What it counts for in the process's allocated memory.
+    counted_bytes: AtomicUsize,
 }
 
 /// A chunk that is being filled.
@@ -73,6 +77,8 @@ impl ChunkMut {
         }
         let chunk = Chunk(NonNull::new(start.cast())?);
         chunk.header().references.store(1, Ordering::Relaxed);
+        chunk.header().counted_bytes.store(bytes.min(CAPACITY), Ordering::Relaxed);
+        count_mapped(bytes.min(CAPACITY).cast_signed());
         Some(ChunkMut(chunk))
     }
 
@@ -127,7 +133,7 @@ impl Chunk {
 
     /// Whether the chunk's remaining records should be copied out, so that it can be freed.
     pub(super) fn is_sparse(&self) -> bool {
-        let Header { references, dense_references } = self.header();
+        let Header { references, dense_references, .. } = self.header();
         references.load(Ordering::Relaxed) < dense_references.load(Ordering::Relaxed)
     }
 
@@ -160,6 +166,7 @@ impl Drop for Chunk {
         }
         if before == 1 {
             fence(Ordering::Acquire);
+            count_mapped(-self.header().counted_bytes.load(Ordering::Relaxed).cast_signed());
             // SAFETY: this was the last reference to the mapping.
             unsafe { libc::munmap(self.0.as_ptr().cast(), CHUNK_BYTES) };
         }

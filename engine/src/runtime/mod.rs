@@ -1,7 +1,7 @@
 //! The only module that uses files, sockets, clocks and the `mainstay-runtime` crate, parts of which
 //! it re-exports. `executor` starts the cores, `core` drives one replica, `disk` holds the WAL and
 //! snapshots, and `simulated` lets a simulator take the place of the operating system. Other modules use
-//! that crate only for memory: a large log entry is in its `Buffer`.
+//! that crate only for memory: its `Buffer` for large log entries, and its count of mapped bytes.
 
 #[doc(hidden)]
 pub mod archive_source;

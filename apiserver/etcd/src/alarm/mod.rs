@@ -6,7 +6,6 @@
 mod quota;
 mod set;
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -16,6 +15,7 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
 use mainstay_proto::maintenance::{AlarmMember, AlarmType};
+use mainstay_request::Lock;
 use prost::Message;
 pub use quota::Quota;
 use quota::Verdict;
@@ -44,7 +44,7 @@ pub struct Alarms {
     quota: Quota,
     /// What clients are told: `quota`, or else the memory quota that the store enforces.
     reported_quota_bytes: u64,
-    state: Mutex<State>,
+    state: Lock<State>,
     /// Copies of `state` that every request can read without the lock.
     no_space: AtomicBool,
     corrupt: AtomicBool,
@@ -63,7 +63,7 @@ impl Alarms {
         Alarms {
             quota,
             reported_quota_bytes: quota.bytes(),
-            state: Mutex::default(),
+            state: Lock::default(),
             no_space: AtomicBool::new(false),
             corrupt: AtomicBool::new(false),
         }
@@ -92,7 +92,7 @@ impl Alarms {
     /// Makes this member's copy reflect every change that was acknowledged before the call.
     pub(super) async fn catch_up(&self, store: &Store) -> Result<(), StoreError> {
         store.read_barrier().await?;
-        let known = self.state.lock().expect("no panic while held").version;
+        let known = self.state.lock().version;
         if known != store.documents_version() {
             self.reload(store).await;
         }
@@ -113,7 +113,7 @@ impl Alarms {
     /// Reloads the alarms whenever other members change them. Runs on one core until shutdown.
     pub async fn sync(&self, store: &Store, shutdown: &Shutdown) {
         let mut known = None;
-        while timer::timeout(SYNC_INTERVAL, shutdown.requested()).await.is_none() {
+        while timer::wait_timeout(SYNC_INTERVAL, shutdown.requested()).await.is_none() {
             let version = store.documents_version();
             if known.replace(version) != Some(version) {
                 self.reload(store).await;
@@ -124,7 +124,7 @@ impl Alarms {
     /// The alarms of one type, or all for `None`. While this member's disk or memory is full they
     /// include its NOSPACE alarm, which is not persisted and so ends as soon as there is space.
     pub(super) fn list(&self, store: &Store, kind: AlarmType) -> Vec<AlarmMember> {
-        let mut set = self.state.lock().expect("no panic while held").set.clone();
+        let mut set = self.state.lock().set.clone();
         if store.disk_is_full() || store.memory_is_full() {
             let alarm = AlarmType::NoSpace.into();
             set.raise(AlarmMember { member_id: store.member_id(), alarm }, false);
@@ -224,7 +224,7 @@ impl Alarms {
     async fn recover(&self, store: &Store) {
         let used = store.live_bytes();
         let raised = |state: &State| state.set.is_automatic();
-        if !raised(&self.state.lock().expect("no panic while held")) {
+        if !raised(&self.state.lock()) {
             return;
         }
         if self.quota.verdict(used) != Verdict::Recovered {
@@ -242,7 +242,7 @@ impl Alarms {
     /// quota without raising an alarm. Runs on one core until shutdown, and acts only on the
     /// leader.
     pub async fn watch_quota(&self, store: &Store, shutdown: &Shutdown) {
-        while timer::timeout(RECOVERY_INTERVAL, shutdown.requested()).await.is_none() {
+        while timer::wait_timeout(RECOVERY_INTERVAL, shutdown.requested()).await.is_none() {
             if !store.is_leader() {
                 continue;
             }
@@ -254,7 +254,7 @@ impl Alarms {
     }
 
     fn change<R>(&self, change: impl FnOnce(&mut State) -> R) -> R {
-        let mut state = self.state.lock().expect("no panic while held");
+        let mut state = self.state.lock();
         let result = change(&mut state);
         let is_raised = |kind| !state.set.list(kind).is_empty();
         self.no_space.store(is_raised(AlarmType::NoSpace), Ordering::Relaxed);

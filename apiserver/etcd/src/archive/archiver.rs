@@ -1,5 +1,6 @@
 //! Core 0's side of archiving: it notes when entries are committed, and links backups to the
 //! archive. The WAL has no times, so the commit index is sampled. Nothing here waits for a disk.
+#![expect(clippy::disallowed_types, reason = "a `Condvar` needs a `Mutex`, which no request takes")]
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -140,7 +141,7 @@ impl Archiver {
     pub async fn finish(mut self) {
         sample(&self.store, &self.link).await;
         self.link.shared.stop();
-        if timer::timeout(limits::ARCHIVE_FINISH, &mut self.stopped).await.is_none() {
+        if timer::wait_timeout(limits::ARCHIVE_FINISH, &mut self.stopped).await.is_none() {
             tracing::warn!("the WAL archive is behind, and continues at the next start");
         }
     }
@@ -154,7 +155,7 @@ impl Drop for Archiver {
 
 async fn sample(store: &Store, link: &BackupLink) {
     let requested_ms = now_ms();
-    let barrier = timer::timeout(limits::ARCHIVE_QUORUM_WAIT, store.read_barrier());
+    let barrier = timer::wait_timeout(limits::ARCHIVE_QUORUM_WAIT, store.read_barrier());
     let is_confirmed = store.leader() != 0 && barrier.await == Some(Ok(()));
     let end = link.wal.committed();
     // Rounded up, so that no entry is dated before its commit.

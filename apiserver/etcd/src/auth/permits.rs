@@ -1,7 +1,9 @@
 //! A bounded FIFO queue with limited concurrency.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use mainstay_request::{Lock, LockGuard};
 
 /// A queue shared by all cores.
 #[derive(Debug)]
@@ -9,7 +11,7 @@ pub(super) struct PermitQueue {
     /// The limits on running and on waiting entries.
     at_once: usize,
     waiting: usize,
-    state: Mutex<State>,
+    state: Lock<State>,
 }
 
 #[derive(Debug, Default)]
@@ -22,7 +24,7 @@ struct State {
 
 impl PermitQueue {
     pub(super) fn new(at_once: usize, waiting: usize) -> Arc<PermitQueue> {
-        Arc::new(PermitQueue { at_once, waiting, state: Mutex::default() })
+        Arc::new(PermitQueue { at_once, waiting, state: Lock::default() })
     }
 
     /// Joins the queue; `None` if it is full.
@@ -38,9 +40,9 @@ impl PermitQueue {
         Some(Waiter { line: self.clone(), number })
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> LockGuard<'_, State> {
         // No code panics or leaves partial state under this lock.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -17,7 +17,7 @@ pub async fn run(retention: Retention, store: &Store, shutdown: &Shutdown) {
     let mut policy = retention.begin(timer::monotonic_ms());
     loop {
         policy.observe(store.revision());
-        if timer::timeout(policy.interval(), shutdown.requested()).await.is_some() {
+        if timer::wait_timeout(policy.interval(), shutdown.requested()).await.is_some() {
             return;
         }
         let Some(revision) = policy.due(store.revision(), timer::monotonic_ms()) else { continue };

@@ -148,7 +148,7 @@ pub async fn settle_forced(store: &Store) {
     let is_forced = store.member_directory().is_some()
         && matches!(noted(store).await, Ok(Some(Lineage { origin: Origin::Forced, .. })));
     if is_forced
-        && let Some(Err(error)) = timer::timeout(limits::HISTORY_WAIT, update(store, Ok)).await
+        && let Some(Err(error)) = timer::wait_timeout(limits::HISTORY_WAIT, update(store, Ok)).await
     {
         tracing::warn!(%error, "the new cluster's history begins only with this member's next backup");
     }

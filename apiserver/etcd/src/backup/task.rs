@@ -66,7 +66,8 @@ impl Task<'_> {
                 Ok(wait) => {
                     retry = limits::BACKUP_FIRST_RETRY;
                     let requested = pin!(self.requested(&progress));
-                    timer::timeout(wait, select(requested, pin!(self.changed(&progress)))).await;
+                    timer::wait_timeout(wait, select(requested, pin!(self.changed(&progress))))
+                        .await;
                 }
                 Err(error) => {
                     tracing::error!(%error, "backup to {} failed", self.backups.location);
@@ -239,7 +240,7 @@ impl Task<'_> {
                     timer::sleep(limits::ARCHIVE_DURABLE_WAIT).await;
                 }
             };
-            timer::timeout(limits::ARCHIVE_START, started).await;
+            timer::wait_timeout(limits::ARCHIVE_START, started).await;
         }
         run_blocking(move || report_other_histories(&inventory, &history)).await
     }
@@ -284,7 +285,7 @@ impl Task<'_> {
             Ok(history)
         };
         let updated: Option<io::Result<History>> =
-            timer::timeout(limits::HISTORY_WAIT, updating).await;
+            timer::wait_timeout(limits::HISTORY_WAIT, updating).await;
         updated.unwrap_or(Err(io::ErrorKind::TimedOut.into()))
     }
 

@@ -41,7 +41,7 @@ pub async fn run(kube: &Rc<Kube>) {
         if let Err(error) = work(kube, &files, &mut registered).await {
             tracing::warn!(%error, "APIServices, will retry");
         }
-        if timer::timeout(RECHECK_INTERVAL, kube.shutdown.requested()).await.is_some() {
+        if timer::wait_timeout(RECHECK_INTERVAL, kube.shutdown.requested()).await.is_some() {
             return;
         }
     }
@@ -79,7 +79,7 @@ async fn work(
         let woken = select(select(changed, stopped), redefined);
         // Services change without any event on these objects.
         if services.iter().any(informer::is_remote) {
-            timer::timeout(RECHECK_INTERVAL, woken).await;
+            timer::wait_timeout(RECHECK_INTERVAL, woken).await;
         } else {
             woken.await;
         }

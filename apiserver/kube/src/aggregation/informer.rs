@@ -39,7 +39,7 @@ pub async fn run(kube: &Rc<Kube>) {
         if let Err(error) = list_and_watch(kube, &files, &mut memory).await {
             tracing::warn!(%error, "APIService watch failed, relisting");
         }
-        if timer::timeout(RETRY_AFTER, kube.shutdown.requested()).await.is_some() {
+        if timer::wait_timeout(RETRY_AFTER, kube.shutdown.requested()).await.is_some() {
             return;
         }
     }
@@ -81,7 +81,7 @@ async fn list_and_watch(
         let pause = if remotes.iter().any(is_missing) { DESCRIBE_AGAIN } else { DESCRIBE_INTERVAL };
         kube.options.aggregated.publish(remotes.into_iter().map(Arc::new).collect());
         let (changed, stopped) = (pin!(informer.changed()), pin!(kube.shutdown.requested()));
-        is_retry = timer::timeout(pause, select(changed, stopped)).await.is_none();
+        is_retry = timer::wait_timeout(pause, select(changed, stopped)).await.is_none();
     }
     Ok(())
 }

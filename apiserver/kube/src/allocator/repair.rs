@@ -50,7 +50,7 @@ pub(crate) async fn run(allocator: &Allocator, client: &dyn Client, shutdown: &S
         };
         is_failing = result.is_err();
         unused = result.unwrap_or(unused);
-        if timer::timeout(pause, shutdown.requested()).await.is_some() {
+        if timer::wait_timeout(pause, shutdown.requested()).await.is_some() {
             return;
         }
     }

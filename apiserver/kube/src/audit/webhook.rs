@@ -4,8 +4,8 @@
 
 use std::future::poll_fn;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use mainstay_engine::runtime::timer;
 use mainstay_net::client::Client;
+use mainstay_request::{Lock, LockGuard};
 
 use super::waiting::{Settings, Waiter, Waiting};
 use super::written::{Mode, Written};
@@ -34,7 +35,7 @@ pub struct Webhook {
     server: Reviewer,
     pub mode: Mode,
     first_pause: Duration,
-    queue: Mutex<Queue>,
+    queue: Lock<Queue>,
     pub lost: AtomicU64,
 }
 
@@ -55,11 +56,11 @@ impl Webhook {
             .map_err(|reason| format!("--audit-webhook-config-file: {reason}"))?;
         let mode = settings.mode;
         let queue = Queue { waiting: Waiting::new(settings), idle: Default::default() };
-        Ok(Webhook { server, mode, first_pause, queue: Mutex::new(queue), lost: AtomicU64::new(0) })
+        Ok(Webhook { server, mode, first_pause, queue: Lock::new(queue), lost: AtomicU64::new(0) })
     }
 
-    fn queue(&self) -> MutexGuard<'_, Queue> {
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+    fn queue(&self) -> LockGuard<'_, Queue> {
+        self.queue.lock()
     }
 
     fn lose(&self, events: usize) {
@@ -106,7 +107,7 @@ impl Webhook {
 
     async fn send_on(&self, client: &Client, number: usize) {
         loop {
-            let _woken = timer::timeout(POLL_INTERVAL, self.due(number)).await;
+            let _woken = timer::wait_timeout(POLL_INTERVAL, self.due(number)).await;
             let events = self.queue().waiting.take(timer::monotonic_ms(), false);
             if events.is_empty() {
                 // A rate-limited batch is due but must wait.

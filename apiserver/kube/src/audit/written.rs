@@ -1,8 +1,9 @@
 //! Audit modes, and waiting for an event to be written.
 
 use std::future::poll_fn;
-use std::sync::{Mutex, PoisonError};
 use std::task::{Poll, Waker};
+
+use mainstay_request::Lock;
 
 /// Whether requests wait for their audit events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, clap::ValueEnum)]
@@ -18,11 +19,11 @@ pub enum Mode {
 
 /// Reports to a request whether its event was written.
 #[derive(Debug, Default)]
-pub struct Written(Mutex<(Option<bool>, Option<Waker>)>);
+pub struct Written(Lock<(Option<bool>, Option<Waker>)>);
 
 impl Written {
     pub fn complete(&self, success: bool) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.0.lock();
         state.0 = Some(success);
         if let Some(waker) = state.1.take() {
             waker.wake();
@@ -31,7 +32,7 @@ impl Written {
 
     pub async fn wait(&self) -> bool {
         poll_fn(|context| {
-            let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut state = self.0.lock();
             match state.0 {
                 Some(success) => Poll::Ready(success),
                 None => {

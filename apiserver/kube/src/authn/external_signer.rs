@@ -2,7 +2,7 @@
 //! service account tokens. It signs them, and names the public keys that verify them.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use base64::Engine as _;
@@ -15,6 +15,7 @@ use mainstay_gate::jwt::Unverified;
 use mainstay_gate::key::PublicKey;
 use mainstay_json::Value;
 use mainstay_net::metrics::Encoder;
+use mainstay_request::{Lock, LockGuard};
 use prost::Message;
 
 use crate::config_file::Shape;
@@ -97,7 +98,7 @@ pub struct ExternalSigner {
     socket: PathBuf,
     /// The longest lifetime that it signs.
     pub token_seconds_max: i64,
-    keys: Mutex<Arc<Keys>>,
+    keys: Lock<Arc<Keys>>,
     /// Held during a fetch of the keys. It has the time at which the last one began.
     fetching: futures_util::lock::Mutex<u64>,
 }
@@ -177,13 +178,13 @@ impl ExternalSigner {
                  {LIFETIME_MIN_SECONDS}"
             ));
         }
-        let keys = Mutex::new(Arc::new(Keys::new(keys, issuer, 0)?));
+        let keys = Lock::new(Arc::new(Keys::new(keys, issuer, 0)?));
         let fetching = futures_util::lock::Mutex::new(0);
         Ok(ExternalSigner { socket: socket.to_owned(), token_seconds_max, keys, fetching })
     }
 
-    fn lock(&self) -> MutexGuard<'_, Arc<Keys>> {
-        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, Arc<Keys>> {
+        self.keys.lock()
     }
 
     pub(crate) fn keys(&self) -> Arc<Keys> {
@@ -208,7 +209,7 @@ impl ExternalSigner {
     /// Fetches the keys as often as the signer suggests. While that fails, the old ones stay in use.
     pub(crate) async fn refresh_keys(&self, shutdown: &Shutdown) {
         let mut delay = self.keys().refresh_after;
-        while timer::timeout(delay, shutdown.requested()).await.is_none() {
+        while timer::wait_timeout(delay, shutdown.requested()).await.is_none() {
             delay = match self.fetch().await {
                 Ok(()) => self.keys().refresh_after,
                 Err(reason) => {

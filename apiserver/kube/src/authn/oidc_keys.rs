@@ -3,12 +3,13 @@
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use mainstay_engine::runtime::timer;
 use mainstay_engine::runtime::timing::{self, Stage};
 use mainstay_gate::key::PublicKey;
 use mainstay_gate::oidc::Authenticator;
+use mainstay_request::Lock;
 
 /// The minimum interval between key fetches, because any client can send a token that causes one.
 const FETCH_INTERVAL_MS: u64 = 10_000;
@@ -19,14 +20,14 @@ type Origin = (String, Option<String>, Option<String>);
 /// The key sets that some core of a server uses.
 #[derive(Default)]
 pub(crate) struct KeySets {
-    sets: Mutex<HashMap<Origin, Weak<KeySet>>>,
+    sets: Lock<HashMap<Origin, Weak<KeySet>>>,
     withdrawals: AtomicU64,
 }
 
 impl KeySets {
     pub(super) fn of(self: &Arc<Self>, authenticator: &Authenticator) -> Arc<KeySet> {
         let Authenticator { issuer, discovery_url, authorities, .. } = authenticator;
-        let mut sets = self.sets.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sets = self.sets.lock();
         sets.retain(|_, set| set.strong_count() > 0);
         let known =
             sets.entry((issuer.clone(), discovery_url.clone(), authorities.clone())).or_default();
@@ -47,14 +48,14 @@ impl KeySets {
 /// One provider's keys.
 pub(super) struct KeySet {
     pub(super) all: Arc<KeySets>,
-    keys: Mutex<Arc<[PublicKey]>>,
+    keys: Lock<Arc<[PublicKey]>>,
     /// Locked during a fetch, so that other requests wait for its result.
     fetched_at_ms: futures_util::lock::Mutex<Option<u64>>,
 }
 
 impl KeySet {
     pub(super) fn current(&self) -> Arc<[PublicKey]> {
-        self.keys.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.keys.lock().clone()
     }
 
     /// Replaces the keys with the result of `fetch`, unless a fetch has ended recently.
@@ -71,7 +72,7 @@ impl KeySet {
         // Not earlier, or a client that cancels its requests could prevent every fetch.
         *fetched_at_ms = Some(timer::monotonic_ms());
         let new: Arc<[PublicKey]> = fetched?.into();
-        let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut keys = self.keys.lock();
         if !keys.iter().all(|key| new.contains(key)) {
             self.all.withdrawals.fetch_add(1, Ordering::Release);
         }

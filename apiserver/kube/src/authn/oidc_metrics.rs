@@ -1,12 +1,12 @@
 //! Metrics of the OpenID Connect authenticators. An issuer is named by the hash of its URL.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::UNIX_EPOCH;
 
 use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, Histogram, MetricType, REGISTRY};
+use mainstay_request::Lock;
 
 use crate::identity::{SERVER_ID_HASH, hash_label};
 
@@ -28,11 +28,7 @@ struct Fetches {
 }
 
 /// By configured issuer.
-static FETCHES: ServerLocal<Mutex<BTreeMap<String, Fetches>>> = ServerLocal::new(Mutex::default);
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
+static FETCHES: ServerLocal<Lock<BTreeMap<String, Fetches>>> = ServerLocal::new(Lock::default);
 
 fn result(has_succeeded: bool) -> &'static str {
     if has_succeeded { "success" } else { "failure" }
@@ -47,7 +43,7 @@ pub(super) fn fetched(issuer_hash: &str, key_set: Option<&[u8]>) {
     let now = timer::wall_clock().duration_since(UNIX_EPOCH).unwrap_or_default();
     let hash = key_set.map(hash_label);
     let all = FETCHES.get();
-    let mut all = lock(&all);
+    let mut all = all.lock();
     let fetches = all.entry(issuer_hash.to_owned()).or_default();
     fetches.last.insert(result(hash.is_some()), now.as_secs_f64());
     fetches.key_set_hash = hash.or(fetches.key_set_hash.take());
@@ -55,13 +51,13 @@ pub(super) fn fetched(issuer_hash: &str, key_set: Option<&[u8]>) {
 
 /// Drops the series of the issuers that are no longer configured.
 pub(super) fn retain(is_configured: impl Fn(&str) -> bool) {
-    lock(&FETCHES.get()).retain(|issuer_hash, _| is_configured(issuer_hash));
+    FETCHES.get().lock().retain(|issuer_hash, _| is_configured(issuer_hash));
     REGISTRY.remove([ISSUER], |[issuer_hash]| !is_configured(issuer_hash));
 }
 
 pub(crate) fn encode(page: &mut Encoder) {
     let all = FETCHES.get();
-    let all = lock(&all);
+    let all = all.lock();
     if all.is_empty() {
         return;
     }

@@ -3,17 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, OnceLock};
 
+use mainstay_engine::runtime::cache::Holding;
 use mainstay_gate::User;
 use mainstay_gate::names::SERVICE_ACCOUNT_PREFIX;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_request::{ReadGuard, SharedLock, WriteGuard};
 use mainstay_resources::selector_matches;
 
 use super::Attributes;
 use super::rule::Rule;
+
+/// The name of the index in the metric of memory by owner.
+const OWNER: &str = "rbac";
 
 /// The index of roles and bindings, which one informer keeps current for all cores.
 #[derive(Debug, Default)]
@@ -22,7 +27,7 @@ pub struct Policy(Arc<Shared>);
 #[derive(Debug, Default)]
 struct Shared {
     generation: Generation,
-    state: RwLock<State>,
+    state: SharedLock<State>,
 }
 
 /// Incremented by every change. Most requests read nothing else, so it shares no cache line with the
@@ -40,7 +45,7 @@ struct State {
     /// The keys of the aggregated cluster roles.
     aggregated: BTreeSet<String>,
     /// By [`key`].
-    bindings: HashMap<String, Arc<Binding>>,
+    bindings: HashMap<String, (Arc<Binding>, Holding)>,
     /// By namespace; the empty key holds the cluster role bindings.
     grants: HashMap<String, Grants>,
 }
@@ -54,7 +59,8 @@ struct Role {
     aggregates: Vec<Object>,
     /// All rules of an aggregated role. Computed on first use, and reset when a cluster role
     /// changes.
-    effective: OnceLock<Arc<[Rule]>>,
+    effective: OnceLock<(Arc<[Rule]>, Holding)>,
+    _memory: Holding,
 }
 
 /// The bindings of one namespace, by subject and then by name.
@@ -126,15 +132,15 @@ impl Policy {
     }
 
     /// Every mutation goes through this, which invalidates all [`GrantedRules`]s.
-    fn change(&self) -> RwLockWriteGuard<'_, State> {
-        let state = self.0.state.write().unwrap_or_else(PoisonError::into_inner);
+    fn change(&self) -> WriteGuard<'_, State> {
+        let state = self.0.state.write();
         // Under the lock, so that whoever reads the new generation then finds the new state.
         self.0.generation.0.fetch_add(1, Ordering::Release);
         state
     }
 
-    fn state(&self) -> RwLockReadGuard<'_, State> {
-        self.0.state.read().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> ReadGuard<'_, State> {
+        self.0.state.read()
     }
 
     fn generation(&self) -> u64 {
@@ -266,15 +272,27 @@ impl Policy {
     }
 }
 
+/// A copy that shares no maps or lists with the informer's object, so that it is measured.
+fn copy_of(object: &Object) -> Object {
+    fn copy(value: &Value) -> Value {
+        match value {
+            Value::Object(members) => Value::Object(copy_of(members)),
+            Value::Array(items) => items.iter().map(copy).collect(),
+            other => other.clone(),
+        }
+    }
+    object.iter().map(|(key, value)| (key.clone(), copy(value))).collect()
+}
+
 impl Role {
     fn read(object: &Object) -> Role {
         let selectors = object::list_at(object, &["aggregationRule", "clusterRoleSelectors"]);
-        Role {
-            rules: Rule::read_all(object::list(object, "rules")).into(),
-            labels: object::labels(object).cloned().unwrap_or_default(),
-            aggregates: selectors.iter().filter_map(|one| one.as_object().cloned()).collect(),
-            effective: OnceLock::new(),
-        }
+        let ((rules, labels, aggregates), _memory) = Holding::measure(OWNER, || {
+            let rules = Rule::read_all(object::list(object, "rules")).into();
+            let labels = object::labels(object).map(copy_of).unwrap_or_default();
+            (rules, labels, selectors.iter().filter_map(Value::as_object).map(copy_of).collect())
+        });
+        Role { rules, labels, aggregates, effective: OnceLock::new(), _memory }
     }
 }
 
@@ -328,6 +346,20 @@ impl State {
     fn bind(&mut self, kind: &'static str, namespace: &str, name: &str, object: &Object) {
         let own_key = key(kind, namespace, name);
         self.unbind(&own_key);
+        let grant = || self.grant(kind, namespace, name, object);
+        let measured = Holding::measure(OWNER, grant);
+        self.bindings.insert(own_key, measured);
+    }
+
+    /// Reads a binding, and adds it to the grants of its subjects.
+    fn grant(
+        &mut self,
+        kind: &'static str,
+        namespace: &str,
+        name: &str,
+        object: &Object,
+    ) -> Arc<Binding> {
+        let own_key = key(kind, namespace, name);
         let subjects = object::list(object, "subjects").iter();
         let display =
             if namespace.is_empty() { name.to_owned() } else { format!("{name}/{namespace}") };
@@ -351,11 +383,11 @@ impl State {
         if grants.is_empty() {
             self.grants.remove(namespace);
         }
-        self.bindings.insert(own_key, binding);
+        binding
     }
 
     fn unbind(&mut self, key: &str) {
-        let Some(binding) = self.bindings.remove(key) else { return };
+        let Some((binding, _memory)) = self.bindings.remove(key) else { return };
         let Some(grants) = self.grants.get_mut(&binding.namespace) else { return };
         for subject in &binding.subjects {
             let subjects = grants.of(subject);
@@ -364,6 +396,11 @@ impl State {
                 if bound.is_empty() {
                     subjects.remove(&subject.name);
                 }
+            }
+        }
+        for subjects in [&mut grants.users, &mut grants.groups] {
+            if subjects.len() < subjects.capacity() / 4 {
+                subjects.shrink_to_fit();
             }
         }
         if grants.is_empty() {
@@ -376,9 +413,10 @@ impl State {
         if role.aggregates.is_empty() {
             return Some(&role.rules);
         }
-        Some(role.effective.get_or_init(|| {
-            self.with_selected(&role.rules, &role.aggregates, BTreeSet::from([key])).into()
-        }))
+        let collect =
+            || self.with_selected(&role.rules, &role.aggregates, BTreeSet::from([key])).into();
+        let measure = || mainstay_request::without_request(|| Holding::measure(OWNER, collect));
+        Some(&role.effective.get_or_init(measure).0)
     }
 
     /// `own` and the rules of the selected cluster roles. Skips those that a controller has already

@@ -2,11 +2,12 @@
 //! transaction and does not use it.
 
 use std::collections::{BTreeSet, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::{Lock, LockGuard};
 
 /// The interval and number of polls for other charges to settle. A longer write is waiting for more
 /// than the disk.
@@ -21,7 +22,7 @@ const MAX_TRACKED_QUOTAS: usize = 10_000;
 
 /// The pending charges of all cores, by quota key.
 #[derive(Debug, Clone, Default)]
-pub struct Charges(Arc<Mutex<Pending>>);
+pub struct Charges(Arc<Lock<Pending>>);
 
 #[derive(Debug, Default)]
 struct Pending {
@@ -52,9 +53,9 @@ pub struct Charge {
 }
 
 impl Charges {
-    fn open(&self) -> MutexGuard<'_, Pending> {
+    fn open(&self) -> LockGuard<'_, Pending> {
         // No operation under the lock can leave the state inconsistent.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Declares that other processes write to the same store.

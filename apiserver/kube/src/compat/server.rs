@@ -2,10 +2,11 @@
 
 use std::rc::Rc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_request::Lock;
 
 use crate::server::{DeploymentOptions, Kube, KubeOptions};
 use crate::shared_caches::SharedCaches;
@@ -36,8 +37,8 @@ impl SharedCaches {
     /// The caches of a server, which is identified by the `bootstrapped` flag that its cores share.
     /// A program may run several servers, each on its own store.
     fn of(server: &Arc<AtomicBool>) -> SharedCaches {
-        static ALL: Mutex<Vec<(Weak<AtomicBool>, SharedCaches)>> = Mutex::new(Vec::new());
-        let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
+        static ALL: Lock<Vec<(Weak<AtomicBool>, SharedCaches)>> = Lock::new(Vec::new());
+        let mut all = ALL.lock();
         all.retain(|(other, _)| other.strong_count() > 0);
         let server = Arc::downgrade(server);
         if let Some((_, caches)) = all.iter().find(|(other, _)| other.ptr_eq(&server)) {

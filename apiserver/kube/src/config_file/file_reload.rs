@@ -61,7 +61,7 @@ pub(crate) async fn follow_content<C: AsRef<[u8]> + PartialEq + Send + 'static>(
         subject.loaded(content.as_ref());
     }
     let mut retry_at_ms = u64::MAX;
-    while timer::timeout(CHECK_INTERVAL, shutdown.requested()).await.is_none() {
+    while timer::wait_timeout(CHECK_INTERVAL, shutdown.requested()).await.is_none() {
         let file = path.to_owned();
         // A file that is being replaced may be missing briefly.
         let Some(content) = blocking(move || read(&file)).await else { continue };

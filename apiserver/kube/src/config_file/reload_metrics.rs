@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::mem::discriminant;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::UNIX_EPOCH;
 
 use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, MetricType};
+use mainstay_request::Lock;
 
 use crate::identity::{SERVER_ID_HASH, hash_label};
 
@@ -28,16 +28,12 @@ struct File {
     reloads: BTreeMap<&'static str, (u64, f64)>,
 }
 
-static FILES: ServerLocal<Mutex<BTreeMap<Subject, File>>> = ServerLocal::new(Mutex::default);
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
+static FILES: ServerLocal<Lock<BTreeMap<Subject, File>>> = ServerLocal::new(Lock::default);
 
 impl Subject {
     /// Records the content that is in effect.
     pub(crate) fn loaded(self, content: &[u8]) {
-        lock(&FILES.get()).entry(self).or_default().hash = hash_label(content);
+        FILES.get().lock().entry(self).or_default().hash = hash_label(content);
     }
 
     pub(crate) fn reloaded(self, content: &[u8]) {
@@ -52,7 +48,7 @@ impl Subject {
     fn count(self, status: &'static str) {
         let now = timer::wall_clock().duration_since(UNIX_EPOCH).unwrap_or_default();
         let files = FILES.get();
-        let mut files = lock(&files);
+        let mut files = files.lock();
         let (count, last) = files.entry(self).or_default().reloads.entry(status).or_default();
         (*count, *last) = (*count + 1, now.as_secs_f64());
     }
@@ -79,7 +75,7 @@ impl Subject {
 
 pub(crate) fn encode(page: &mut Encoder) {
     let files = FILES.get();
-    let files = lock(&files);
+    let files = files.lock();
     let files: Vec<_> = files.iter().collect();
     for family in files.chunk_by(|one, other| discriminant(one.0) == discriminant(other.0)) {
         let name = |suffix| family[0].0.metric(suffix);

@@ -52,7 +52,7 @@ impl Lead {
                     until_ms.set(started_ms + RENEW_DEADLINE.as_millis() as u64);
                 }
                 pause = next_pause(pause, outcome.is_err());
-                let _stops = timer::timeout(pause, shutdown.requested()).await;
+                let _stops = timer::wait_timeout(pause, shutdown.requested()).await;
             }
         });
     }

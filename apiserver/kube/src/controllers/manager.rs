@@ -130,7 +130,7 @@ pub(crate) async fn run_all(
         if let Err(error) = manager.list_and_watch(shutdown).await {
             tracing::warn!(%error, "controllers are relisting after an error");
         }
-        if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
+        if timer::wait_timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
             return;
         }
     }
@@ -241,7 +241,7 @@ impl Manager {
             let due_ms = due_ms.filter(|_| working.len() < CONTROLLER_WORKERS).unwrap_or(u64::MAX);
             let sleep = Duration::from_millis(due_ms.saturating_sub(now_ms).min(SLEEP_MAX_MS));
             let next = next_event(&mut informer, batching.pause(now_ms), &mut working, shutdown);
-            match timer::timeout(sleep, next).await {
+            match timer::wait_timeout(sleep, next).await {
                 Some(Event::Informed(event)) => {
                     let event = event.map_err(storage_error)?;
                     if let informer::Event::Changed(changes) = &event {

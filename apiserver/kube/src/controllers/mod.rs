@@ -78,5 +78,5 @@ pub async fn while_leading<F: Future<Output = ()>>(
 /// Waits for a condition or for shutdown.
 async fn until(shutdown: &Shutdown, condition: impl Fn() -> bool) {
     let pause = || timer::until_tick(POLL_INTERVAL);
-    while !condition() && timer::timeout(pause(), shutdown.requested()).await.is_none() {}
+    while !condition() && timer::wait_timeout(pause(), shutdown.requested()).await.is_none() {}
 }

@@ -4,6 +4,7 @@ use mainstay_json::{Map, Value};
 
 use super::walk::{Path, property};
 use super::{embedded, flag, metadata_repair};
+use crate::limits::UNKNOWN_FIELDS_BYTES;
 
 /// The schema of a value that has none: it specifies no field.
 static UNSPECIFIED: Value = Value::Null;
@@ -43,11 +44,17 @@ struct Pruner {
     unknown: Vec<String>,
     /// The unknown fields in the metadata of embedded resources.
     unknown_metadata: Vec<String>,
+    /// The length of the messages in both lists.
+    reported_bytes: usize,
     /// Malformed metadata is dropped. Otherwise it stays, for `embedded` to report.
     repairs: bool,
 }
 
 impl Pruner {
+    fn has_room_to_report(&self) -> bool {
+        self.reported_bytes < UNKNOWN_FIELDS_BYTES
+    }
+
     /// Appends the messages in kube-apiserver's order.
     fn report(mut self, messages: &mut Vec<String>) {
         self.unknown.sort();
@@ -82,7 +89,9 @@ impl Pruner {
         } else if let Some(metadata) = members.get_mut("metadata")
             && let Ok(unknown) =
                 embedded::decode_metadata(metadata, &self.path.with_field("metadata"))
+            && self.has_room_to_report()
         {
+            self.reported_bytes += unknown.iter().map(String::len).sum::<usize>();
             self.unknown_metadata.extend(unknown);
         }
         self.members(members, schema, preserves, true);
@@ -93,12 +102,15 @@ impl Pruner {
         // As a boolean it keeps the keys of a map, but no fields inside its values.
         let additional = schema.get("additionalProperties");
         members.retain(|key, value| {
+            mainstay_request::step();
             if is_resource && embedded::IMPLICIT_FIELDS.contains(&key.as_str()) {
                 return true;
             }
             let Some(schema) = property(schema, key).or(additional) else {
-                if !preserves {
-                    self.unknown.push(format!("unknown field \"{}\"", self.path.with_field(key)));
+                if !preserves && self.has_room_to_report() {
+                    let message = format!("unknown field \"{}\"", self.path.with_field(key));
+                    self.reported_bytes += message.len();
+                    self.unknown.push(message);
                 }
                 return preserves;
             };

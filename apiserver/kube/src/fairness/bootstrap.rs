@@ -77,7 +77,7 @@ pub async fn keep(client: &dyn Client, shutdown: &Shutdown) {
     if [LEVELS, SCHEMAS].iter().any(|plural| target(client, plural, "").is_err()) {
         return;
     }
-    while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
+    while timer::wait_timeout(INTERVAL, shutdown.requested()).await.is_none() {
         let result = match ensure(client).await {
             Ok(()) => remove_outdated(client).await,
             failed => failed,

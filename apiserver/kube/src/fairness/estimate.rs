@@ -120,7 +120,7 @@ pub async fn keep_counting(store: &Store, shared: &Shared, shutdown: &Shutdown) 
                 .collect();
             shared.set_sizes(sizes);
         }
-        if timer::timeout(COUNT_INTERVAL, shutdown.requested()).await.is_some() {
+        if timer::wait_timeout(COUNT_INTERVAL, shutdown.requested()).await.is_some() {
             return;
         }
     }
@@ -144,7 +144,7 @@ pub(super) async fn keep_measuring(
             size.bytes += usage.bytes as u64;
         }
         shared.set_sizes(sizes);
-        if timer::timeout(COUNT_INTERVAL, shutdown.requested()).await.is_some() {
+        if timer::wait_timeout(COUNT_INTERVAL, shutdown.requested()).await.is_some() {
             return;
         }
     }

@@ -182,7 +182,7 @@ impl Pass {
             request.detail.waker = Some(context.waker().clone());
             Poll::Pending
         });
-        let in_time = timer::timeout(limit, begun).await.is_some();
+        let in_time = timer::wait_timeout(limit, begun).await.is_some();
         let now_us = timer::monotonic_us();
         let waited = now_us.saturating_sub(arrived_us) as f64 / 1e6;
         self.schema.observe(Measure::Wait { has_run: in_time }, waited);

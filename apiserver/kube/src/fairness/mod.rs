@@ -338,7 +338,7 @@ impl Fairness {
     /// Periodically rebalances seats between levels until shutdown.
     pub async fn run_borrowing(&self, shutdown: &Shutdown) {
         let period = Duration::from_micros(BORROWING_PERIOD_US);
-        while timer::timeout(period, shutdown.requested()).await.is_none() {
+        while timer::wait_timeout(period, shutdown.requested()).await.is_none() {
             let (plan, now_us) = (self.plan.borrow().clone(), timer::monotonic_us());
             plan.levels.values().for_each(|level| level.publish_demand(now_us));
             if self.core == 0 {

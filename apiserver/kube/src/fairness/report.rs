@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
-use std::sync::Mutex;
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
 use mainstay_fairness::levels::Bounds;
+use mainstay_request::Lock;
 
 use super::counts::FlowCounts;
-use super::shared::{Loan, locked};
+use super::shared::Loan;
 
 /// How often, and how many times, to check whether all cores have reported.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
@@ -66,7 +66,7 @@ pub struct RequestReport {
 
 /// Each core's latest report, and the cores that wait for a request.
 #[derive(Debug, Default)]
-pub struct Reports(Mutex<State>);
+pub struct Reports(Lock<State>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -80,7 +80,7 @@ impl Reports {
     /// Requests a report from every core. A core that is too busy contributes its previous one.
     pub async fn gather(&self, cores: usize) -> Vec<Report> {
         let (sequence, wakers) = {
-            let mut state = locked(&self.0);
+            let mut state = self.0.lock();
             state.sequence += 1;
             (state.sequence, std::mem::take(&mut state.waiting))
         };
@@ -91,18 +91,18 @@ impl Reports {
             }
             timer::sleep(POLL_INTERVAL).await;
         }
-        locked(&self.0).reports.values().map(|(_, report)| report.clone()).collect()
+        self.0.lock().reports.values().map(|(_, report)| report.clone()).collect()
     }
 
     fn published(&self, sequence: u64) -> usize {
-        let state = locked(&self.0);
+        let state = self.0.lock();
         state.reports.values().filter(|(published, _)| *published >= sequence).count()
     }
 
     /// Waits for a report request that this core has not served.
     pub async fn requested(&self, core: usize) -> u64 {
         poll_fn(|context| {
-            let mut state = locked(&self.0);
+            let mut state = self.0.lock();
             let published = state.reports.get(&core).map_or(0, |(sequence, _)| *sequence);
             if state.sequence > published {
                 return Poll::Ready(state.sequence);
@@ -114,6 +114,6 @@ impl Reports {
     }
 
     pub fn publish(&self, core: usize, sequence: u64, report: Report) {
-        locked(&self.0).reports.insert(core, (sequence, report));
+        self.0.lock().reports.insert(core, (sequence, report));
     }
 }

@@ -9,13 +9,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI32, AtomicU32, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use mainstay_fairness::demand::{Demand, Observed, together};
 use mainstay_fairness::division::{Part, part_of_core};
 use mainstay_fairness::estimate::Stored;
 use mainstay_fairness::fingerprint;
 use mainstay_fairness::levels::{Bounds, Lent, Member, lend};
+use mainstay_request::Lock;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::report::Reports;
@@ -25,9 +26,9 @@ use super::report::Reports;
 pub struct Shared {
     pub settings: Settings,
     cores: AtomicUsize,
-    levels: Mutex<BTreeMap<String, Weak<SharedLevel>>>,
+    levels: Lock<BTreeMap<String, Weak<SharedLevel>>>,
     pub watchers: Watchers,
-    sizes: Mutex<BTreeMap<String, Stored>>,
+    sizes: Lock<BTreeMap<String, Stored>>,
     pub reports: Reports,
     /// Requests in flight under the max-in-flight limits.
     pub reading: AtomicU32,
@@ -56,10 +57,6 @@ impl Settings {
     }
 }
 
-pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Shared {
     pub fn new(settings: Settings) -> Arc<Shared> {
         Arc::new(Shared { settings, ..Shared::default() })
@@ -76,7 +73,7 @@ impl Shared {
 
     /// The level of this name.
     pub fn level(&self, name: &str) -> Arc<SharedLevel> {
-        let mut levels = locked(&self.levels);
+        let mut levels = self.levels.lock();
         if let Some(level) = levels.get(name).and_then(Weak::upgrade) {
             return level;
         }
@@ -88,11 +85,11 @@ impl Shared {
 
     /// The last counted size of a key prefix.
     pub fn size(&self, folder: &str) -> Option<Stored> {
-        locked(&self.sizes).get(folder).copied()
+        self.sizes.lock().get(folder).copied()
     }
 
     pub fn set_sizes(&self, sizes: BTreeMap<String, Stored>) {
-        *locked(&self.sizes) = sizes;
+        *self.sizes.lock() = sizes;
     }
 
     /// Rebalances seats between levels by the recent demand of all cores.
@@ -106,8 +103,7 @@ impl Shared {
         let Lent { seats, fair_part } = lend(&members);
         for ((level, member), seats) in shared.iter().zip(members).zip(seats) {
             level.limit.store(seats, Ordering::Relaxed);
-            *locked(&level.loan) =
-                Loan { demand: member.demand, target: member.target(), fair_part };
+            *level.loan.lock() = Loan { demand: member.demand, target: member.target(), fair_part };
         }
     }
 }
@@ -117,8 +113,8 @@ impl Shared {
 pub struct SharedLevel {
     /// The seats that it has now.
     limit: AtomicU32,
-    parts: Mutex<Vec<Weak<CorePart>>>,
-    loan: Mutex<Loan>,
+    parts: Lock<Vec<Weak<CorePart>>>,
+    loan: Lock<Loan>,
 }
 
 /// The inputs of a level's last rebalancing.
@@ -136,7 +132,7 @@ pub struct Loan {
 pub struct CorePart {
     /// Seats in the upper half, flows in the lower.
     requested: AtomicU64,
-    observed: Mutex<Observed>,
+    observed: Lock<Observed>,
 }
 
 impl CorePart {
@@ -151,14 +147,14 @@ impl CorePart {
     }
 
     pub fn observe(&self, observed: Observed) {
-        *locked(&self.observed) = observed;
+        *self.observed.lock() = observed;
     }
 }
 
 impl SharedLevel {
     pub fn join(&self) -> Arc<CorePart> {
         let part = Arc::<CorePart>::default();
-        let mut parts = locked(&self.parts);
+        let mut parts = self.parts.lock();
         parts.retain(|part| part.strong_count() > 0);
         parts.push(Arc::downgrade(&part));
         part
@@ -174,12 +170,12 @@ impl SharedLevel {
     }
 
     pub fn loan(&self) -> Loan {
-        *locked(&self.loan)
+        *self.loan.lock()
     }
 
     /// How many seats one core may use now.
     pub fn part_of(&self, own: &Arc<CorePart>, requested: Part) -> u32 {
-        let parts = locked(&self.parts);
+        let parts = self.parts.lock();
         let others = parts.iter().filter_map(Weak::upgrade).filter(|part| !Arc::ptr_eq(part, own));
         let others: Vec<Part> = others.map(|part| part.read()).collect();
         drop(parts);
@@ -187,9 +183,9 @@ impl SharedLevel {
     }
 
     fn take_demand(&self) -> Demand {
-        let parts = locked(&self.parts);
-        let observed = parts.iter().filter_map(Weak::upgrade).map(|part| *locked(&part.observed));
-        let mut demand = locked(&self.loan).demand;
+        let parts = self.parts.lock();
+        let observed = parts.iter().filter_map(Weak::upgrade).map(|part| *part.observed.lock());
+        let mut demand = self.loan.lock().demand;
         demand.update(together(observed));
         demand
     }

@@ -213,7 +213,7 @@ where
     let response = match limit {
         None => responding.await,
         // A write that continues after the deadline keeps its seats.
-        Some(limit) => timer::timeout(limit, responding).await.ok_or_else(deadline_passed)?,
+        Some(limit) => timer::wait_timeout(limit, responding).await.ok_or_else(deadline_passed)?,
     };
     // A list holds its seats while its body is sent. Its reader may pause, but must not keep them for ever.
     let seats = call.flow_control().take();
@@ -244,6 +244,9 @@ where
         request.set_deadline_ms((begun_us / 1000).saturating_add(limit.as_millis() as u64));
         request.share_read_index();
         crate::interruption::set_features(request);
+        if kube.allows_test_interruption.get() {
+            request.interrupt_for_test(&call.head.headers);
+        }
     });
     // Authentication depends on the rules too. The error comes later, so that it is audited.
     let caught_up = match !kube.has_recent_rules(begun_us / 1000) && may_change_cluster(&call.info)

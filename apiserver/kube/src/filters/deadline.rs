@@ -17,7 +17,7 @@ pub(super) fn hold_at_most<T: 'static>(limit: Duration, seats: T) -> impl Sized 
     let (seats, (sender, dropped)) = (Rc::new(Cell::new(Some(seats))), oneshot::channel::<()>());
     let weak = Rc::downgrade(&seats);
     spawn_local(async move {
-        timer::timeout(limit, dropped).await;
+        timer::wait_timeout(limit, dropped).await;
         drop(weak.upgrade().map(|seats| seats.take()));
     });
     (seats, sender)

@@ -214,7 +214,7 @@ impl ResourceRequest<'_> {
         let section = if is_collection { Section::COMMITTED } else { kube.reader.repeatable() };
         let response = section.run(pin!(watched)).await?;
         if let Some(informers) = informers
-            && Box::pin(timer::timeout(INFORMER_TIMEOUT, informers.applied())).await.is_none()
+            && Box::pin(timer::wait_timeout(INFORMER_TIMEOUT, informers.applied())).await.is_none()
         {
             call.warnings.add(
                 "the server is busy, and the latest changes of this resource are not in effect yet",

@@ -8,7 +8,7 @@ mod share;
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_channel::{mpsc, oneshot};
@@ -19,6 +19,7 @@ use mainstay_gate::User;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::request::query::Query;
 use mainstay_net::request::RequestScope;
+use mainstay_request::{Lock, LockGuard};
 
 use self::share::Share;
 use crate::audit::AuditContext;
@@ -51,7 +52,7 @@ pub(crate) struct Outcome {
 
 /// The queues of all cores, by their number.
 #[derive(Default)]
-pub(crate) struct Queues(Mutex<HashMap<usize, mpsc::Sender<Box<Job>>>>);
+pub(crate) struct Queues(Lock<HashMap<usize, mpsc::Sender<Box<Job>>>>);
 
 /// One core's part in the handover.
 pub(crate) struct Handover {
@@ -66,8 +67,8 @@ impl Handover {
         Handover { queues: queues.clone(), core: Cell::new(None), share: RefCell::default() }
     }
 
-    fn lock(&self) -> MutexGuard<'_, HashMap<usize, mpsc::Sender<Box<Job>>>> {
-        self.queues.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, HashMap<usize, mpsc::Sender<Box<Job>>>> {
+        self.queues.0.lock()
     }
 
     /// Makes this core take part. Returns the writes of other cores.

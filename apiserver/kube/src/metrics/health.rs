@@ -1,10 +1,10 @@
 //! `/metrics/slis`: the results of health checks.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_net::metrics::{Encoder, MetricType};
+use mainstay_request::Lock;
 
 #[derive(Default)]
 struct Results {
@@ -14,12 +14,12 @@ struct Results {
 }
 
 /// By endpoint and check. Only existing checks are recorded, which bounds it.
-static RESULTS: ServerLocal<Mutex<BTreeMap<(String, String), Results>>> =
-    ServerLocal::new(Mutex::default);
+static RESULTS: ServerLocal<Lock<BTreeMap<(String, String), Results>>> =
+    ServerLocal::new(Lock::default);
 
 pub(crate) fn record(endpoint: &str, check: &str, passed: bool) {
     let all = RESULTS.get();
-    let mut all = all.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut all = all.lock();
     let results = all.entry((endpoint.to_owned(), check.to_owned())).or_default();
     results.passed_last = passed;
     results.successes += u64::from(passed);
@@ -28,7 +28,7 @@ pub(crate) fn record(endpoint: &str, check: &str, passed: bool) {
 
 pub(crate) fn page() -> String {
     let all = RESULTS.get();
-    let all = all.lock().unwrap_or_else(PoisonError::into_inner);
+    let all = all.lock();
     let mut page = Encoder::default();
     page.family(
         "kubernetes_healthcheck",

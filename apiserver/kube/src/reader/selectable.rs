@@ -1,8 +1,8 @@
 //! The labels and fields that selectors match on. They are read from the stored text where
 //! possible, because decoding costs several times as much.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use bytes::Bytes;
 use mainstay_json::parser::{glance, may_mention};
@@ -11,6 +11,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::negotiation::Shape;
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
+use mainstay_request::{Lock, LockGuard};
 use mainstay_resources::fields;
 
 use super::ObjectReader;
@@ -30,7 +31,7 @@ pub struct SelectableFields {
     revision: i64,
     labels: OnceLock<Value>,
     /// By name. A resource has few selectable fields.
-    fields: Mutex<Vec<(Text, Text)>>,
+    fields: Lock<Vec<(Text, Text)>>,
     /// How often the text was searched for a value.
     searches: AtomicUsize,
     object: OnceLock<Object>,
@@ -128,8 +129,8 @@ impl SelectableFields {
         }
     }
 
-    fn known_fields(&self) -> MutexGuard<'_, Vec<(Text, Text)>> {
-        self.fields.lock().unwrap_or_else(PoisonError::into_inner)
+    fn known_fields(&self) -> LockGuard<'_, Vec<(Text, Text)>> {
+        self.fields.lock()
     }
 
     /// Whether the [`field`](SelectableFields::field) equals `expected`.

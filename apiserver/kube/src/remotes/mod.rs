@@ -3,13 +3,14 @@
 pub(crate) mod priorities;
 pub(crate) mod request;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use mainstay_json::Value;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_net::client::{TlsOptions, TlsPaths};
 use mainstay_net::metrics::{Encoder, MetricType};
+use mainstay_request::Lock;
 
 pub use self::priorities::of_group as group_priority;
 
@@ -65,7 +66,7 @@ pub type Remotes = Arc<Vec<Arc<Remote>>>;
 #[derive(Debug, Default)]
 pub struct Table {
     generation: AtomicU64,
-    remotes: Mutex<Remotes>,
+    remotes: Lock<Remotes>,
     is_synced: AtomicBool,
 }
 
@@ -76,11 +77,11 @@ impl Table {
     }
 
     pub fn remotes(&self) -> Remotes {
-        self.remotes.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.remotes.lock().clone()
     }
 
     pub(crate) fn publish(&self, remotes: Vec<Arc<Remote>>) {
-        let mut published = self.remotes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut published = self.remotes.lock();
         if **published != remotes {
             *published = Arc::new(remotes);
             self.generation.fetch_add(1, Ordering::Release);

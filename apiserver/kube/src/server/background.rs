@@ -10,7 +10,7 @@ use futures_channel::oneshot;
 use futures_util::future::select;
 use mainstay_engine::runtime::{spawn_local, thread};
 use mainstay_net::client_memory::Requester;
-use mainstay_net::request::OFFLOADING_USERS;
+use mainstay_net::request::{OFFLOADING_USERS, allow_test_interruption};
 
 use super::Kube;
 use crate::authz::authorizers::Authorizer;
@@ -31,6 +31,7 @@ impl Kube {
     /// Lets large work leave this core.
     pub(crate) fn allow_background(self: &Rc<Self>) {
         mainstay_net::request::keep_thread_responsive();
+        self.allows_test_interruption.set(allow_test_interruption());
         let (kube, started) = (Rc::downgrade(self), RefCell::new([Vec::new(), Vec::new()]));
         let _first = self.reader.role.set(Role::Core(Box::new(move || {
             let Some(kube) = kube.upgrade() else { return Executor::new().0 };
@@ -88,6 +89,7 @@ impl Background {
         // Its requests have their seats on the core, so it takes no part in dividing them.
         options.fairness = crate::fairness::shared::Shared::new(options.fairness.settings);
         thread::spawn_executor("background", async move || {
+            allow_test_interruption();
             let kube = Kube::with_api(Rc::new(storage), None, shutdown, options, api, deployment);
             let _first = kube.reader.role.set(Role::Background(core));
             kube.admission.extensions.expect_sync(true);

@@ -57,7 +57,7 @@ impl Kube {
             }
         };
         let reason = "request timed out: this member has no leader or is too far behind it, and has written nothing";
-        timer::timeout(RULES_WAIT, waiting)
+        timer::wait_timeout(RULES_WAIT, waiting)
             .await
             .ok_or_else(|| storage_error(StorageError::Unavailable(reason.to_owned())))
     }

@@ -23,7 +23,7 @@ impl Kube {
         let kube = self.clone();
         spawn_local(async move {
             let mut missed = 0;
-            while timer::timeout(election_timeout, kube.shutdown.requested()).await.is_none() {
+            while timer::wait_timeout(election_timeout, kube.shutdown.requested()).await.is_none() {
                 missed = if kube.has_leader() { 0 } else { missed + 1 };
                 if missed == 0 {
                     kube.shared.is_leaderless.store(false, Ordering::Relaxed);

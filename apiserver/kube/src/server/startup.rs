@@ -72,7 +72,7 @@ pub(crate) async fn wait(kube: &Kube, timeout: Duration, holds: impl Fn(&Kube) -
             timer::sleep(STARTUP_POLL).await;
         }
     };
-    timer::timeout(timeout, waiting).await;
+    timer::wait_timeout(timeout, waiting).await;
     holds(kube)
 }
 

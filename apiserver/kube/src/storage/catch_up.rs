@@ -34,7 +34,7 @@ pub(crate) async fn catch_up(
                 _ => polled,
             }
         });
-        let batch = timer::timeout(CATCH_UP_WAIT, next).await?.ok()?;
+        let batch = timer::wait_timeout(CATCH_UP_WAIT, next).await?.ok()?;
         revision = revision.max(batch.revision);
         batch.changes.into_iter().try_for_each(&mut *each)?;
     }

@@ -6,12 +6,13 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::task::{Poll, Waker};
 
 use futures_channel::mpsc;
 use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
+use mainstay_request::{Lock, LockGuard};
 use slab::Slab;
 
 use super::informer::{Event, Informer};
@@ -23,7 +24,7 @@ pub(crate) struct Informers([OnceLock<(String, Arc<Progress>)>; INFORMER_DIRECTO
 
 /// The writes and informers of one directory.
 #[derive(Default)]
-pub(crate) struct Progress(Mutex<State>);
+pub(crate) struct Progress(Lock<State>);
 
 #[derive(Default)]
 struct State {
@@ -92,8 +93,8 @@ impl State {
 }
 
 impl Progress {
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, State> {
+        self.0.lock()
     }
 
     pub(crate) fn written(&self, revision: i64) {

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Poll, Waker};
 
 use bytes::Bytes;
+use mainstay_request::{Lock, LockGuard};
 
 use super::backend::{Backend, Health, Pending, Range, at_once, sample_usage};
 use super::transaction::in_sequence;
@@ -19,7 +20,7 @@ type Versions = Vec<(i64, Option<Bytes>)>;
 
 /// Keeps every version of every key.
 #[derive(Default)]
-pub struct Memory(Arc<Mutex<State>>);
+pub struct Memory(Arc<Lock<State>>);
 
 #[derive(Default)]
 struct State {
@@ -37,8 +38,8 @@ impl Memory {
         Memory(Arc::new(State { is_embedded: true, ..State::default() }.into()))
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> LockGuard<'_, State> {
+        self.0.lock()
     }
 }
 

@@ -42,7 +42,7 @@ async fn fill(feed: &Feed, reader: &ObjectReader) {
     while let Some(after) = feed.shared.next_backfill() {
         if let Some(gap) = feed.shared.begin_backfill(after) {
             let reading = AssertUnwindSafe(read(feed, reader, &gap)).catch_unwind();
-            let events = timer::timeout(FEED_BACKFILL_TIMEOUT, reading).await;
+            let events = timer::wait_timeout(FEED_BACKFILL_TIMEOUT, reading).await;
             feed.shared.end_backfill(&gap, events.and_then(Result::ok).flatten());
         }
     }
@@ -63,7 +63,7 @@ async fn read(feed: &Feed, reader: &ObjectReader, gap: &Gap) -> Option<Vec<Event
             break;
         }
         if batch.is_none() {
-            batch = timer::timeout(interval, changes.next()).await;
+            batch = timer::wait_timeout(interval, changes.next()).await;
         }
         let Some(mut batch) = batch.transpose().ok()? else {
             interval *= 2;

@@ -1,12 +1,13 @@
 //! A change, decoded and encoded once for all watches of a [`Feed`](super::feed::Feed), on any core.
 
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::OnceLock;
 
 use bytes::Bytes;
 use mainstay_engine::runtime::cache::Holding;
 use mainstay_json::Text;
 use mainstay_machinery::request::negotiation::{Encoding, Shape};
 use mainstay_machinery::status::ApiError;
+use mainstay_request::{Lock, LockGuard};
 
 use crate::catalog::Entry;
 use crate::interruption::is_large;
@@ -53,7 +54,7 @@ pub(super) struct Event {
     after: Option<SelectableFields>,
     /// The first field that watches have selected by, with its [values](Event::values_of).
     field: OnceLock<(Text, Vec<Text>)>,
-    written: Mutex<Vec<Written>>,
+    written: Lock<Vec<Written>>,
 }
 
 /// A cached encoding of the event.
@@ -160,8 +161,8 @@ impl Event {
         }))
     }
 
-    fn lock_written(&self) -> MutexGuard<'_, Vec<Written>> {
-        self.written.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_written(&self) -> LockGuard<'_, Vec<Written>> {
+        self.written.lock()
     }
 
     /// The distinct values of a field in the old and the new object.

@@ -10,13 +10,14 @@
 
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
 use futures_channel::oneshot;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::{Lock, LockGuard};
 use slab::Slab;
 
 use super::backfill_state::{Charge, Window};
@@ -39,7 +40,7 @@ pub struct Feed {
 
 /// The part of a feed that the cores share.
 pub(super) struct SharedFeed {
-    state: Mutex<State>,
+    state: Lock<State>,
     /// The feed takes no more changes until its groups have caught up.
     pub(super) waits_for_groups: AtomicBool,
 }
@@ -183,7 +184,7 @@ impl Feed {
 
 impl SharedFeed {
     pub(super) fn new(revision: i64, backfill_charge: Charge) -> SharedFeed {
-        let state = Mutex::new(State {
+        let state = Lock::new(State {
             evicted_revision: revision,
             revision,
             backfill_charge,
@@ -192,8 +193,8 @@ impl SharedFeed {
         SharedFeed { state, waits_for_groups: false.into() }
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, State> {
+        self.state.lock()
     }
 
     pub(super) fn has_busy_groups(&self) -> bool {

@@ -7,13 +7,14 @@ use std::collections::HashMap;
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::rc::Rc;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use futures_channel::mpsc;
 use futures_util::future::{join, select};
 use futures_util::{FutureExt as _, StreamExt as _};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::spawn_local;
+use mainstay_request::{Lock, LockGuard};
 
 use super::backfill_state::BackfillMemory;
 use super::feed::{Feed, SharedFeed};
@@ -24,7 +25,7 @@ use crate::reader::ObjectReader;
 
 /// The feeds of all cores.
 #[derive(Default)]
-pub(crate) struct FeedTable(Mutex<Table>);
+pub(crate) struct FeedTable(Lock<Table>);
 
 #[derive(Default)]
 struct Table {
@@ -44,8 +45,8 @@ struct Partition {
 }
 
 impl FeedTable {
-    fn lock(&self) -> MutexGuard<'_, Table> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, Table> {
+        self.0.lock()
     }
 
     /// Asks the other partitions in turn. One that has not got to its last request is passed over.
@@ -108,7 +109,7 @@ impl Feeds {
         Feeds { table: self.table.clone(), partition: self.partition.clone(), ..*self }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Table> {
+    fn lock(&self) -> LockGuard<'_, Table> {
         self.table.lock()
     }
 

@@ -76,7 +76,7 @@ impl Filler {
         let mut used_ms = timer::monotonic_ms();
         let mut lead = Lead::default();
         loop {
-            let happened = timer::timeout(FEED_IDLE_INTERVAL, changes.next()).await;
+            let happened = timer::wait_timeout(FEED_IDLE_INTERVAL, changes.next()).await;
             let now_ms = timer::monotonic_ms();
             let has_changed = matches!(&happened, Some(Ok(batch)) if !batch.changes.is_empty());
             // Every other reference is a watch's.

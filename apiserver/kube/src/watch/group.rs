@@ -290,7 +290,7 @@ impl FanOut {
             }
         };
         if !time.is_zero() {
-            timer::timeout(time, feed_waits).await;
+            timer::wait_timeout(time, feed_waits).await;
         }
     }
 

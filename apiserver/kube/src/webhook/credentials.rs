@@ -2,13 +2,14 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use mainstay_engine::runtime::timer;
 use mainstay_gate::kubeconfig::{self, Credentials, Endpoint, ReadFile};
 use mainstay_json::Value;
 use mainstay_net::client::TlsOptions;
 use mainstay_net::limits::FILE_CHECK_INTERVAL_MS;
+use mainstay_request::Lock;
 
 /// What a call uses of a kubeconfig.
 #[derive(Clone, PartialEq, Eq)]
@@ -40,7 +41,7 @@ pub(crate) struct ReloadedConfig {
     /// The kubeconfig's, to which paths are relative.
     directory: PathBuf,
     /// The reader, its latest usable result, and when it is next called.
-    state: Mutex<(Box<Read>, ClientConfig, u64)>,
+    state: Lock<(Box<Read>, ClientConfig, u64)>,
 }
 
 impl fmt::Debug for ReloadedConfig {
@@ -58,7 +59,7 @@ impl ReloadedConfig {
     pub(super) fn new(kubeconfig: &Path, read: Box<Read>) -> Result<Arc<ReloadedConfig>, String> {
         let directory = kubeconfig.with_file_name("");
         let config = read(&|name| read_file(&directory.join(name)))?.try_into()?;
-        Ok(Arc::new(ReloadedConfig { directory, state: Mutex::new((read, config, 0)) }))
+        Ok(Arc::new(ReloadedConfig { directory, state: Lock::new((read, config, 0)) }))
     }
 
     /// The credentials in the `user` field of an entry in `users`, for any server.
@@ -73,8 +74,7 @@ impl ReloadedConfig {
 
     /// The settings of at most a second ago. Those before stay in use while the files are being replaced.
     pub(crate) fn current(&self) -> ClientConfig {
-        let (read, config, due_ms) =
-            &mut *self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let (read, config, due_ms) = &mut *self.state.lock();
         let now_ms = timer::monotonic_ms();
         if now_ms >= *due_ms {
             let _unmetered = mainstay_request::Unmetered::begin();

@@ -28,7 +28,8 @@ impl Pool {
         loop {
             let mut sender = self.newest(destination)?.sender;
             // Its task may not have processed the end of the last response yet.
-            let ready = timer::timeout(limits::POOLED_READY_TIMEOUT, sender.is_ready()).await;
+            let ready =
+                crate::request::call_timeout(limits::POOLED_READY_TIMEOUT, sender.is_ready()).await;
             if ready == Some(true) {
                 return Some(sender);
             }

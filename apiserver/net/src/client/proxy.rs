@@ -1,12 +1,12 @@
 //! Outbound proxies from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`, with Go's rules.
 
 use std::net::IpAddr;
-use std::sync::LazyLock;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use futures_util::io::{AsyncReadExt, AsyncWriteExt};
 use http::{HeaderValue, Uri};
+use mainstay_request::Lazy;
 
 use super::Failure;
 use crate::limits::PROXY_HEAD_BYTES;
@@ -47,7 +47,7 @@ pub(super) struct Proxies {
     exceptions: Vec<Exception>,
 }
 
-pub(super) static FROM_ENVIRONMENT: LazyLock<Proxies> = LazyLock::new(|| {
+pub(super) static FROM_ENVIRONMENT: Lazy<Proxies> = Lazy::new(|| {
     Proxies::new(&variable("HTTP_PROXY"), &variable("HTTPS_PROXY"), &variable("NO_PROXY"))
 });
 

@@ -8,12 +8,13 @@ use std::collections::HashMap;
 use std::future::poll_fn;
 use std::net::IpAddr;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Poll;
 
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
+use mainstay_request::Lock;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 use mainstay_runtime::watchdog::{self, Activity};
@@ -50,16 +51,12 @@ struct Users {
     largest: (usize, u64),
 }
 
-static USERS: ServerLocal<Mutex<Users>> = ServerLocal::new(Mutex::default);
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
+static USERS: ServerLocal<Lock<Users>> = ServerLocal::new(Lock::default);
 
 impl User {
     fn named(name: Name) -> Arc<User> {
         let users = USERS.get();
-        let mut users = lock(&users);
+        let mut users = users.lock();
         if users.by_name.len() >= users.sweep_at {
             users.by_name.retain(|_, user| Arc::strong_count(user) > 1);
             users.sweep_at = 2 * users.by_name.len() + 1;
@@ -101,7 +98,7 @@ impl User {
 /// The most that one user holds, as of a moment ago.
 fn largest_bytes() -> usize {
     let users = USERS.get();
-    let (mut users, now_ms) = (lock(&users), timer::monotonic_ms());
+    let (mut users, now_ms) = (users.lock(), timer::monotonic_ms());
     if now_ms >= users.largest.1 {
         let bytes = users.by_name.values().map(|user| user.bytes()).max().unwrap_or(0);
         users.largest = (bytes, now_ms + limits::LARGEST_USER_MS);
@@ -112,7 +109,7 @@ fn largest_bytes() -> usize {
 /// What one connection holds.
 #[derive(Debug)]
 pub(crate) struct Account {
-    user: Mutex<Arc<User>>,
+    user: Lock<Arc<User>>,
     bytes: AtomicUsize,
     /// What the user is charged: `bytes` rounded up, so that small requests leave it alone.
     charged: AtomicUsize,
@@ -132,7 +129,7 @@ pub(super) fn with_current<T>(read: impl FnOnce(&Arc<Account>) -> T) -> Option<T
 impl Account {
     pub(crate) fn new(name: Name) -> Arc<Account> {
         Arc::new(Account {
-            user: Mutex::new(User::named(name)),
+            user: Lock::new(User::named(name)),
             bytes: AtomicUsize::new(0),
             charged: AtomicUsize::new(0),
             has_reserve: AtomicBool::new(true),
@@ -173,7 +170,7 @@ impl Account {
     }
 
     pub(super) fn user(&self) -> Arc<User> {
-        lock(&self.user).clone()
+        self.user.lock().clone()
     }
 
     /// Replaces a share of `before` bytes by one of `after`.
@@ -184,7 +181,7 @@ impl Account {
         let charged = self.charged.load(Ordering::Relaxed);
         if bytes > charged || charged - bytes >= 2 * piece {
             let rounded = bytes.next_multiple_of(piece);
-            let user = lock(&self.user);
+            let user = self.user.lock();
             let charged = self.charged.swap(rounded, Ordering::Relaxed);
             user.bytes.fetch_add(rounded.wrapping_sub(charged), Ordering::Relaxed);
         }
@@ -197,7 +194,7 @@ impl Account {
 
     fn identify(&self, name: &str, has_reserve: bool) -> Requester {
         self.has_reserve.store(has_reserve, Ordering::Relaxed);
-        let mut user = lock(&self.user);
+        let mut user = self.user.lock();
         if !matches!(&user.name, Name::Authenticated(known) if **known == *name) {
             let charged = self.charged.load(Ordering::Relaxed);
             user.bytes.fetch_sub(charged, Ordering::Relaxed);
@@ -210,7 +207,7 @@ impl Account {
 
 impl Drop for Account {
     fn drop(&mut self) {
-        lock(&self.user).bytes.fetch_sub(*self.charged.get_mut(), Ordering::Relaxed);
+        self.user.lock().bytes.fetch_sub(*self.charged.get_mut(), Ordering::Relaxed);
     }
 }
 

@@ -5,12 +5,13 @@
 
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
+use mainstay_request::Lock;
 
-use super::account::{self, User, lock};
+use super::account::{self, User};
 use super::{LEDGER, Ledger};
 use crate::limits;
 
@@ -18,7 +19,7 @@ use crate::limits;
 type Key = (usize, usize);
 
 /// The number of holders and the charged bytes of each buffer.
-pub(super) type Buffers = Mutex<HashMap<Key, (usize, usize)>>;
+pub(super) type Buffers = Lock<HashMap<Key, (usize, usize)>>;
 
 /// One holder of a buffer. It may be dropped on any thread.
 #[derive(Debug)]
@@ -39,7 +40,7 @@ impl Charge {
             user,
             is_first: false,
         };
-        let mut buffers = lock(&charge.ledger.buffers);
+        let mut buffers = charge.ledger.buffers.lock();
         let mut hold = |(key, total): (Key, &AtomicUsize)| {
             let (holders, _) = buffers.entry(key).or_insert_with(|| {
                 total.fetch_add(bytes, Ordering::Relaxed);
@@ -68,7 +69,7 @@ impl Charge {
 
 impl Drop for Charge {
     fn drop(&mut self) {
-        let mut buffers = lock(&self.ledger.buffers);
+        let mut buffers = self.ledger.buffers.lock();
         for (key, total) in self.totals() {
             let Entry::Occupied(mut entry) = buffers.entry(key) else { continue };
             entry.get_mut().0 -= 1;

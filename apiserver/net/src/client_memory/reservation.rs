@@ -47,6 +47,20 @@ impl Reservation {
         }
     }
 
+    /// Returns whether it has grown to `bytes` without taking the total beyond `limit_bytes`.
+    fn grow_to(&mut self, bytes: usize, limit_bytes: usize) -> bool {
+        let more = bytes.saturating_sub(self.bytes);
+        let add = |total| Some(total + more).filter(|total| more == 0 || *total <= limit_bytes);
+        let has_room = self.ledger.reserved.fetch_update(Relaxed, Relaxed, add).is_ok();
+        if has_room {
+            self.bytes += more;
+            if let Some(user) = &self.user {
+                user.bytes.fetch_add(more, Relaxed);
+            }
+        }
+        has_room
+    }
+
     pub(crate) fn add_admitted(&mut self, bytes: usize) {
         self.admitted_bytes += bytes;
         if let Some(user) = &self.user {
@@ -153,10 +167,7 @@ impl Requester {
         level: Level,
     ) -> bool {
         let budget = budget();
-        let user = || self.user.clone();
-        let new =
-            || Reservation { ledger: LEDGER.get(), bytes: 0, admitted_bytes: 0, user: user() };
-        let own = reservation.get_or_insert_with(new);
+        let own = reservation.get_or_insert_with(|| self.empty_reservation());
         let is_heavy = |bytes| bytes >= budget / HEAVY_USER_SHARE;
         let of_user = self.user.as_ref().map_or(0, |user| user.bytes.load(Relaxed));
         // The reserve is for a priority user's one large request, and not for a burst of them.
@@ -167,15 +178,16 @@ impl Requester {
         } else {
             self.standing(budget)
         };
-        let limit = standing.limit_bytes(budget, level);
-        let more = bytes.saturating_sub(own.bytes);
-        let add = |total| Some(total + more).filter(|total| *total <= limit);
-        let has_room = own.ledger.reserved.fetch_update(Relaxed, Relaxed, add).is_ok();
-        if has_room {
-            own.bytes += more;
-            own.user.iter().for_each(|user| _ = user.bytes.fetch_add(more, Relaxed));
-        }
-        has_room
+        own.grow_to(bytes, standing.limit_bytes(budget, level))
+    }
+
+    /// Raises a reservation to `bytes`, whatever the limits.
+    pub(crate) fn force(&self, reservation: &mut Option<Reservation>, bytes: usize) {
+        reservation.get_or_insert_with(|| self.empty_reservation()).grow_to(bytes, usize::MAX);
+    }
+
+    fn empty_reservation(&self) -> Reservation {
+        Reservation { ledger: LEDGER.get(), bytes: 0, admitted_bytes: 0, user: self.user.clone() }
     }
 }
 

@@ -2,7 +2,6 @@
 
 use std::future::Future;
 use std::pin::pin;
-use std::sync::LazyLock;
 use std::task::{Poll, ready};
 use std::time::Duration;
 
@@ -11,6 +10,7 @@ use futures_util::stream::{Stream, StreamExt};
 use http::header::{ALLOW, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
 use http_body::{Body, Frame};
+use mainstay_request::Lazy;
 use mainstay_runtime::timer;
 use mainstay_runtime::timing::{self, Stage};
 use prost::Message;
@@ -177,7 +177,7 @@ where
     });
     match timeout {
         None => call.await,
-        Some(timeout) => timer::timeout(timeout, call).await.unwrap_or_else(|| {
+        Some(timeout) => timer::wait_timeout(timeout, call).await.unwrap_or_else(|| {
             Err(Status::new(Code::DeadlineExceeded, "context deadline exceeded"))
         }),
     }
@@ -350,8 +350,8 @@ pub fn refuse(status: &Status) -> Response<BoxedBody> {
 
 fn respond(body: BoxedBody) -> Response<BoxedBody> {
     // A copy needs no hashing, and has no spare capacity.
-    static HEADERS: LazyLock<HeaderMap> =
-        LazyLock::new(|| HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static(GRPC))]));
+    static HEADERS: Lazy<HeaderMap> =
+        Lazy::new(|| HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static(GRPC))]));
     let mut response = Response::new(body);
     *response.headers_mut() = HEADERS.clone();
     response

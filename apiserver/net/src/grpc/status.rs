@@ -1,9 +1,9 @@
 //! The gRPC status: a code and a message, sent in trailers.
 
 use std::fmt::Write as _;
-use std::sync::LazyLock;
 
 use http::{HeaderMap, HeaderValue};
+use mainstay_request::Lazy;
 
 /// gRPC status codes, with their wire values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -74,7 +74,7 @@ impl Status {
 
     /// The trailers of a successful call.
     pub(super) fn ok_trailers() -> &'static HeaderMap {
-        static TRAILERS: LazyLock<HeaderMap> = LazyLock::new(|| {
+        static TRAILERS: Lazy<HeaderMap> = Lazy::new(|| {
             let mut headers = HeaderMap::with_capacity(1);
             headers.insert("grpc-status", HeaderValue::from_static("0"));
             headers

@@ -12,9 +12,10 @@ use std::fmt::Arguments;
 use std::io::{self, Write as _};
 use std::panic::Location;
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use clap::ValueEnum;
+use mainstay_request::Lock;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 
@@ -60,7 +61,7 @@ struct Logger {
 
 static LEVEL: ServerLocal<AtomicU8> = ServerLocal::new(|| AtomicU8::new(LogLevel::Info as u8));
 static LOGGER: OnceLock<Logger> = OnceLock::new();
-static RATE_LIMITER: Mutex<RateLimiter> = Mutex::new(RateLimiter::new());
+static RATE_LIMITER: Lock<RateLimiter> = Lock::new(RateLimiter::new());
 
 /// Starts logging to `outputs`, the entries of `--log-outputs`; to standard error if there are
 /// none. Only the first call in a process has an effect.
@@ -154,7 +155,7 @@ fn emit(level: LogLevel, caller: &'static str, site: CallSite, fill: impl FnOnce
     let admitted = match level {
         LogLevel::Debug => Some(0),
         _ => {
-            let mut limiter = RATE_LIMITER.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut limiter = RATE_LIMITER.lock();
             limiter.admit(site, timer::monotonic_ms())
         }
     };

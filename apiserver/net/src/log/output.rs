@@ -1,5 +1,9 @@
 //! Log destinations. Each has a bounded queue and its own thread, so that a blocked or closed one
 //! delays neither the server nor the other destinations.
+#![expect(
+    clippy::disallowed_types,
+    reason = "a `Condvar` needs a `Mutex`, under which no step is taken"
+)]
 
 use std::collections::VecDeque;
 use std::fs::OpenOptions;

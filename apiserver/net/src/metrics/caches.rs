@@ -24,6 +24,7 @@ pub(super) fn encode(encoder: &mut Encoder) {
     owners.insert("caches", caches.values().map(|usage| usage.bytes as usize).sum());
     owners.insert("clients", crate::client_memory::total_bytes());
     if let Some(allocated_bytes) = memory::allocated_bytes() {
+        owners.insert("other", allocated_bytes.saturating_sub(owners.values().sum()));
         owners.insert("allocator", (memory::used_bytes() as usize).saturating_sub(allocated_bytes));
     }
     encoder.family("mainstay_memory_owned_bytes", Gauge, "Memory by its owner.");

@@ -1,24 +1,23 @@
 //! The responses of `/metrics`. The status page is a view of the same path, so whatever authorizes
 //! the metrics authorizes the page.
 
-use std::sync::LazyLock;
-
 use aws_lc_rs::digest;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::header::{self, HeaderMap, HeaderValue};
 use http::{Response, StatusCode, Uri};
+use mainstay_request::Lazy;
 
 use super::{CONTENT_TYPE, Encoder, has_native_histograms, protobuf, stream};
 use crate::BoxedBody;
 
 const SCRIPT: &str = include_str!("status.js");
 
-static PAGE: LazyLock<String> =
-    LazyLock::new(|| include_str!("status.html").replace("/* status.js */", SCRIPT));
+static PAGE: Lazy<String> =
+    Lazy::new(|| include_str!("status.html").replace("/* status.js */", SCRIPT));
 
 /// Allows the page's own script and its requests to this server, and nothing else.
-static POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
+static POLICY: Lazy<HeaderValue> = Lazy::new(|| {
     let hash = STANDARD.encode(digest::digest(&digest::SHA256, SCRIPT.as_bytes()));
     let policy = format!(
         "default-src 'none'; script-src 'sha256-{hash}'; style-src 'unsafe-inline'; \

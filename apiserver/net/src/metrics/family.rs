@@ -5,8 +5,9 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
+use mainstay_request::Lock;
 use mainstay_runtime::cache::{Allowance, Size};
 use mainstay_runtime::context::ServerLocal;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -22,7 +23,7 @@ const SHARDS: usize = 64;
 struct Values {
     shards: [Arc<Shard>; SHARDS],
     /// By the index of the family.
-    totals: Mutex<BTreeMap<usize, Totals>>,
+    totals: Lock<BTreeMap<usize, Totals>>,
     allowance: Arc<Allowance>,
     threads: AtomicUsize,
     has_native_histograms: AtomicBool,
@@ -30,7 +31,7 @@ struct Values {
 
 static VALUES: ServerLocal<Values> = ServerLocal::new(|| Values {
     shards: std::array::from_fn(|_| Arc::default()),
-    totals: Mutex::default(),
+    totals: Lock::default(),
     allowance: Allowance::new("metric_series", Size::PartOfBudget(METRIC_BUDGET_PARTS)),
     threads: AtomicUsize::new(0),
     has_native_histograms: AtomicBool::new(false),
@@ -51,17 +52,13 @@ thread_local! {
         VALUES.with(|own| own.shards[own.threads.fetch_add(1, Ordering::Relaxed) % SHARDS].clone());
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// The metrics of one page. A metric joins its registry when it is first updated.
 #[derive(Default)]
-pub struct Registry(Mutex<BTreeMap<&'static str, &'static Family>>);
+pub struct Registry(Lock<BTreeMap<&'static str, &'static Family>>);
 
 impl Registry {
     pub const fn new() -> Registry {
-        Registry(Mutex::new(BTreeMap::new()))
+        Registry(Lock::new(BTreeMap::new()))
     }
 
     /// Writes all metrics, in order of name.
@@ -71,7 +68,7 @@ impl Registry {
 
     /// Writes the metrics whose names begin with `prefix`.
     pub fn encode_prefix(&self, prefix: &str, encoder: &mut Encoder) {
-        let families: Vec<&Family> = lock(&self.0).values().copied().collect();
+        let families: Vec<&Family> = self.0.lock().values().copied().collect();
         for family in families.into_iter().filter(|family| family.name.starts_with(prefix)) {
             family.encode(family.name, family.help, "", encoder);
         }
@@ -83,7 +80,7 @@ impl Registry {
         names: [&str; N],
         is_obsolete: impl Fn([&str; N]) -> bool,
     ) {
-        let families: Vec<&Family> = lock(&self.0).values().copied().collect();
+        let families: Vec<&Family> = self.0.lock().values().copied().collect();
         for family in families {
             let position = |name| family.labels.iter().position(|label| *label == name);
             let Some(positions) = names.into_iter().map(position).collect::<Option<Vec<_>>>()
@@ -110,7 +107,7 @@ type Series = BTreeMap<u64, (Labels, Value)>;
 /// The series of each family, by its index.
 #[derive(Default)]
 #[repr(align(128))]
-struct Shard(Mutex<Vec<Series>>);
+struct Shard(Lock<Vec<Series>>);
 
 struct Family {
     registry: &'static Registry,
@@ -136,7 +133,7 @@ impl Family {
 
     fn register(&'static self) -> usize {
         static FAMILIES: AtomicUsize = AtomicUsize::new(0);
-        lock(&self.registry.0).insert(self.name, self);
+        self.registry.0.lock().insert(self.name, self);
         FAMILIES.fetch_add(1, Ordering::Relaxed)
     }
 
@@ -144,7 +141,7 @@ impl Family {
         let key = labels.iter().fold(0, |seed, label| xxh3_64_with_seed(label.as_bytes(), seed));
         let index = *self.index.get_or_init(|| self.register());
         let _thread_has_ended = SHARD.try_with(|shard| {
-            let mut families = lock(&shard.0);
+            let mut families = shard.0.lock();
             if families.len() <= index {
                 families.resize_with(index + 1, Series::new);
             }
@@ -169,7 +166,7 @@ impl Family {
 
     fn with_totals<T>(&self, work: impl FnOnce(&mut Totals, &Allowance) -> T) -> Option<T> {
         let index = *self.index.get()?;
-        Some(VALUES.with(|own| work(lock(&own.totals).entry(index).or_default(), &own.allowance)))
+        Some(VALUES.with(|own| work(own.totals.lock().entry(index).or_default(), &own.allowance)))
     }
 
     /// Moves a shard's series to the totals. Those are locked first, so that no scrape misses a count.
@@ -177,7 +174,7 @@ impl Family {
     fn flush(&self, shard: &Shard) {
         let Some(&index) = self.index.get() else { return };
         self.with_totals(|totals, allowance| {
-            let series = lock(&shard.0).get_mut(index).map(std::mem::take).unwrap_or_default();
+            let series = shard.0.lock().get_mut(index).map(std::mem::take).unwrap_or_default();
             series.values().for_each(|(labels, value)| totals.add(labels, value, allowance));
         });
     }
@@ -185,7 +182,7 @@ impl Family {
     fn each_shard(&self, mut visit: impl FnMut(&mut Series)) {
         let Some(&index) = self.index.get() else { return };
         for shard in &VALUES.get().shards {
-            lock(&shard.0).get_mut(index).into_iter().for_each(&mut visit);
+            shard.0.lock().get_mut(index).into_iter().for_each(&mut visit);
         }
     }
 

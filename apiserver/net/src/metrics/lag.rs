@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use mainstay_engine::Store;
 use mainstay_engine::error::StoreError;
 use mainstay_engine::record::Revision;
-use mainstay_runtime::{spawn_local, timer};
+use mainstay_runtime::spawn_local;
 
 use crate::limits::SUMMARY_PEER_TIMEOUT;
 
@@ -30,7 +30,7 @@ async fn revision_of(store: Store, id: u64) -> Option<(u64, Revision)> {
     spawn_local(async move {
         let _nobody_waits = reply.send(store.peer_hash_kv(id, Revision::MAX).await);
     });
-    match timer::timeout(SUMMARY_PEER_TIMEOUT, response).await? {
+    match crate::request::call_timeout(SUMMARY_PEER_TIMEOUT, response).await? {
         Ok(Err(StoreError::FutureRevision { current, .. })) => Some((id, current)),
         _ => None,
     }

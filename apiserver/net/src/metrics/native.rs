@@ -3,7 +3,8 @@
 //! At schema `s`, bucket `i` has the magnitudes above `2^((i-1)/2^s)` and up to `2^(i/2^s)`.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
+
+use mainstay_request::Lazy;
 
 use crate::limits::NATIVE_BUCKETS;
 
@@ -14,9 +15,8 @@ const FINEST_SCHEMA: i32 = 3;
 pub(super) const ZERO_THRESHOLD: f64 = 0.5 / (1_u128 << 127) as f64;
 
 /// The bounds of the finest buckets from 1 to below 2.
-static BOUNDS: LazyLock<[f64; 1 << FINEST_SCHEMA]> = LazyLock::new(|| {
-    std::array::from_fn(|step| (step as f64 / f64::from(1 << FINEST_SCHEMA)).exp2())
-});
+static BOUNDS: Lazy<[f64; 1 << FINEST_SCHEMA]> =
+    Lazy::new(|| std::array::from_fn(|step| (step as f64 / f64::from(1 << FINEST_SCHEMA)).exp2()));
 
 /// Uses the exponent and the fraction, because a logarithm would round across bounds.
 fn finest_index(magnitude: f64) -> i32 {

@@ -1,9 +1,10 @@
 //! What the status page shows besides metrics: the members and the largest key prefixes.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use mainstay_engine::Store;
 use mainstay_engine::request::PrefixUsage;
+use mainstay_request::Lock;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 use serde_json::{Value, json};
@@ -20,10 +21,10 @@ pub enum Prefixes {
 }
 
 /// When the last measurement began, and the latest result.
-type Latest<T> = Mutex<Option<(u64, Arc<T>)>>;
+type Latest<T> = Lock<Option<(u64, Arc<T>)>>;
 
-static SCAN: ServerLocal<Latest<Vec<PrefixUsage>>> = ServerLocal::new(Mutex::default);
-static LAGS: ServerLocal<Latest<Lags>> = ServerLocal::new(Mutex::default);
+static SCAN: ServerLocal<Latest<Vec<PrefixUsage>>> = ServerLocal::new(Lock::default);
+static LAGS: ServerLocal<Latest<Lags>> = ServerLocal::new(Lock::default);
 
 /// The JSON of `/metrics?view=summary`.
 pub async fn summary(store: Option<&Store>, visible: Prefixes) -> String {
@@ -62,7 +63,7 @@ async fn at_most_every<T: Default>(
     latest: &Latest<T>,
     measure: impl Future<Output = T>,
 ) -> Arc<T> {
-    let lock = || latest.lock().unwrap_or_else(PoisonError::into_inner);
+    let lock = || latest.lock();
     let now_ms = timer::monotonic_ms();
     match &mut *lock() {
         Some((at_ms, result)) if now_ms < *at_ms + interval_ms => return result.clone(),

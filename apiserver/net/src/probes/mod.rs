@@ -8,7 +8,6 @@ mod standby;
 
 use std::collections::BTreeMap;
 use std::pin::pin;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use futures_util::future::{Either, select};
@@ -16,6 +15,7 @@ use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderValue, Method, Request, Response, StatusCode};
 use http_body::Body as _;
 use http_body_util::BodyExt as _;
+use mainstay_request::Lock;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 use xxhash_rust::xxh3::Xxh3;
@@ -28,11 +28,7 @@ use crate::{BoxedBody, ConnectionInfo};
 const PLAIN: &str = "text/plain; charset=utf-8";
 
 /// The body of each probe's latest response, and when it was sent.
-static KNOWN: ServerLocal<Mutex<BTreeMap<Probe, (Bytes, u64)>>> = ServerLocal::new(Mutex::default);
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
+static KNOWN: ServerLocal<Lock<BTreeMap<Probe, (Bytes, u64)>>> = ServerLocal::new(Lock::default);
 
 /// The hash of a probe's listener, target and credentials.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -67,7 +63,9 @@ impl Probe {
     }
 
     fn last_response(self) -> Option<Bytes> {
-        lock(&KNOWN.get())
+        KNOWN
+            .get()
+            .lock()
             .get(&self)
             .filter(|(_, at_ms)| is_recent(*at_ms))
             .map(|(body, _)| body.clone())
@@ -76,7 +74,7 @@ impl Probe {
     /// A probe that repeats keeps its place, however many others come.
     fn remember(self, body: Bytes) {
         let known = KNOWN.get();
-        let mut known = lock(&known);
+        let mut known = known.lock();
         known.retain(|probe, (_, at_ms)| *probe != self && is_recent(*at_ms));
         if known.len() < PROBES {
             known.insert(self, (body, timer::monotonic_ms()));
@@ -112,7 +110,7 @@ impl Probe {
         if response.status() != StatusCode::OK
             || bytes.is_none_or(|bytes| bytes > PROBE_RESPONSE_BYTES)
         {
-            lock(&KNOWN.get()).remove(&self);
+            KNOWN.get().lock().remove(&self);
             return response;
         }
         let (head, body) = response.into_parts();

@@ -6,17 +6,18 @@
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpStream};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 
 use futures_util::task::AtomicWaker;
+use mainstay_request::Lock;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::net::{Listener, SpareListener, Unclaimed};
 use mainstay_runtime::standby::{self, Monitor};
 use mainstay_runtime::timer::monotonic_ms;
 use rustls::ServerConnection;
 
-use super::{First, Probe, lock, only_response};
+use super::{First, Probe, only_response};
 use crate::limits::{
     LINGER, PROBE_BLOCKED, PROBE_BLOCKED_MAX, PROBE_POLL, PROBE_REQUEST_BYTES, STANDBY_CONNECTIONS,
     STANDBY_RETURNED,
@@ -29,7 +30,7 @@ struct Standby {
     is_started: bool,
 }
 
-static STANDBY: ServerLocal<Mutex<Standby>> = ServerLocal::new(Mutex::default);
+static STANDBY: ServerLocal<Lock<Standby>> = ServerLocal::new(Lock::default);
 
 impl Standby {
     /// The thread ends with the last listener of its server.
@@ -46,7 +47,7 @@ pub(crate) struct Port {
     id: usize,
     acceptor: Option<Acceptor>,
     core: Monitor,
-    returned: Mutex<VecDeque<(Unclaimed, Option<Begun>)>>,
+    returned: Lock<VecDeque<(Unclaimed, Option<Begun>)>>,
     waker: AtomicWaker,
 }
 
@@ -76,7 +77,7 @@ impl Port {
     /// The next connection that the thread has left to the core.
     pub(crate) fn poll_returned(&self, context: &Context<'_>) -> Poll<(Unclaimed, Option<Begun>)> {
         self.waker.register(context.waker());
-        lock(&self.returned).pop_front().map_or(Poll::Pending, Poll::Ready)
+        self.returned.lock().pop_front().map_or(Poll::Pending, Poll::Ready)
     }
 
     fn is_blocked(&self) -> bool {
@@ -87,7 +88,9 @@ impl Port {
 }
 
 fn blocked_ports() -> Vec<Arc<Port>> {
-    lock(&STANDBY.get())
+    STANDBY
+        .get()
+        .lock()
         .ports
         .iter()
         .filter_map(Weak::upgrade)
@@ -114,7 +117,7 @@ fn run() {
         let blocked = blocked_ports();
         let is_idle = blocked.is_empty();
         for port in blocked {
-            let room = STANDBY_RETURNED.saturating_sub(lock(&port.returned).len());
+            let room = STANDBY_RETURNED.saturating_sub(port.returned.lock().len());
             let accepted = std::iter::from_fn(|| port.listener.accept());
             let accepted = accepted.take(room.min(STANDBY_CONNECTIONS));
             open.extend(accepted.filter_map(|stream| Connection::new(&port, stream)));
@@ -210,7 +213,7 @@ impl Connection {
     /// Leaves the connection to its core, unless it has had its response.
     fn leave(self) {
         if let (Some(port), None) = (self.port.upgrade(), self.responded_ms) {
-            lock(&port.returned).push_back((self.stream, self.tls));
+            port.returned.lock().push_back((self.stream, self.tls));
             port.waker.wake();
         }
     }

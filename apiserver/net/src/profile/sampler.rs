@@ -3,6 +3,10 @@
 //! Each thread has a timer on its own CPU clock, so a thread that waits gets no signal. The handler
 //! neither allocates nor waits. It has the kernel copy the stack into a pipe, which stops at unmapped
 //! memory where a copy of its own would crash.
+#![expect(
+    clippy::disallowed_types,
+    reason = "a signal handler takes the locks, and no request does"
+)]
 #![allow(unsafe_code)] // Signal handlers and CPU timers have no safe wrappers.
 
 use std::collections::HashMap;

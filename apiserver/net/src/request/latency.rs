@@ -2,13 +2,14 @@
 //! the log if it was slow.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use http::uri::PathAndQuery;
 use http::{HeaderValue, Method, Request};
+use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::counters::Counter;
 use mainstay_runtime::counters::durations::{DurationCounts, Durations};
@@ -36,7 +37,7 @@ pub(super) struct Timed {
     pub(super) timings: Timings,
     api: Api,
     audit_id: Option<HeaderValue>,
-    details: Mutex<Details>,
+    details: Lock<Details>,
 }
 
 #[derive(Default)]
@@ -47,8 +48,8 @@ struct Details {
 }
 
 impl Timed {
-    fn details(&self) -> MutexGuard<'_, Details> {
-        self.details.lock().unwrap_or_else(PoisonError::into_inner)
+    fn details(&self) -> LockGuard<'_, Details> {
+        self.details.lock()
     }
 }
 
@@ -63,7 +64,7 @@ pub fn begin(api: Api, audit_id: Option<HeaderValue>, now_us: u64) {
         timings: Timings::begin(now_us),
         api,
         audit_id,
-        details: Mutex::default(),
+        details: Lock::default(),
     });
     with_current(|request| _ = request.whole().timed.set(timed));
 }
@@ -123,10 +124,10 @@ impl LastLine {
 struct Reports {
     slow_request_us: AtomicU64,
     slow_storage_us: AtomicU64,
-    of_threads: Mutex<Vec<Arc<Histograms>>>,
+    of_threads: Lock<Vec<Arc<Histograms>>>,
     /// By their longest stage.
     slow_requests: [Counter; STAGES],
-    last_lines: Mutex<[[LastLine; STAGES]; API_NAMES.len()]>,
+    last_lines: Lock<[[LastLine; STAGES]; API_NAMES.len()]>,
 }
 
 static REPORTS: ServerLocal<Reports> = ServerLocal::new(|| Reports {
@@ -138,7 +139,7 @@ static REPORTS: ServerLocal<Reports> = ServerLocal::new(|| Reports {
 thread_local! {
     static OWN: (Arc<Reports>, Arc<Histograms>) = {
         let (reports, histograms) = (REPORTS.get(), Arc::<Histograms>::default());
-        reports.of_threads.lock().unwrap_or_else(PoisonError::into_inner).push(histograms.clone());
+        reports.of_threads.lock().push(histograms.clone());
         (reports, histograms)
     };
 }
@@ -216,7 +217,7 @@ impl Report {
     fn log(&self, reports: &Reports, timed: &Timed, took_us: u64, now_us: u64) {
         let Some((longest, _)) = timed.timings.stages().max_by_key(|(_, us)| *us) else { return };
         reports.slow_requests[longest].add(1);
-        let mut last_lines = reports.last_lines.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last_lines = reports.last_lines.lock();
         let Some(omitted) = last_lines[timed.api as usize][longest].admit(took_us, now_us) else {
             return;
         };
@@ -258,7 +259,7 @@ fn longest_first<'a>(durations: impl Iterator<Item = (&'a str, u64)>) -> Option<
 
 pub(super) fn encode_metrics(encoder: &mut Encoder) {
     let reports = REPORTS.get();
-    let threads = reports.of_threads.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let threads = reports.of_threads.lock().clone();
     let stages =
         || STAGE_NAMES.into_iter().enumerate().filter(|one| one.0 != Stage::Commit as usize);
     let help = "The time that requests spent in a stage, if they spent any.";

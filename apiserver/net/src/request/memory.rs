@@ -1,10 +1,10 @@
 //! The measured memory of one request, and how much it may have.
 
+use std::sync::OnceLock;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::atomic::{AtomicIsize, AtomicU8};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::atomic::{AtomicIsize, AtomicU8, AtomicUsize};
 
-use mainstay_request::{Interval, Stop};
+use mainstay_request::{Interval, Lock, LockGuard, Stop};
 use mainstay_runtime::memory::{self, Level};
 
 use crate::client_memory::{self, Requester, Reservation};
@@ -33,8 +33,10 @@ impl Purpose {
 pub(super) struct Memory {
     /// The settled balance of all threads. Freeing its input can make it negative.
     bytes: AtomicIsize,
+    /// The most that it has been granted, counted as the balance of the thread that asked.
+    most_granted_bytes: AtomicUsize,
     purpose: AtomicU8,
-    large: OnceLock<Box<Mutex<Large>>>,
+    large: OnceLock<Box<Lock<Large>>>,
 }
 
 /// What only a request with much memory or work needs.
@@ -57,8 +59,8 @@ impl Drop for Large {
 }
 
 impl Memory {
-    fn large(&self) -> MutexGuard<'_, Large> {
-        self.large.get_or_init(Box::default).lock().unwrap_or_else(PoisonError::into_inner)
+    fn large(&self) -> LockGuard<'_, Large> {
+        self.large.get_or_init(Box::default).lock()
     }
 
     pub(super) fn set_purpose(&self, purpose: Purpose) {
@@ -78,7 +80,36 @@ impl Memory {
         new_bytes: isize,
         requester: impl FnOnce() -> Requester,
     ) -> Result<(), Stop> {
-        let bytes = self.bytes.load(Relaxed).saturating_add(new_bytes).max(0).cast_unsigned();
+        self.grant(new_bytes, requester)?;
+        self.most_granted_bytes.fetch_max(new_bytes.max(0).cast_unsigned(), Relaxed);
+        Ok(())
+    }
+
+    /// Reserves the memory of work that cannot be stopped, even beyond the limits, so that others make room.
+    pub(super) fn charge(&self, new_bytes: isize, requester: impl FnOnce() -> Requester) {
+        let bytes = self.bytes_with(new_bytes);
+        if bytes > UNRESERVED_REQUEST_BYTES {
+            let mut large = self.large();
+            large.peak_bytes = large.peak_bytes.max(bytes);
+            let held_bytes = bytes.min(client_memory::budget() / 2);
+            requester().force(&mut large.reservation, held_bytes);
+        }
+        // What follows a commit may be as large as what a request may be, and no larger.
+        if bytes <= self.purpose().limit_bytes() {
+            self.most_granted_bytes.fetch_max(new_bytes.max(0).cast_unsigned(), Relaxed);
+        }
+    }
+
+    pub(super) fn granted_bytes(&self) -> usize {
+        self.most_granted_bytes.load(Relaxed)
+    }
+
+    fn bytes_with(&self, new_bytes: isize) -> usize {
+        self.bytes.load(Relaxed).saturating_add(new_bytes).max(0).cast_unsigned()
+    }
+
+    fn grant(&self, new_bytes: isize, requester: impl FnOnce() -> Requester) -> Result<(), Stop> {
+        let bytes = self.bytes_with(new_bytes);
         if bytes <= UNRESERVED_REQUEST_BYTES {
             return Ok(());
         }
@@ -109,6 +140,7 @@ impl Memory {
         let reservation = large.reservation.as_mut().filter(|_| is_reserved)?;
         reservation.add_admitted(more);
         large.floor_bytes += more;
+        self.most_granted_bytes.fetch_max(bytes, Relaxed);
         Some(more)
     }
 
@@ -119,7 +151,7 @@ impl Memory {
             reservation.remove_admitted(bytes);
         }
         drop(large);
-        self.release_above(self.bytes.load(Relaxed).max(0).cast_unsigned());
+        self.release_above(self.bytes_with(0));
     }
 
     /// One request takes at most half of the clients' memory, so that others go on. What it needs beyond

@@ -6,11 +6,13 @@
 //! [`RequestScope::spawn`] and [`RequestScope::resume`] continue it in another task. Between requests, the
 //! current scope is the connection's own.
 
+mod interruption;
 pub mod latency;
 mod memory;
 mod metrics;
 mod room;
 mod scheduling;
+mod unchecked;
 
 use std::any::Any;
 use std::future::poll_fn;
@@ -21,13 +23,15 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
 use std::sync::{Arc, OnceLock};
 use std::task::ready;
 
-use mainstay_request::{Interval, Owner, Stop, with_owner};
+use mainstay_request::{Interval, Owner, Stop, Unchecked, with_owner};
 use mainstay_runtime::classes::Priority;
 pub use mainstay_runtime::limits::OFFLOADING_USERS;
 use mainstay_runtime::meter::{self, Meter};
 use mainstay_runtime::{spawn_local, timer};
 use once_cell::race::OnceBox;
 
+use self::interruption::Interruption;
+pub use self::interruption::allow_test_interruption;
 use self::memory::Memory;
 pub use self::memory::Purpose;
 pub(crate) use self::metrics::encode_metrics;
@@ -37,6 +41,7 @@ pub(crate) use self::scheduling::Resumption;
 pub use self::scheduling::{
     Exemption, Held, call_timeout, set_class, wait_to_begin, wait_to_resume,
 };
+use self::unchecked::Finding;
 use crate::client_memory::{Account, Requester};
 use crate::trace::Span;
 use crate::{limits, usage};
@@ -65,6 +70,8 @@ pub struct RequestState {
     shares_read_index: AtomicBool,
     has_read_index: AtomicBool,
     memory: Memory,
+    finding: OnceBox<Finding>,
+    interruption: OnceBox<Interruption>,
     journal: OnceLock<Box<dyn Any + Send + Sync>>,
 }
 
@@ -234,6 +241,13 @@ impl RequestState {
         self.journal.get_or_init(|| Box::new(T::default())).downcast_ref().expect("it has one type")
     }
 
+    /// Follows the headers of a test; see [`allow_test_interruption`].
+    pub fn interrupt_for_test(&self, headers: &http::HeaderMap) {
+        if let Some(interruption) = Interruption::of(headers) {
+            self.interruption.get_or_init(|| Box::new(interruption));
+        }
+    }
+
     pub fn set_purpose(&self, purpose: Purpose) {
         self.memory.set_purpose(purpose);
     }
@@ -246,6 +260,9 @@ impl RequestState {
 
 impl Owner for RequestState {
     fn check(&self, new_bytes: isize, is_long: bool) -> Result<(), Stop> {
+        if let Some(interruption) = self.whole().interruption.get() {
+            interruption.step()?;
+        }
         if is_long && timer::monotonic_ms() >= self.deadline_ms() {
             Err(Stop::Deadline)
         } else if is_long && self.whole().is_abandoned.load(Relaxed) {
@@ -253,6 +270,19 @@ impl Owner for RequestState {
         } else {
             self.memory.check(new_bytes, || self.requester())
         }
+    }
+
+    fn charge(&self, new_bytes: isize) {
+        self.memory.charge(new_bytes, || self.requester());
+    }
+
+    fn granted_bytes(&self) -> usize {
+        self.memory.granted_bytes()
+    }
+
+    fn report(&self, unchecked: Unchecked) {
+        let meter = self.whole().cpu.get().map(|meter| &**meter);
+        self.finding.get_or_init(|| Box::new(Finding::new(unchecked, meter)));
     }
 
     fn settle(&self, bytes: isize) {

@@ -120,6 +120,7 @@ impl fmt::Debug for Exemption {
 /// Like [`timer::timeout`], for a call to another server. No wait for a class uses up that server's time.
 pub async fn call_timeout<F: Future>(limit: Duration, call: F) -> Option<F::Output> {
     let _exemption = Exemption::of_current();
+    #[expect(clippy::disallowed_methods)]
     timer::timeout(limit, call).await
 }
 

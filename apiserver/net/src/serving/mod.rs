@@ -7,10 +7,10 @@ mod state;
 mod transitions;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use http::header::{CONNECTION, RETRY_AFTER};
 use http::{HeaderValue, Response, Version};
+use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::signal::Shutdown;
 use mainstay_runtime::timer;
 pub use state::{Admission, Service, State};
@@ -24,7 +24,7 @@ use crate::{BoxedBody, GoAway};
 pub struct Serving {
     /// The index in [`State::ALL`], which every request reads without the lock.
     state: AtomicUsize,
-    inner: Mutex<Inner>,
+    inner: Lock<Inner>,
 }
 
 #[derive(Debug)]
@@ -51,7 +51,7 @@ impl Serving {
     pub fn new(transitions: Transitions) -> Serving {
         Serving {
             state: AtomicUsize::new(transitions.state() as usize),
-            inner: Mutex::new(Inner {
+            inner: Lock::new(Inner {
                 transitions,
                 changed: Shutdown::default(),
                 progress: String::new(),
@@ -59,8 +59,8 @@ impl Serving {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, Inner> {
+        self.inner.lock()
     }
 
     #[inline]
@@ -132,7 +132,7 @@ impl Serving {
     /// The reason why the request is refused.
     pub async fn admit(&self, service: Service) -> Result<State, String> {
         let decided = self.until(|state| state.admits(service) != Admission::Wait);
-        let state = timer::timeout(SERVING_WAIT, decided).await;
+        let state = timer::wait_timeout(SERVING_WAIT, decided).await;
         state.filter(|state| state.serves(service)).ok_or_else(|| self.describe())
     }
 }

@@ -156,7 +156,7 @@ impl Acceptor {
                 *session = *begun;
             }
         });
-        let stream = timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake)
+        let stream = timer::wait_timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake)
             .await
             .ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "TLS handshake timed out"))??;
         let stream = match self.0 {

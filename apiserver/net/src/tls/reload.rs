@@ -6,9 +6,10 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::timer;
 use rustls::ServerConfig;
 
@@ -137,7 +138,7 @@ pub struct Reloading<C = ServerConfig> {
     files: Files,
     rules: Rules,
     builder: Builder<C>,
-    state: Mutex<State<C>>,
+    state: Lock<State<C>>,
 }
 
 #[derive(Debug)]
@@ -212,7 +213,7 @@ impl<C> Reloading<C> {
             checked_at_ms: timer::monotonic_ms(),
             logged_error: None,
         };
-        Ok(Arc::new(Reloading { listener, files, rules, builder, state: Mutex::new(state) }))
+        Ok(Arc::new(Reloading { listener, files, rules, builder, state: Lock::new(state) }))
     }
 
     /// The configuration for a new handshake.
@@ -229,8 +230,8 @@ impl<C> Reloading<C> {
         state.config.clone()
     }
 
-    fn lock(&self) -> MutexGuard<'_, State<C>> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, State<C>> {
+        self.state.lock()
     }
 
     fn check_files(&self, state: &mut State<C>, now: SystemTime) {

@@ -5,8 +5,9 @@
 //! that, the ticket key is replaced every hour, and whenever the CAs or revocation lists change.
 
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use mainstay_request::Lock;
 use rustls::crypto::aws_lc_rs::Ticketer;
 use rustls::server::ProducesTickets;
 use rustls::{CommonState, HandshakeKind};
@@ -19,16 +20,16 @@ const KEY_SECONDS: u32 = 3600;
 pub(super) struct Tickets {
     monotonic_ms: fn() -> u64,
     /// The key and the hour that it belongs to.
-    key: Mutex<Option<(u64, Arc<dyn ProducesTickets>)>>,
+    key: Lock<Option<(u64, Arc<dyn ProducesTickets>)>>,
 }
 
 impl Tickets {
     pub(super) fn new(monotonic_ms: fn() -> u64) -> Tickets {
-        Tickets { monotonic_ms, key: Mutex::default() }
+        Tickets { monotonic_ms, key: Lock::default() }
     }
 
     fn key(&self) -> Option<Arc<dyn ProducesTickets>> {
-        let mut key = self.key.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut key = self.key.lock();
         let hour = (self.monotonic_ms)() / 1000 / u64::from(KEY_SECONDS);
         if key.as_ref().is_none_or(|(own, _)| *own != hour) {
             *key = Ticketer::new().ok().map(|key| (hour, key));

@@ -4,11 +4,12 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use http::HeaderMap;
 use http::uri::Authority;
+use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::timer;
 
 use super::otlp::{self, ExportRequest, KeyValue, Resource, ResourceSpans, Scope, ScopeSpans};
@@ -87,7 +88,7 @@ pub struct Tracer {
     pub(super) rate_per_million: u32,
     resource: Resource,
     /// Encoded spans, oldest first.
-    queue: Mutex<VecDeque<Bytes>>,
+    queue: Lock<VecDeque<Bytes>>,
 }
 
 impl Tracer {
@@ -121,12 +122,12 @@ impl Tracer {
         if !instance.is_empty() {
             attributes.push(KeyValue::text("service.instance.id", instance));
         }
-        let (resource, queue) = (Resource { attributes }, Mutex::default());
+        let (resource, queue) = (Resource { attributes }, Lock::default());
         Arc::new(Tracer { collector, tunnel, headers, rate_per_million, resource, queue })
     }
 
-    pub(super) fn queue(&self) -> MutexGuard<'_, VecDeque<Bytes>> {
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn queue(&self) -> LockGuard<'_, VecDeque<Bytes>> {
+        self.queue.lock()
     }
 
     /// Never waits: a slow collector costs spans, and no request any time.
@@ -163,7 +164,7 @@ impl Tracer {
     /// Exports what is left, after serving has stopped.
     pub async fn flush(&self) {
         let calls = self.connect();
-        let _exported = timer::timeout(SPAN_FLUSH_TIMEOUT, self.export(&calls)).await;
+        let _exported = crate::request::call_timeout(SPAN_FLUSH_TIMEOUT, self.export(&calls)).await;
     }
 
     /// The connection is made by the first export.

@@ -9,7 +9,7 @@ mod export;
 mod headers;
 mod otlp;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
 use context::SpanContext;
@@ -17,6 +17,7 @@ pub use export::{Collector, Tracer};
 #[doc(hidden)]
 pub use headers::headers_of_environment;
 use http::{HeaderMap, Method, StatusCode, Uri};
+use mainstay_request::Lock;
 use mainstay_runtime::timer;
 use otlp::KeyValue;
 use prost::Message as _;
@@ -39,13 +40,13 @@ struct Inner {
     context: SpanContext,
     begun_us: u64,
     /// `None` unless the trace is sampled.
-    record: Option<Mutex<otlp::Span>>,
+    record: Option<Lock<otlp::Span>>,
 }
 
 impl Drop for Inner {
     fn drop(&mut self) {
         let Some(span) = self.record.take() else { return };
-        let mut span = span.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let mut span = span.into_inner();
         let now = timer::wall_clock().duration_since(UNIX_EPOCH).unwrap_or_default();
         let took_us = timer::monotonic_us().saturating_sub(self.begun_us);
         span.end_unix_ns = u64::try_from(now.as_nanos()).unwrap_or(u64::MAX);
@@ -132,7 +133,7 @@ impl Span {
         };
         let record = context.is_sampled.then(|| {
             let state = context.state.as_ref().and_then(|state| state.to_str().ok());
-            Mutex::new(otlp::Span {
+            Lock::new(otlp::Span {
                 trace_id: context.trace_id.to_be_bytes().into(),
                 span_id: span_id.to_be_bytes().into(),
                 trace_state: state.unwrap_or_default().to_owned(),
@@ -147,7 +148,7 @@ impl Span {
 
     fn record(&self, edit: impl FnOnce(&mut otlp::Span)) {
         if let Some(record) = &self.0.record {
-            edit(&mut record.lock().unwrap_or_else(PoisonError::into_inner));
+            edit(&mut record.lock());
         }
     }
 

@@ -102,7 +102,7 @@ pub async fn serve(
         (begun_us, begun_cpu_ns) = (timer::monotonic_us(), meter::process_cpu_ns());
         before = read_all(&[]).await;
         let period = Duration::from_secs(seconds as u64);
-        timer::timeout(period, shutdown.draining().requested()).await;
+        timer::wait_timeout(period, shutdown.draining().requested()).await;
     }
     let readings = read_all(&before).await;
     let seconds = (timer::monotonic_us() - begun_us) as f64 / 1e6;

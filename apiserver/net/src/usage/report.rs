@@ -2,13 +2,14 @@
 
 use std::borrow::Cow;
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use mainstay_request::Lock;
 use mainstay_runtime::meter::{Cost, Costs, Meter};
 use serde_json::{Map, Value, json};
 
 use super::stored::{Names, Sizes, key_prefix};
-use super::table::{Table, lock};
+use super::table::Table;
 
 /// What rows can be grouped by.
 pub(super) const DIMENSIONS: [&str; 3] = ["user", "agent", "resource"];
@@ -38,9 +39,9 @@ pub(super) const BY_RESOURCE: Grouping = [false, false, true];
 pub(super) type Reading = Vec<(Arc<Meter>, Costs)>;
 
 /// Reads the costs since an earlier reading of the same table, and the watches that are open.
-pub(super) fn read(table: &Mutex<Table>, since: &Reading) -> Reading {
+pub(super) fn read(table: &Lock<Table>, since: &Reading) -> Reading {
     // Meters are merged under this lock.
-    let table = lock(table);
+    let table = table.lock();
     let mut reading: Reading = table.meters().map(|meter| (meter.clone(), meter.costs())).collect();
     let earlier: Vec<_> =
         since.iter().map(|(meter, costs)| (std::ptr::from_ref(meter.effective()), costs)).collect();
@@ -139,8 +140,8 @@ mod tests {
     use super::*;
     use crate::limits::USAGE_ROWS_PER_USER;
 
-    fn send(table: &Mutex<Table>, labels: [&str; 4], bytes: u64) -> Arc<Meter> {
-        let meter = lock(table).meter_of(labels.map(str::as_bytes), || 0);
+    fn send(table: &Lock<Table>, labels: [&str; 4], bytes: u64) -> Arc<Meter> {
+        let meter = table.lock().meter_of(labels.map(str::as_bytes), || 0);
         meter.add(Cost::SentBytes, bytes);
         meter
     }
@@ -153,7 +154,7 @@ mod tests {
 
     #[test]
     fn rows_are_grouped_sorted_and_cut() {
-        let table = Mutex::new(Table::new());
+        let table = Lock::new(Table::new());
         send(&table, ["a", "x", "pods", ""], 1);
         send(&table, ["a", "y", "jobs", "batch"], 4);
         send(&table, ["b", "y", "/registry/pods/", ""], 2);
@@ -176,7 +177,7 @@ mod tests {
 
     #[test]
     fn a_period_has_no_earlier_costs_even_of_merged_rows() {
-        let table = Mutex::new(Table::new());
+        let table = Lock::new(Table::new());
         let early = send(&table, ["a", "early", "pods", ""], 5);
         send(&table, ["b", "", "pods", ""], 5).add(Cost::Watches, 2);
         let before = read(&table, &Reading::new());

@@ -6,8 +6,9 @@
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, BuildHasherDefault, Hasher, RandomState};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use mainstay_request::Lock;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::meter::{Cost, Meter};
 use mainstay_runtime::timer;
@@ -20,30 +21,26 @@ use crate::limits::{
 const OTHER: &[u8] = b"(other)";
 
 /// A table of each core that has served a request.
-static TABLES: ServerLocal<Mutex<Vec<Arc<Mutex<Table>>>>> = ServerLocal::new(Mutex::default);
+static TABLES: ServerLocal<Lock<Vec<Arc<Lock<Table>>>>> = ServerLocal::new(Lock::default);
 
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-pub(super) fn all() -> Vec<Arc<Mutex<Table>>> {
+pub(super) fn all() -> Vec<Arc<Lock<Table>>> {
     TABLES.locked(|tables| tables.clone())
 }
 
 /// This core's meter with these labels, of which the first is the user.
 pub(super) fn meter_of(labels: [&[u8]; 4]) -> Arc<Meter> {
     thread_local! {
-        static OWN: Arc<Mutex<Table>> = {
-            let own = Arc::new(Mutex::new(Table::new()));
+        static OWN: Arc<Lock<Table>> = {
+            let own = Arc::new(Lock::new(Table::new()));
             let tables = TABLES.get();
-            let mut tables = lock(&tables);
+            let mut tables = tables.lock();
             // Those of threads that have ended.
             tables.retain(|table| Arc::strong_count(table) > 1);
             tables.push(own.clone());
             own
         };
     }
-    OWN.with(|own| lock(own).meter_of(labels, timer::monotonic_ms))
+    OWN.with(|own| own.lock().meter_of(labels, timer::monotonic_ms))
 }
 
 /// For keys that are hashes with a secret seed already.

@@ -1,14 +1,16 @@
 //! Reports long-lived memory that is not a cache, by its owner.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Mutex};
+
+use mainstay_request::Lock;
 
 use crate::context::ServerLocal;
 
-static TOTALS: ServerLocal<Mutex<BTreeMap<&'static str, Arc<AtomicUsize>>>> =
-    ServerLocal::new(Mutex::default);
+static TOTALS: ServerLocal<Lock<BTreeMap<&'static str, Arc<AtomicUsize>>>> =
+    ServerLocal::new(Lock::default);
 
 /// A part of an owner's memory, which counts until it is dropped.
 #[derive(Debug)]

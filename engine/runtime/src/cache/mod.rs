@@ -2,6 +2,7 @@
 //!
 //! A cache learns how large it may be only from its [`Allowance`]. The owner scales all allowances to
 //! the memory budget, lowers them when memory gets short, and reports their use.
+#![warn(clippy::disallowed_types)]
 
 mod holding;
 mod map;
@@ -10,18 +11,20 @@ mod slot;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 
 pub use holding::{Holding, holdings};
 pub use map::Cache;
 pub use slot::{Slot, SlotCache};
+
+use mainstay_request::Lock;
 
 use crate::context::ServerLocal;
 use crate::limits::{FREED_IN_PLACE_BYTES, LEVEL_CHECK_INTERVAL, SHRUNK_CACHE_DIVISOR};
 use crate::memory::{self, Level};
 use crate::thread::Pool;
 
-static ALLOWANCES: ServerLocal<Mutex<Vec<Weak<Allowance>>>> = ServerLocal::new(Mutex::default);
+static ALLOWANCES: ServerLocal<Lock<Vec<Weak<Allowance>>>> = ServerLocal::new(Lock::default);
 
 /// How large a cache may be while memory is not short.
 #[derive(Debug, Clone, Copy)]

@@ -1,9 +1,9 @@
 //! Cached values that are derived from one object, and end with it.
 
 use std::any::Any;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
-use mainstay_request::{Section, Unmetered, allocation};
+use mainstay_request::{Lock, Section, Unmetered, allocation};
 
 use super::{Cache, Size};
 use crate::context::ServerLocal;
@@ -23,12 +23,8 @@ impl Drop for Entry {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Owns the values of [`Slot`]s.
-pub struct SlotCache(Mutex<Cache<Arc<Entry>>>);
+pub struct SlotCache(Lock<Cache<Arc<Entry>>>);
 
 impl SlotCache {
     pub fn new(name: &'static str, size: Size) -> SlotCache {
@@ -37,12 +33,12 @@ impl SlotCache {
 
     /// Applies each change of the limit, also while nothing is looked up. Never returns.
     pub async fn follow_limit(self: Arc<Self>) {
-        let allowance = lock(&self.0).allowance().clone();
+        let allowance = self.0.lock().allowance().clone();
         let mut limit_bytes = allowance.limit_bytes();
         loop {
             limit_bytes = allowance.changed(limit_bytes).await;
             let cache = self.clone();
-            crate::blocking(move || lock(&cache.0).follow_limit()).await;
+            crate::blocking(move || cache.0.lock().follow_limit()).await;
         }
     }
 }
@@ -50,8 +46,12 @@ impl SlotCache {
 /// Like a `OnceLock` whose value a cache may evict.
 #[derive(Debug, Default)]
 pub struct Slot {
-    filling: Mutex<Filling>,
-    making: Mutex<()>,
+    filling: Lock<Filling>,
+    #[expect(
+        clippy::disallowed_types,
+        reason = "it guards no value, and `make` must stay interruptible"
+    )]
+    making: std::sync::Mutex<()>,
 }
 
 #[derive(Debug, Default)]
@@ -71,30 +71,30 @@ impl Drop for Filling {
     fn drop(&mut self) {
         let _unmetered = Unmetered::begin();
         let _freed_after_the_lock =
-            self.cache.upgrade().map(|cache| lock(&cache.0).remove(self.key()));
+            self.cache.upgrade().map(|cache| cache.0.lock().remove(self.key()));
     }
 }
 
 impl Slot {
     pub fn is_filled(&self) -> bool {
-        lock(&self.filling).entry.strong_count() > 0
+        self.filling.lock().entry.strong_count() > 0
     }
 
     pub fn clear(&self) {
-        let _freed_after_the_lock = std::mem::take(&mut *lock(&self.filling));
+        let _freed_after_the_lock = std::mem::take(&mut *self.filling.lock());
     }
 
     pub fn get<T: Send + Sync + 'static>(
         &self,
         cache: &'static ServerLocal<SlotCache>,
     ) -> Option<Arc<T>> {
-        let filling = lock(&self.filling);
+        let filling = self.filling.lock();
         let (known, key) = (filling.entry.upgrade(), filling.key());
         drop(filling);
         // The lookup only records the use, so a core need not wait for it.
         cache.with(|cache| {
             let _unmetered = Unmetered::begin();
-            cache.0.try_lock().ok().and_then(|mut cache| cache.get(key, |_| Some(())))
+            cache.0.try_lock().and_then(|mut cache| cache.get(key, |_| Some(())))
         });
         Some(known?.value.clone()?.downcast().expect("a slot has one type"))
     }
@@ -107,7 +107,8 @@ impl Slot {
         make: impl FnOnce() -> T,
     ) -> Arc<T> {
         let may_wait = Section::LIMITED.with_slice() == Section::LIMITED;
-        let _making = may_wait.then(|| lock(&self.making));
+        let _making =
+            may_wait.then(|| self.making.lock().unwrap_or_else(std::sync::PoisonError::into_inner));
         self.is_filled()
             .then(|| self.get(cache))
             .flatten()
@@ -138,12 +139,12 @@ impl Slot {
     fn fill(&self, cache: &Arc<SlotCache>, entry: Arc<Entry>) {
         let _unmetered = Unmetered::begin();
         let filling = Filling { entry: Arc::downgrade(&entry), cache: Arc::downgrade(cache) };
-        let mut cache = lock(&cache.0);
+        let mut cache = cache.0.lock();
         // A value that the cache refused would be made again for each object of a list.
         let bytes = entry.bytes.min(cache.allowance().limit_bytes() / 2);
         cache.insert(filling.key(), entry, bytes);
         drop(cache);
-        let _freed_after_the_lock = std::mem::replace(&mut *lock(&self.filling), filling);
+        let _freed_after_the_lock = std::mem::replace(&mut *self.filling.lock(), filling);
     }
 }
 

@@ -9,6 +9,7 @@ const BATCH_BYTES: usize = 64 << 10;
 
 /// The allocator belongs to the process, and so does this count.
 static ALLOCATED_BYTES: AtomicIsize = AtomicIsize::new(0);
+static MAPPED_BYTES: AtomicIsize = AtomicIsize::new(0);
 
 struct Unreported {
     bytes: Cell<isize>,
@@ -39,7 +40,13 @@ pub(crate) fn in_batches<T>(work: impl FnOnce() -> T) -> T {
     result
 }
 
+/// Counts memory that was mapped, or with a negative number unmapped, without the allocator.
+pub fn count_mapped(bytes: isize) {
+    MAPPED_BYTES.fetch_add(bytes, Relaxed);
+}
+
 /// The allocated bytes. `None` under an allocator that does not count them.
 pub fn allocated_bytes() -> Option<usize> {
-    usize::try_from(ALLOCATED_BYTES.load(Relaxed)).ok().filter(|bytes| *bytes > 0)
+    let bytes = usize::try_from(ALLOCATED_BYTES.load(Relaxed)).ok().filter(|bytes| *bytes > 0)?;
+    Some(bytes.saturating_add_signed(MAPPED_BYTES.load(Relaxed)))
 }

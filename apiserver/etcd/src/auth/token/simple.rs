@@ -2,9 +2,11 @@
 //! their HMAC.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
+
+use mainstay_request::{Lock, LockGuard, SharedLock};
 
 use super::TokenClaims;
 use super::logins::Logins;
@@ -23,12 +25,12 @@ const ALPHABET: &[u8; 52] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWX
 pub(in crate::auth) struct SimpleTokens {
     ttl_ms: u64,
     most: usize,
-    table: RwLock<HashMap<String, Entry>>,
+    table: SharedLock<HashMap<String, Entry>>,
     /// Counts issued tokens, which makes each one unique.
     made: AtomicU64,
     /// Signs this member's tokens and verifies those of others.
     seal: Seal,
-    logins: Box<Mutex<Logins>>,
+    logins: Box<Lock<Logins>>,
 }
 
 #[derive(Debug)]
@@ -43,14 +45,14 @@ impl SimpleTokens {
     /// Each token is valid for `ttl` after its last use. At most `most` are stored.
     pub(super) fn new(ttl: Duration, most: usize) -> SimpleTokens {
         let ttl_ms = u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX).max(1);
-        let (table, made, seal) = (RwLock::default(), AtomicU64::new(0), Seal::default());
+        let (table, made, seal) = (SharedLock::default(), AtomicU64::new(0), Seal::default());
         SimpleTokens {
             ttl_ms,
             most,
             table,
             made,
             seal,
-            logins: Box::new(Mutex::new(Logins::new(ttl_ms))),
+            logins: Box::new(Lock::new(Logins::new(ttl_ms))),
         }
     }
 
@@ -58,12 +60,12 @@ impl SimpleTokens {
         &self.seal
     }
 
-    pub(super) fn logins(&self) -> MutexGuard<'_, Logins> {
-        self.logins.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn logins(&self) -> LockGuard<'_, Logins> {
+        self.logins.lock()
     }
 
     pub(super) fn find(&self, token: &str, now_ms: u64) -> Option<TokenClaims> {
-        let table = self.table.read().unwrap_or_else(PoisonError::into_inner);
+        let table = self.table.read();
         let entry = table.get(token)?;
         if entry.expires_ms.load(Ordering::Relaxed) <= now_ms {
             return None;
@@ -113,7 +115,7 @@ impl SimpleTokens {
     fn remember(&self, token: String, user: Arc<str>, made_at: u64, now_ms: u64) {
         let expires_ms = AtomicU64::new(now_ms.saturating_add(self.ttl_ms));
         let entry = Entry { user, made_at, expires_ms };
-        let mut table = self.table.write().unwrap_or_else(PoisonError::into_inner);
+        let mut table = self.table.write();
         if table.len() >= self.most {
             evict(&mut table, now_ms);
         }
@@ -219,6 +221,6 @@ mod tests {
         for number in 0..100 {
             tokens.make("u", 1, None, random(number), (500, 0));
         }
-        assert!(tokens.table.read().unwrap().len() <= 32);
+        assert!(tokens.table.read().len() <= 32);
     }
 }

@@ -5,11 +5,12 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_request::Lock;
 
 use crate::admission::policy::definition::{Bound, Policy, bind};
 
@@ -30,7 +31,7 @@ pub(super) struct Published<T> {
     /// The number of those that came from the API.
     syncs: AtomicU64,
     /// By [`Source`].
-    newest: Mutex<[Option<MakeCopy<T>>; 2]>,
+    newest: Lock<[Option<MakeCopy<T>>; 2]>,
 }
 
 impl<T> Default for Published<T> {
@@ -78,8 +79,7 @@ impl<T> ConfigCache<T> {
     }
 
     fn publish(&self, source: Source, make_copy: MakeCopy<T>) {
-        self.published.newest.lock().unwrap_or_else(PoisonError::into_inner)[source as usize] =
-            Some(make_copy);
+        self.published.newest.lock()[source as usize] = Some(make_copy);
         self.published.generation.fetch_add(1, Ordering::Release);
         self.published.syncs.fetch_add((source == Source::Api).into(), Ordering::Release);
     }
@@ -103,8 +103,7 @@ impl<T> ConfigCache<T> {
         let generation = self.published.generation.load(Ordering::Acquire);
         if generation != self.generation.get() {
             let _for_all_requests = mainstay_request::Unmetered::begin();
-            let newest =
-                self.published.newest.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            let newest = self.published.newest.lock().clone();
             let copy = |parts: &[Option<MakeCopy<T>>]| {
                 parts.iter().flatten().flat_map(|make| make()).collect()
             };

@@ -2,12 +2,13 @@
 //! object.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::Lock;
 
 use super::super::attempt::WriteRequest;
 use crate::journal;
@@ -52,7 +53,7 @@ struct Bucket {
 pub(crate) struct EventRates {
     limits: Vec<Limit>,
     /// By limit and key.
-    buckets: Arc<Mutex<Vec<HashMap<String, Bucket>>>>,
+    buckets: Arc<Lock<Vec<HashMap<String, Bucket>>>>,
 }
 
 impl EventRates {
@@ -74,7 +75,7 @@ impl EventRates {
         match limits? {
             limits if limits.is_empty() => Err("limits: must not be empty".to_owned()),
             limits => {
-                let buckets = Arc::new(Mutex::new(vec![HashMap::new(); limits.len()]));
+                let buckets = Arc::new(Lock::new(vec![HashMap::new(); limits.len()]));
                 Ok(EventRates { limits, buckets })
             }
         }
@@ -83,7 +84,7 @@ impl EventRates {
     /// Takes a token. Returns whether one was available.
     fn take(&self, index: usize, key: &str, now_ms: u64) -> bool {
         let limit = &self.limits[index];
-        let mut all = self.buckets.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.buckets.lock();
         let buckets = &mut all[index];
         let full = |one: &Bucket| {
             let seconds = now_ms.saturating_sub(one.at_ms) as f64 / 1000.0;

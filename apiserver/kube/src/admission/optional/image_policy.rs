@@ -1,7 +1,7 @@
 //! The ImagePolicyWebhook plugin: a backend decides on a pod's images through an `ImageReview`.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
@@ -9,6 +9,7 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::Lock;
 
 use super::super::attempt::WriteRequest;
 use crate::authz::configuration;
@@ -35,7 +36,7 @@ pub(crate) struct ImagePolicy {
     refused_for: Duration,
     /// `defaultAllow`: admit the pod when the backend fails.
     fails_open: bool,
-    cache: Arc<Mutex<DecisionCache<CachedReview>>>,
+    cache: Arc<Lock<DecisionCache<CachedReview>>>,
 }
 
 impl std::fmt::Debug for ImagePolicy {
@@ -80,7 +81,7 @@ impl ImagePolicy {
             allowed_for: duration(config, "allowTTL", SECOND, MINUTE * 5, MINUTE * 30)?,
             refused_for: duration(config, "denyTTL", SECOND, SECOND * 30, MINUTE * 30)?,
             fails_open: config["defaultAllow"] == true,
-            cache: Arc::new(Mutex::new(DecisionCache::new(
+            cache: Arc::new(Lock::new(DecisionCache::new(
                 "image_reviews",
                 crate::limits::WEBHOOK_DECISION_BYTES,
             ))),
@@ -88,7 +89,7 @@ impl ImagePolicy {
     }
 
     fn cached(&self, key: &str) -> Option<Value> {
-        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.cache.lock();
         let review = cache.get(key)?;
         (timer::monotonic_ms() < review.until_ms).then_some(review.status)
     }
@@ -98,7 +99,7 @@ impl ImagePolicy {
             if status["allowed"] == true { self.allowed_for } else { self.refused_for };
         let until_ms = timer::monotonic_ms() + counts_for.as_millis() as u64;
         let review = CachedReview { status: status.clone(), until_ms };
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner).put(key, review);
+        self.cache.lock().put(key, review);
     }
 }
 

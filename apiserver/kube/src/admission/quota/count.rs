@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::{Mutex, PoisonError};
 
 use mainstay_engine::runtime::cache::Cache;
 use mainstay_engine::runtime::timer;
@@ -13,6 +12,7 @@ use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
+use mainstay_request::Lock;
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 use super::usage::{Amounts, add, is_resource_claim, overdue_after, usage, usage_at};
@@ -25,14 +25,14 @@ use crate::storage::{Change, Stored};
 /// The latest count of each resource for each quota. All executors share them, because a long count is
 /// made in the background, and only a core can follow the changes.
 pub(crate) struct Counts {
-    cache: Mutex<Cache<Count>>,
+    cache: Lock<Cache<Count>>,
     /// Clients do not know it.
     seed: u64,
 }
 
 impl Default for Counts {
     fn default() -> Counts {
-        let cache = Mutex::new(Cache::new("quota_counts", QUOTA_COUNT_BYTES));
+        let cache = Lock::new(Cache::new("quota_counts", QUOTA_COUNT_BYTES));
         Counts { cache, seed: RandomState::new().hash_one(0) }
     }
 }
@@ -121,7 +121,7 @@ impl Counter<'_> {
         let spec = self.quota.get("spec").map(ToString::to_string).unwrap_or_default();
         let name = [&self.directory, object::uid(self.quota), &spec].concat();
         let key = xxh3_128_with_seed(name.as_bytes(), counts.seed);
-        let cache = || counts.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let cache = || counts.cache.lock();
         let known = cache().get(key, |count| Some(count.clone()));
         let updated = match known {
             Some(count) => self.update(count).await?,

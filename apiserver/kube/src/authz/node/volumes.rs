@@ -2,10 +2,10 @@
 //! StorageClass gives thousands of volumes the same secret, so a lookup must not read the volumes.
 
 use std::collections::HashMap;
-use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_machinery::object::{self, Object};
+use mainstay_request::{ReadGuard, SharedLock, WriteGuard};
 
 use crate::authz::Authorization;
 use crate::informer::Event;
@@ -19,7 +19,7 @@ type Claims = HashMap<String, HashMap<String, usize>>;
 
 /// The index of all cores. It holds only the bound volumes that have such secrets.
 #[derive(Default)]
-pub(crate) struct VolumeSecrets(RwLock<Index>);
+pub(crate) struct VolumeSecrets(SharedLock<Index>);
 
 #[derive(Default)]
 struct Index {
@@ -29,12 +29,12 @@ struct Index {
 }
 
 impl VolumeSecrets {
-    fn read(&self) -> RwLockReadGuard<'_, Index> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    fn read(&self) -> ReadGuard<'_, Index> {
+        self.0.read()
     }
 
-    fn write(&self) -> RwLockWriteGuard<'_, Index> {
-        self.0.write().unwrap_or_else(PoisonError::into_inner)
+    fn write(&self) -> WriteGuard<'_, Index> {
+        self.0.write()
     }
 
     /// The namespaces of the claims that need a secret.

@@ -79,7 +79,7 @@ async fn inform(
                 Either::Right((_, event)) => event.await,
             }
         };
-        if let Some(event) = timer::timeout(wait, next).await {
+        if let Some(event) = timer::wait_timeout(wait, next).await {
             handler.handle(event).await;
             follower.applied(informer.delivered_revision());
         }

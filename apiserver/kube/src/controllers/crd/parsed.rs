@@ -2,12 +2,13 @@
 //! They share their schemas, and so whatever is compiled from those later.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 use bytes::Bytes;
 use mainstay_engine::runtime::blocking;
 use mainstay_engine::runtime::cache::Holding;
 use mainstay_machinery::object::Object;
+use mainstay_request::Lock;
 use mainstay_request::Section;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -68,14 +69,14 @@ type Version = (Bytes, i64, u64);
 
 /// The versions that some core serves.
 #[derive(Default)]
-pub(crate) struct ParsedDefinitions(Mutex<HashMap<Version, Weak<Parsed>>>);
+pub(crate) struct ParsedDefinitions(Lock<HashMap<Version, Weak<Parsed>>>);
 
 impl ParsedDefinitions {
     /// The place of a version, which lasts while a core holds it.
     pub(super) fn of(&self, stored: &Stored) -> Arc<Parsed> {
         let version =
             (Bytes::copy_from_slice(&stored.key), stored.revision, xxh3_64(&stored.value));
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.lock();
         if let Some(known) = all.get(&version).and_then(Weak::upgrade) {
             return known;
         }
@@ -107,6 +108,6 @@ mod tests {
         }
         (2..1000).for_each(|revision| drop(of("a", revision, "x")));
         assert!(Arc::ptr_eq(&held, &of("a", 1, "x")));
-        assert!(all.0.lock().unwrap().len() < 30);
+        assert!(all.0.lock().len() < 30);
     }
 }

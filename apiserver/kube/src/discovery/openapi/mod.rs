@@ -17,13 +17,14 @@ mod tests;
 mod v2;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use mainstay_json::{Map, Value, json};
 use mainstay_machinery::gates::Gates;
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::{Resource, RuntimeConfig, Schema};
+use mainstay_request::Lock;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use self::fragments::{Format, Fragment, Section, Source};
@@ -97,8 +98,8 @@ impl OpenApi {
     /// The documents of the built-in resources that `config` and `gates` choose. They depend on nothing else,
     /// so all servers with that configuration share them until the process ends.
     pub(crate) fn of(config: &RuntimeConfig, gates: &Gates) -> &'static OpenApi {
-        static ALL: Mutex<Vec<(RuntimeConfig, Gates, &'static OpenApi)>> = Mutex::new(Vec::new());
-        let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
+        static ALL: Lock<Vec<(RuntimeConfig, Gates, &'static OpenApi)>> = Lock::new(Vec::new());
+        let mut all = ALL.lock();
         if let Some((.., known)) = all.iter().find(|one| one.0 == *config && one.1 == *gates) {
             return known;
         }

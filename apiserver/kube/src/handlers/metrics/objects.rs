@@ -1,13 +1,13 @@
 //! The number and size of stored objects of each resource.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, MetricType};
+use mainstay_request::Lock;
 
 use crate::reader::ObjectReader;
 
@@ -28,14 +28,14 @@ type Sizes = BTreeMap<(String, String), (usize, usize)>;
 type Counts = (Option<u64>, Sizes);
 
 pub(super) async fn encode(reader: &ObjectReader, page: &mut Encoder) {
-    static COUNTS: ServerLocal<Mutex<Counts>> = ServerLocal::new(Mutex::default);
+    static COUNTS: ServerLocal<Lock<Counts>> = ServerLocal::new(Lock::default);
     let counts = COUNTS.get();
-    let counts = || counts.lock().unwrap_or_else(PoisonError::into_inner);
+    let counts = || counts.lock();
     let now_ms = timer::monotonic_ms();
     let is_due = counts().0.is_none_or(|at_ms| now_ms >= at_ms + INTERVAL_MS);
     if is_due {
         counts().0 = Some(now_ms);
-        if let Some(counted) = timer::timeout(TIMEOUT, Box::pin(count(reader))).await {
+        if let Some(counted) = timer::wait_timeout(TIMEOUT, Box::pin(count(reader))).await {
             counts().1 = counted;
         }
     }

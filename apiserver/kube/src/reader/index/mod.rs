@@ -12,12 +12,13 @@ mod task;
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use futures_channel::{mpsc, oneshot};
 use mainstay_engine::runtime::cache::{Allowance, Size};
 use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_request::{Lock, LockGuard};
 
 use self::task::{Lookup, SharedEntries};
 use super::ObjectReader;
@@ -71,14 +72,14 @@ type Queues = HashMap<(String, IndexKey), (mpsc::Sender<Lookup>, Weak<SharedEntr
 
 /// The indexes of all cores.
 pub(crate) struct IndexTable {
-    queues: Mutex<Queues>,
+    queues: Lock<Queues>,
     allowance: Arc<Allowance>,
 }
 
 impl Default for IndexTable {
     fn default() -> IndexTable {
         IndexTable {
-            queues: Mutex::default(),
+            queues: Lock::default(),
             allowance: Allowance::new("indexes", Size::Bytes(crate::limits::INDEX_BYTES)),
         }
     }
@@ -114,8 +115,8 @@ impl Indexes {
         }
     }
 
-    fn queues(&self) -> MutexGuard<'_, Queues> {
-        self.table.queues.lock().unwrap_or_else(PoisonError::into_inner)
+    fn queues(&self) -> LockGuard<'_, Queues> {
+        self.table.queues.lock()
     }
 
     /// Whether any of the terms has an index already.

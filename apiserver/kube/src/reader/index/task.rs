@@ -3,8 +3,8 @@
 use std::ops::Deref;
 use std::pin::pin;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -17,6 +17,7 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_json::parser::glance;
 use mainstay_json::{Text, Value};
+use mainstay_request::{Lock, LockGuard};
 
 use super::IndexKey;
 use super::entries::{Entries, Scope};
@@ -42,7 +43,7 @@ pub(super) struct Lookup {
 
 /// The entries of an index. Only its task changes them, one object at a time.
 pub(super) struct SharedEntries {
-    entries: Mutex<Entries>,
+    entries: Lock<Entries>,
     /// Since the task last checked whether the index is idle.
     was_read: AtomicBool,
 }
@@ -58,8 +59,8 @@ impl SharedEntries {
         self.lock()
     }
 
-    fn lock(&self) -> MutexGuard<'_, Entries> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, Entries> {
+        self.entries.lock()
     }
 }
 
@@ -97,7 +98,7 @@ pub(super) fn spawn(
     let index = Index { reader, entry, key, entries, informer, allowance, counted_bytes: 0 };
     let serving = async move {
         if let Err(Failure::Content) = index.serve(&mut lookups).await {
-            timer::timeout(INDEX_RETRY, lookups.count()).await;
+            timer::wait_timeout(INDEX_RETRY, lookups.count()).await;
         }
     };
     let shutdown = shutdown.clone();
@@ -119,7 +120,7 @@ impl Index {
         }
         self.entries.lock().set_complete(self.revision());
         loop {
-            let mut next_lookup = pin!(timer::timeout(BY_NODE_IDLE_TIMEOUT, lookups.next()));
+            let mut next_lookup = pin!(timer::wait_timeout(BY_NODE_IDLE_TIMEOUT, lookups.next()));
             let lookup = loop {
                 let event = match select(&mut next_lookup, pin!(self.informer.try_next())).await {
                     Either::Left((lookup, _)) => break lookup,
@@ -152,7 +153,8 @@ impl Index {
             if self.revision() >= revision || timer::monotonic_ms() >= until_ms {
                 return Ok(self.revision() >= revision);
             }
-            if let Some(event) = timer::timeout(POLL_INTERVAL, self.informer.try_next()).await {
+            if let Some(event) = timer::wait_timeout(POLL_INTERVAL, self.informer.try_next()).await
+            {
                 self.apply(event).await?;
             }
         }

@@ -2,9 +2,10 @@
 //! writer's requests.
 
 use std::hash::{BuildHasher, RandomState};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use hashbrown::HashTable;
+use mainstay_request::{Lock, LockGuard};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::fingerprint::TimeOffsets;
@@ -38,7 +39,7 @@ pub(super) struct KnownLayout {
 #[derive(Debug)]
 pub struct ValidatedRevisions {
     /// Only one core locks them. A `RefCell` would do if the type were not released as `Send`.
-    tables: Arc<Mutex<Vec<HashTable<Version>>>>,
+    tables: Arc<Lock<Vec<HashTable<Version>>>>,
     /// Random per process.
     seed: u64,
 }
@@ -46,7 +47,7 @@ pub struct ValidatedRevisions {
 impl Default for ValidatedRevisions {
     fn default() -> ValidatedRevisions {
         ValidatedRevisions {
-            tables: Arc::new(Mutex::new(vec![HashTable::new(); TABLES])),
+            tables: Arc::new(Lock::new(vec![HashTable::new(); TABLES])),
             seed: RandomState::new().hash_one(0),
         }
     }
@@ -58,8 +59,8 @@ impl ValidatedRevisions {
         ValidatedRevisions { tables: self.tables.clone(), seed: self.seed }
     }
 
-    fn tables(&self) -> MutexGuard<'_, Vec<HashTable<Version>>> {
-        self.tables.lock().unwrap_or_else(PoisonError::into_inner)
+    fn tables(&self) -> LockGuard<'_, Vec<HashTable<Version>>> {
+        self.tables.lock()
     }
 
     /// The writer's hash, which seeds its fingerprints.

@@ -2,7 +2,7 @@
 
 use std::hash::{BuildHasher, Hash, RandomState};
 use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::select;
@@ -10,6 +10,7 @@ use mainstay_engine::runtime::cache::Cache;
 use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{memory, timer};
+use mainstay_request::{Lock, LockGuard};
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128_with_seed};
 
 use crate::limits::{
@@ -57,7 +58,7 @@ impl EncodingId {
 
 /// Holds one version per key and encoding.
 pub(crate) struct EncodingCache {
-    shards: [Mutex<Cache<Slot>>; SHARDS],
+    shards: [Lock<Cache<Slot>>; SHARDS],
     hasher: RandomState,
     /// Held by the one list that may keep many encodings until it has sent them.
     pub(crate) whole_list: Arc<futures_util::lock::Mutex<()>>,
@@ -70,10 +71,6 @@ struct Slot {
     /// An external etcd that was restored from a backup reuses revisions.
     value_bytes: usize,
     encoded: Arc<[u8]>,
-}
-
-fn lock(shard: &Mutex<Cache<Slot>>) -> MutexGuard<'_, Cache<Slot>> {
-    shard.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Default for EncodingCache {
@@ -94,16 +91,16 @@ impl EncodingCache {
     }
 
     pub(super) fn limit_bytes(&self) -> usize {
-        SHARDS * lock(&self.shards[0]).allowance().limit_bytes()
+        SHARDS * self.shards[0].lock().allowance().limit_bytes()
     }
 
     pub(crate) fn id_of(&self, variant: impl Hash) -> EncodingId {
         EncodingId(self.hasher.hash_one(variant))
     }
 
-    fn locate(&self, id: EncodingId, key: &[u8]) -> (u128, MutexGuard<'_, Cache<Slot>>) {
+    fn locate(&self, id: EncodingId, key: &[u8]) -> (u128, LockGuard<'_, Cache<Slot>>) {
         let hash = xxh3_128_with_seed(key, id.0);
-        (hash, lock(&self.shards[(hash >> 64) as usize % SHARDS]))
+        (hash, self.shards[(hash >> 64) as usize % SHARDS].lock())
     }
 
     pub(crate) fn get(&self, id: EncodingId, version: Version<'_>) -> Option<Arc<[u8]>> {
@@ -146,14 +143,14 @@ impl EncodingCache {
     }
 
     pub(super) async fn sweep_every(&self, interval: Duration, shutdown: &Shutdown) {
-        let allowance = lock(&self.shards[SHARDS - 1]).allowance().clone();
+        let allowance = self.shards[SHARDS - 1].lock().allowance().clone();
         let sweeping = async {
             loop {
                 let resized =
-                    timer::timeout(interval, allowance.changed(allowance.limit_bytes())).await;
+                    timer::wait_timeout(interval, allowance.changed(allowance.limit_bytes())).await;
                 let step = if resized.is_some() { Cache::follow_limit } else { Cache::sweep };
                 for shard in &self.shards {
-                    step(&mut lock(shard));
+                    step(&mut shard.lock());
                     pace().await;
                 }
             }

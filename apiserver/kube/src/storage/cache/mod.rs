@@ -14,12 +14,13 @@ mod versions;
 
 use std::collections::HashMap;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use mainstay_engine::runtime::cache::{Allowance, Size};
 use mainstay_engine::runtime::spawn_local;
+use mainstay_request::{Lock, LockGuard};
 
 use self::objects::Objects;
 use self::resource::Resource;
@@ -38,22 +39,22 @@ const EVENTS: &[u8] = b"/registry/events/";
 
 /// The cached resources of one store, by their directories.
 pub struct Resources {
-    all: Mutex<HashMap<Bytes, Arc<Resource>>>,
+    all: Lock<HashMap<Bytes, Arc<Resource>>>,
     allowance: Arc<Allowance>,
 }
 
 impl Default for Resources {
     fn default() -> Resources {
         Resources {
-            all: Mutex::default(),
+            all: Lock::default(),
             allowance: Allowance::new("external_etcd", Size::PartOfBudget(CACHE_BUDGET_SHARE)),
         }
     }
 }
 
 impl Resources {
-    fn lock(&self) -> MutexGuard<'_, HashMap<Bytes, Arc<Resource>>> {
-        self.all.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, HashMap<Bytes, Arc<Resource>>> {
+        self.all.lock()
     }
 
     /// Records a resource's size. Returns false if all are above their part of the memory budget, and

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::atomic::AtomicUsize;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_channel::oneshot;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::runtime::timing::{self, Stage};
+use mainstay_request::{Lock, LockGuard};
 
 use super::objects::Objects;
 use crate::limits::{
@@ -21,7 +21,7 @@ use crate::storage::{Change, Storage, StorageError, Usage};
 
 #[derive(Default)]
 pub(super) struct Resource {
-    state: Mutex<State>,
+    state: Lock<State>,
     /// Its part of the total of all resources.
     pub(super) bytes: AtomicUsize,
 }
@@ -50,8 +50,8 @@ enum Failure {
 }
 
 impl Resource {
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, State> {
+        self.state.lock()
     }
 
     /// Records an acknowledged write, which reads must show from now on.
@@ -107,7 +107,7 @@ impl Resource {
             arrival
         };
         let _stage = timing::enter(Stage::ReadIndex);
-        timer::timeout(timeout, arrival).await?.ok()
+        timer::wait_timeout(timeout, arrival).await?.ok()
     }
 
     pub(super) fn read_now<T>(&self, read: impl FnOnce(&mut Objects) -> T) -> Option<T> {
@@ -155,7 +155,7 @@ impl Resource {
         let (mut listed, mut used_ms) = (Objects::default(), timer::monotonic_ms());
         loop {
             let event =
-                timer::timeout(FEED_IDLE_INTERVAL, informer.try_next()).await.transpose()?;
+                timer::wait_timeout(FEED_IDLE_INTERVAL, informer.try_next()).await.transpose()?;
             let mut changes = Vec::new();
             let is_complete = matches!(event, Some(Event::Synced));
             match event {

@@ -4,11 +4,12 @@
 //! the table's limit.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use mainstay_engine::runtime::cache::{Allowance, Size};
 use mainstay_engine::runtime::timer;
+use mainstay_request::{Lock, LockGuard};
 
 use super::encodings::EncodingId;
 use crate::limits::{ENCODING_SWEEP_INTERVAL, REMEMBERED_LISTS, SHARED_LIST_BYTES};
@@ -50,7 +51,7 @@ impl Segment {
 pub(crate) type ListLock = Arc<futures_util::lock::Mutex<()>>;
 
 pub(crate) struct SegmentCache {
-    table: Mutex<Table>,
+    table: Lock<Table>,
     allowance: Arc<Allowance>,
 }
 
@@ -67,13 +68,13 @@ struct Table {
 impl Default for SegmentCache {
     fn default() -> SegmentCache {
         let allowance = Allowance::new("shared_lists", Size::Bytes(SHARED_LIST_BYTES));
-        SegmentCache { table: Mutex::default(), allowance }
+        SegmentCache { table: Lock::default(), allowance }
     }
 }
 
 impl SegmentCache {
-    fn lock(&self) -> MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, Table> {
+        self.table.lock()
     }
 
     pub(crate) fn limit_bytes(&self) -> usize {
@@ -148,8 +149,11 @@ impl SegmentCache {
     pub(crate) async fn run_sweeps(&self) {
         loop {
             let clock = self.lock().clock;
-            timer::timeout(ENCODING_SWEEP_INTERVAL, self.allowance.changed(self.limit_bytes()))
-                .await;
+            timer::wait_timeout(
+                ENCODING_SWEEP_INTERVAL,
+                self.allowance.changed(self.limit_bytes()),
+            )
+            .await;
             let table = &mut *self.lock();
             table.lists = HashMap::new();
             self.evict(table, self.limit_bytes(), clock);

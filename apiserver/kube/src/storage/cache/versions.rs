@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, Hash, RandomState};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use futures_channel::oneshot;
@@ -12,6 +12,7 @@ use futures_util::FutureExt as _;
 use futures_util::future::{Shared, join};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
+use mainstay_request::Lock;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::encodings::{EncodingCache, EncodingId, Version};
@@ -28,8 +29,8 @@ pub struct Versions {
     /// Random per process.
     seed: u64,
     /// The versions that a request is converting.
-    converting: Mutex<HashMap<Claim, Shared<oneshot::Receiver<Bytes>>>>,
-    unreadable: Mutex<BTreeMap<Bytes, Fault>>,
+    converting: Lock<HashMap<Claim, Shared<oneshot::Receiver<Bytes>>>>,
+    unreadable: Lock<BTreeMap<Bytes, Fault>>,
     recoveries: AtomicU64,
     /// Spares the lookup of selectable fields where nothing was imported.
     has_fields: AtomicBool,
@@ -57,13 +58,9 @@ struct Claims<'a>(&'a Versions, Vec<Claim>);
 
 impl Drop for Claims<'_> {
     fn drop(&mut self) {
-        let mut converting = locked(&self.0.converting);
+        let mut converting = self.0.converting.lock();
         self.1.iter().for_each(|claim| drop(converting.remove(claim)));
     }
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Default for Versions {
@@ -71,8 +68,8 @@ impl Default for Versions {
         Versions {
             encodings: EncodingCache::new("decoded_objects", CACHED_VERSION_BYTES),
             seed: RandomState::new().hash_one(0),
-            converting: Mutex::default(),
-            unreadable: Mutex::default(),
+            converting: Lock::default(),
+            unreadable: Lock::default(),
             recoveries: AtomicU64::new(0),
             has_fields: AtomicBool::new(false),
         }
@@ -144,7 +141,7 @@ impl Versions {
             let version = self.identify(&name, value, 0);
             let claim = (recipe, name.clone(), version.revision);
             // Locked first: a conversion is cached before its claim ends.
-            let mut converting = locked(&self.converting);
+            let mut converting = self.converting.lock();
             if let Some(cached) = self.get(recipe, version) {
                 *value = cached;
             } else if let Some(result) = converting.get(&claim) {
@@ -168,7 +165,7 @@ impl Versions {
                     let _failed = result.clone().await;
                 }
             };
-            timer::timeout(CONVERSION_WAIT, all).await;
+            timer::wait_timeout(CONVERSION_WAIT, all).await;
         }
         // The other request has failed, was cancelled, or waits for its client.
         let mut left = Vec::new();
@@ -200,7 +197,7 @@ impl Versions {
     }
 
     pub(crate) fn note_unreadable(&self, key: &[u8], fault: Fault) {
-        let mut unreadable = locked(&self.unreadable);
+        let mut unreadable = self.unreadable.lock();
         if (unreadable.len() < UNREADABLE_KEYS || unreadable.contains_key(key))
             && unreadable.insert(Bytes::copy_from_slice(key), fault).is_none()
             && unreadable.len() == 1
@@ -220,7 +217,7 @@ impl Versions {
         fault: Fault,
     ) -> Result<(), StorageError> {
         let keys: Vec<Bytes> = {
-            let unreadable = locked(&self.unreadable);
+            let unreadable = self.unreadable.lock();
             unreadable
                 .iter()
                 .filter(|(_, own)| **own == fault)
@@ -229,7 +226,7 @@ impl Versions {
         };
         for key in keys {
             let (found, _) = storage.get_recent(&key).await?;
-            if locked(&self.unreadable).remove(&key) == Some(Fault::Decryption) && found.is_some() {
+            if self.unreadable.lock().remove(&key) == Some(Fault::Decryption) && found.is_some() {
                 self.recoveries.fetch_add(1, Ordering::Relaxed);
             }
         }
@@ -244,7 +241,7 @@ impl Versions {
     /// Frees unused versions and retries undecryptable objects until shutdown. Runs on one core.
     pub(crate) async fn maintain(&self, storage: &dyn Storage, shutdown: &Shutdown) {
         let retries = async {
-            while timer::timeout(UNREADABLE_RETRY, shutdown.requested()).await.is_none() {
+            while timer::wait_timeout(UNREADABLE_RETRY, shutdown.requested()).await.is_none() {
                 let _reported_by_readiness = self.check(storage, Fault::Decryption).await;
             }
         };
@@ -292,6 +289,6 @@ mod tests {
         assert_eq!(convert("v2", &["a3", "a2", "a1"]), "a1");
         assert_eq!(convert("v3", &["b1"]), "b1");
         assert_eq!([convert("v2", &["fail"]), convert("v2", &["fail"])], ["fail", "fail"]);
-        assert!(locked(&versions.converting).is_empty());
+        assert!(versions.converting.lock().is_empty());
     }
 }

@@ -122,7 +122,7 @@ impl<'a> Attempts<'a> {
         while !self.has_permit()
             && let Some((deleted, longest)) = queues.claims.ahead(&names, timer::monotonic_ms())
         {
-            timer::timeout(longest, deleted).await;
+            timer::wait_timeout(longest, deleted).await;
             self.retry()?;
         }
         for (key, name) in keys.iter().zip(names) {
@@ -145,7 +145,7 @@ impl<'a> Attempts<'a> {
         loop {
             let permit =
                 poll_fn(|context| entry.poll_permit(context, shares, timer::monotonic_ms()));
-            let permit = timer::timeout(WRITE_PERMIT_TIME, permit).await;
+            let permit = timer::wait_timeout(WRITE_PERMIT_TIME, permit).await;
             self.check_deadline()?;
             if let Some(group) = permit {
                 return Ok(group);

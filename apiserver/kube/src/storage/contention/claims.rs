@@ -11,7 +11,7 @@ use std::collections::HashMap;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -19,9 +19,9 @@ use futures_channel::{mpsc, oneshot};
 use futures_util::future::{Shared, select};
 use futures_util::{FutureExt as _, StreamExt as _};
 use mainstay_engine::runtime::timer;
+use mainstay_request::Lock;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::lock;
 use crate::limits::{
     CLAIM_MS, CLAIM_RENEWAL_LIFETIMES, CLAIM_ROUND_TRIPS, CLAIM_TTL_SECONDS,
     SLOW_ROUND_TRIP_FACTOR, SLOW_ROUND_TRIP_MS,
@@ -44,8 +44,8 @@ const DELETION_ATTEMPTS: usize = 3;
 pub(super) struct Claims {
     /// The number of entries in `stored`.
     count: AtomicUsize,
-    stored: Mutex<HashMap<Bytes, StoredClaim>>,
-    own: Mutex<OwnClaims>,
+    stored: Lock<HashMap<Bytes, StoredClaim>>,
+    own: Lock<OwnClaims>,
 }
 
 #[derive(Debug)]
@@ -78,7 +78,7 @@ impl Claims {
     }
 
     pub(super) fn claim(&self, queue: &str) -> Claim {
-        let (mut own, queue) = (lock(&self.own), xxh3_64(queue.as_bytes()));
+        let (mut own, queue) = (self.own.lock(), xxh3_64(queue.as_bytes()));
         own.by_queue.get(&queue).and_then(Weak::upgrade).unwrap_or_else(|| {
             let (claim, dropped) = oneshot::channel();
             let claim = Arc::new(claim);
@@ -95,7 +95,7 @@ impl Claims {
             return None;
         }
         let queues: Vec<u64> = queues.iter().map(|queue| xxh3_64(queue.as_bytes())).collect();
-        let stored = lock(&self.stored);
+        let stored = self.stored.lock();
         let valid =
             stored.values().filter(|one| one.end_ms > now_ms && queues.contains(&one.queue));
         let oldest = valid.min_by_key(|one| one.revision).filter(|one| !one.is_own)?;
@@ -115,14 +115,14 @@ impl Claims {
         let (revision, end_ms, deleted) = (change.revision, u64::MAX, deleted.shared());
         let claim =
             StoredClaim { queue, is_own, revision, round_trip_ms, end_ms, _exists, deleted };
-        lock(&self.stored).insert(change.key, claim);
+        self.stored.lock().insert(change.key, claim);
         self.remove(|_, claim| claim.end_ms <= now_ms, now_ms);
         (!is_own).then_some(round_trip_ms)
     }
 
     /// Removes claims, and gives the others of each queue their times, one after another.
     fn remove(&self, is_one: impl Fn(&Bytes, &StoredClaim) -> bool, now_ms: u64) {
-        let mut stored = lock(&self.stored);
+        let mut stored = self.stored.lock();
         stored.retain(|key, claim| !is_one(key, claim));
         let mut all = Vec::from_iter(stored.values_mut());
         all.sort_unstable_by_key(|claim| (claim.queue, claim.revision));
@@ -141,7 +141,7 @@ impl Claims {
 pub(crate) async fn exchange(storage: &Rc<dyn Storage>, server: &str) {
     let Some(claims) = storage.write_queues().map(|queues| &queues.claims) else { return };
     let (sender, requests) = mpsc::unbounded();
-    lock(&claims.own).requests = Some(sender);
+    claims.own.lock().requests = Some(sender);
     let storing = requests.enumerate().for_each_concurrent(
         None,
         |(number, (queue, mut dropped))| async move {
@@ -152,7 +152,7 @@ pub(crate) async fn exchange(storage: &Rc<dyn Storage>, server: &str) {
                 let key = format!("{DIRECTORY}{queue}.{number}.{round_trip_ms}.{server}").into();
                 let longest =
                     Duration::from_millis(CLAIM_RENEWAL_LIFETIMES * lifetime_ms(round_trip_ms));
-                if hold(&**storage, key, async { timer::timeout(longest, &mut dropped).await })
+                if hold(&**storage, key, async { timer::wait_timeout(longest, &mut dropped).await })
                     .await
                     .is_some()
                 {
@@ -176,7 +176,8 @@ async fn follow(storage: &Rc<dyn Storage>, claims: &Claims, server: &str) {
             changes.into_iter().filter_map(|one| claims.apply(one, server, timer::monotonic_ms()));
         let Some(longest_ms) = new.max().filter(|ms| *ms > SLOW_ROUND_TRIP_MS) else { continue };
         let limit = Duration::from_millis(longest_ms / SLOW_ROUND_TRIP_FACTOR);
-        if let Some(own_ms) = timer::timeout(limit, round_trip_ms(&**storage)).await.flatten() {
+        if let Some(own_ms) = timer::wait_timeout(limit, round_trip_ms(&**storage)).await.flatten()
+        {
             let slow_ms = SLOW_ROUND_TRIP_MS.max(own_ms * SLOW_ROUND_TRIP_FACTOR);
             claims.remove(
                 |_, claim| !claim.is_own && claim.round_trip_ms > slow_ms,

@@ -8,7 +8,7 @@ use std::future::poll_fn;
 use std::mem::take;
 use std::ops::Range;
 use std::rc::Rc;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_channel::oneshot;
@@ -16,8 +16,8 @@ use futures_util::FutureExt as _;
 use futures_util::future::Shared;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::runtime::timing::{self, Stage};
+use mainstay_request::Lock;
 
-use super::lock;
 use super::queue::QueueEntry;
 use crate::limits::{GROUP_COMMIT_BYTES, GROUP_COMMIT_TRANSACTIONS, WRITE_PERMIT_TIME};
 use crate::storage::{Outcomes, PENDING, Storage, StorageError, Stored, Transaction, Written};
@@ -27,7 +27,7 @@ use crate::storage::{Outcomes, PENDING, Storage, StorageError, Stored, Transacti
 pub(crate) struct Group {
     /// No writer joins from then on.
     end_ms: u64,
-    content: Mutex<Content>,
+    content: Lock<Content>,
     /// Ends when no writer can join any more.
     closed: Shared<oneshot::Receiver<()>>,
     outcomes: Shared<oneshot::Receiver<Arc<Outcomes>>>,
@@ -55,24 +55,24 @@ pub(crate) struct PendingRecord {
 impl Group {
     pub(super) fn new(end_ms: u64) -> Arc<Group> {
         let ((open, closed), (sender, outcomes)) = (oneshot::channel(), oneshot::channel());
-        let content = Mutex::new(Content { senders: Some((open, sender)), ..Content::default() });
+        let content = Lock::new(Content { senders: Some((open, sender)), ..Content::default() });
         Arc::new(Group { end_ms, content, closed: closed.shared(), outcomes: outcomes.shared() })
     }
 
     pub(super) fn is_full(&self, now_ms: u64) -> bool {
-        let content = lock(&self.content);
+        let content = self.content.lock();
         now_ms >= self.end_ms
             || content.transactions.len() >= GROUP_COMMIT_TRANSACTIONS
             || content.bytes >= GROUP_COMMIT_BYTES
     }
 
     pub(super) fn has_permit_of(&self, key: &str) -> bool {
-        lock(&self.content).permits.iter().any(|entry| entry.key == key)
+        self.content.lock().permits.iter().any(|entry| entry.key == key)
     }
 
     /// `None` if the group does not write the key.
     pub(crate) fn pending(self: &Arc<Self>, key: &[u8]) -> Option<PendingRecord> {
-        let (position, record) = lock(&self.content).records.get(key)?.clone();
+        let (position, record) = self.content.lock().records.get(key)?.clone();
         Some(PendingRecord { record, group: self.clone(), position })
     }
 
@@ -82,7 +82,7 @@ impl Group {
         transactions: Vec<Transaction>,
         permits: Vec<QueueEntry>,
     ) -> Range<usize> {
-        let mut content = lock(&self.content);
+        let mut content = self.content.lock();
         let first = content.transactions.len();
         for (position, transaction) in (first..).zip(&transactions) {
             for write in transaction.writes() {
@@ -109,18 +109,18 @@ impl Group {
         entry: QueueEntry,
         storage: Rc<dyn Storage>,
     ) -> impl Future<Output = ()> {
-        let (open, sender) = lock(&self.content).senders.take().expect("a group is committed once");
+        let (open, sender) = self.content.lock().senders.take().expect("a group is committed once");
         async move {
             let close = |is_overdue| {
                 let entry = &entry;
                 poll_fn(move |context| entry.poll_close(context, is_overdue))
             };
-            if timer::timeout(WRITE_PERMIT_TIME, close(false)).await.is_none() {
+            if timer::wait_timeout(WRITE_PERMIT_TIME, close(false)).await.is_none() {
                 close(true).await;
             }
             drop(open);
-            let transactions = take(&mut lock(&self.content).transactions);
-            let _permits = take(&mut lock(&self.content).permits);
+            let transactions = take(&mut self.content.lock().transactions);
+            let _permits = take(&mut self.content.lock().permits);
             let _unread = sender.send(Arc::new(storage.commit_in_order(transactions).await));
         }
     }

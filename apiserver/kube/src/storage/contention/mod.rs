@@ -14,7 +14,3 @@ mod queue;
 pub(crate) use self::attempts::{Attempts, SharedKey};
 pub(crate) use self::group::{Group, PendingRecord};
 pub use self::queue::WriteQueues;
-
-fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
-}

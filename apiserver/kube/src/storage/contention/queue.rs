@@ -4,16 +4,16 @@
 //! key has a queue only while it has such writers, so an uncontended write takes no lock.
 
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
 use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_net::request::Exemption;
+use mainstay_request::Lock;
 
 use super::claims::Claims;
 use super::group::Group;
-use super::lock;
 use crate::limits::WRITE_PERMIT_TIME;
 
 /// The queues of all contended keys. Shared by the cores that write to one store.
@@ -28,7 +28,7 @@ struct Queues {
     /// The number of entries in `by_key`.
     count: AtomicUsize,
     next_number: AtomicU64,
-    by_key: Mutex<HashMap<String, Queue>>,
+    by_key: Lock<HashMap<String, Queue>>,
 }
 
 #[derive(Debug, Default)]
@@ -86,7 +86,7 @@ impl WriteQueues {
 
     /// Joins a key's queue. Without `create`, returns `None` if the key has none.
     pub(super) fn join(&self, key: &str, number: u64, create: bool) -> Option<QueueEntry> {
-        let mut by_key = lock(&self.queues.by_key);
+        let mut by_key = self.queues.by_key.lock();
         if !create && !by_key.contains_key(key) {
             return None;
         }
@@ -122,7 +122,7 @@ impl QueueEntry {
         shares: bool,
         now_ms: u64,
     ) -> Poll<Option<Arc<Group>>> {
-        let mut by_key = lock(&self.queues.by_key);
+        let mut by_key = self.queues.by_key.lock();
         let queue = by_key.get_mut(&self.key).expect("a waiting writer keeps its queue");
         queue.permit.take_if(|permit| permit.end_ms <= now_ms);
         if queue.permit.is_none() && queue.waiting.keys().next() == Some(&self.number) {
@@ -148,7 +148,7 @@ impl QueueEntry {
         group: &Arc<Group>,
         add: impl FnOnce() -> T,
     ) -> Option<(T, Option<QueueEntry>)> {
-        let mut by_key = lock(&self.queues.by_key);
+        let mut by_key = self.queues.by_key.lock();
         let queue = by_key.get_mut(&self.key)?;
         queue.permit.filter(|permit| permit.number == self.number)?;
         let entry = queue.open.is_none().then(|| {
@@ -168,7 +168,7 @@ impl QueueEntry {
     /// Closes this queue entry's group when no other writer can join it, or if it `is_overdue`. The
     /// group then has the permit until its commit ends, since the store has its own timeouts.
     pub(super) fn poll_close(&self, context: &Context<'_>, is_overdue: bool) -> Poll<()> {
-        let mut by_key = lock(&self.queues.by_key);
+        let mut by_key = self.queues.by_key.lock();
         let queue = by_key.get_mut(&self.key).expect("an open group keeps its queue");
         let open = queue.open.as_mut().expect("only its own ticket closes a group");
         if is_overdue || open.is_complete || (queue.permit.is_none() && queue.waiting.is_empty()) {
@@ -183,7 +183,7 @@ impl QueueEntry {
 
 impl Drop for QueueEntry {
     fn drop(&mut self) {
-        let mut by_key = lock(&self.queues.by_key);
+        let mut by_key = self.queues.by_key.lock();
         let Some(queue) = by_key.get_mut(&self.key) else { return };
         queue.waiting.remove(&self.number);
         let abandoned = queue.open.take_if(|open| open.number == self.number);

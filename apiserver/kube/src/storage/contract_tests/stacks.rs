@@ -67,7 +67,7 @@ async fn check_stacks(store: impl Fn(&str) -> Rc<dyn Storage>) {
         }
         for (name, case) in CASES {
             println!("{names:?}: {name}");
-            timer::timeout(TIMEOUT, case(&*storage)).await.expect("the case ends");
+            timer::wait_timeout(TIMEOUT, case(&*storage)).await.expect("the case ends");
             clear(&*storage).await;
         }
     }

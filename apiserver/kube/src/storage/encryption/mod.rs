@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use mainstay_encryption::CipherError;
@@ -19,6 +19,7 @@ use mainstay_encryption::providers::{ENCRYPTED, Opened, Providers};
 use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::schema::Schema;
+use mainstay_request::Lock;
 
 use super::error::untransformable;
 use super::keys::ROOT;
@@ -43,11 +44,11 @@ fn keys_have_changed() {
 
 /// The current encryption plan. Shared by all cores and replaced when the file changes.
 #[derive(Debug, Default)]
-pub struct Encryption(Mutex<Arc<Plan>>, OnceLock<String>);
+pub struct Encryption(Lock<Arc<Plan>>, OnceLock<String>);
 
 impl Encryption {
     pub fn new(plan: Plan) -> Encryption {
-        Encryption(Mutex::new(Arc::new(plan)), OnceLock::new())
+        Encryption(Lock::new(Arc::new(plan)), OnceLock::new())
     }
 
     /// Declares that keys are stored below `root`; see [`prefixed`].
@@ -61,11 +62,11 @@ impl Encryption {
     }
 
     fn plan(&self) -> Arc<Plan> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 
     fn replace(&self, plan: Plan) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(plan);
+        *self.0.lock() = Arc::new(plan);
         keys_have_changed();
     }
 }

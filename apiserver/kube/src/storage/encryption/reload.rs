@@ -159,7 +159,7 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
             let works = probe_all(&encryption.plan(), &random).await;
             probe_at_ms = now_ms + if works { HEALTHY_INTERVAL_MS } else { UNHEALTHY_INTERVAL_MS };
         }
-        if timer::timeout(RELOAD_INTERVAL, shutdown.requested()).await.is_some() {
+        if timer::wait_timeout(RELOAD_INTERVAL, shutdown.requested()).await.is_some() {
             return;
         }
     }

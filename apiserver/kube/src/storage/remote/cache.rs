@@ -11,7 +11,7 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
@@ -19,6 +19,7 @@ use futures_channel::oneshot;
 use futures_util::future::select;
 use mainstay_engine::runtime::cache::{Allowance, Size};
 use mainstay_engine::runtime::{spawn_local, yield_now};
+use mainstay_request::{Lock, LockGuard};
 
 use super::changes::EtcdWatch;
 use super::endpoints::Endpoints;
@@ -30,7 +31,7 @@ use crate::storage::{ChangeStream, Changes, LocalFuture, StorageError};
 /// What the cores of one process share about one etcd cluster.
 #[derive(Default)]
 pub struct SharedWatches {
-    histories: Mutex<Histories>,
+    histories: Lock<Histories>,
     /// The latest revision that any response has reported.
     pub(super) latest_revision: Arc<AtomicI64>,
     /// The member of the latest watch can be asked for progress.
@@ -59,7 +60,7 @@ pub(super) struct WatchCache {
 }
 
 struct SharedHistory {
-    history: Mutex<History>,
+    history: Lock<History>,
     is_live: bool,
     allowance: Arc<Allowance>,
     progress: Arc<Progress>,
@@ -98,8 +99,8 @@ impl WatchCache {
         Rc::new(WatchCache { endpoints, root: root.to_owned(), shared })
     }
 
-    fn histories(&self) -> MutexGuard<'_, Histories> {
-        self.shared.histories.lock().unwrap_or_else(PoisonError::into_inner)
+    fn histories(&self) -> LockGuard<'_, Histories> {
+        self.shared.histories.lock()
     }
 
     /// Watches the changes of a key or prefix from a revision on.
@@ -183,7 +184,7 @@ impl WatchCache {
 
     fn start(&self, prefix: &Bytes, from: i64, is_live: bool) -> Arc<SharedHistory> {
         let (running, stopped) = oneshot::channel();
-        let history = Mutex::new(History::new(from));
+        let history = Lock::new(History::new(from));
         let progress = Arc::new(Progress::default());
         let reports = self.shared.reports_progress.clone();
         let watch =
@@ -216,8 +217,8 @@ async fn fill(mut watch: EtcdWatch, root: &str, shared: Weak<SharedHistory>) {
 }
 
 impl SharedHistory {
-    fn lock(&self) -> MutexGuard<'_, History> {
-        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> LockGuard<'_, History> {
+        self.history.lock()
     }
 
     /// Returns whether the history is still open.

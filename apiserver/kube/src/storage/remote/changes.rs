@@ -8,6 +8,7 @@ use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
 use mainstay_engine::runtime::timer;
 use mainstay_net::grpc::{Code, Replies, Status};
+use mainstay_net::request::call_timeout;
 use mainstay_net::{BoxedBody, grpc};
 use mainstay_proto::maintenance::{StatusRequest, StatusResponse};
 use mainstay_proto::watch::{
@@ -75,7 +76,7 @@ impl EtcdWatch {
         let endpoints = &self.endpoints;
         let Some((index, replies)) = &mut self.stream else {
             let (index, member) = endpoints.pick();
-            let opening = timer::timeout(REMOTE_TIMEOUT, self.open(member));
+            let opening = call_timeout(REMOTE_TIMEOUT, self.open(member));
             let timed_out =
                 || Err(Status::new(Code::DeadlineExceeded, "context deadline exceeded"));
             let opening = async { opening.await.unwrap_or_else(timed_out) };

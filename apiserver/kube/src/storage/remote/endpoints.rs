@@ -113,7 +113,7 @@ impl Endpoints {
             return work.await;
         }
         loop {
-            if let Some(result) = timer::timeout(REMOTE_PROBE_INTERVAL, &mut work).await {
+            if let Some(result) = timer::wait_timeout(REMOTE_PROBE_INTERVAL, &mut work).await {
                 return result.inspect_err(|status| self.report(member, status));
             }
             if !member.is_healthy.get() && self.members.iter().any(|other| other.is_healthy.get()) {

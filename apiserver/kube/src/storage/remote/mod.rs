@@ -132,7 +132,7 @@ impl Remote {
             self.notice_restore(known, response.header.as_ref());
         } else if lags && request.revision == 0 {
             let request = RangeRequest { serializable: false, ..request };
-            let reading = timer::timeout(
+            let reading = mainstay_net::request::call_timeout(
                 REMOTE_PROBE_TIMEOUT,
                 self.endpoints.call(RANGE, &request, true, response_bytes),
             );

@@ -54,7 +54,7 @@ impl Progress {
             });
             let is_open = self.awaited().is_some_and(|revision| revision <= last.revision);
             let pause = if is_open { last.pause } else { REMOTE_PROGRESS_INTERVAL };
-            match timer::timeout(pause, newer).await {
+            match timer::wait_timeout(pause, newer).await {
                 Some(revision) => return Requested { revision, pause: REMOTE_PROGRESS_RETRY },
                 None if is_open && self.awaited().is_none() => {}
                 None => {

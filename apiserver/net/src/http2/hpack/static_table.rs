@@ -1,6 +1,6 @@
 //! The static table (RFC 7541, appendix A).
 
-use std::sync::LazyLock;
+use mainstay_request::Lazy;
 
 use super::{Field, Name};
 
@@ -73,7 +73,7 @@ const TEXT: [(&str, &str); LENGTH] = [
 
 /// The field at a 1-based index, with its name length and its header list size.
 pub(super) fn get(index: usize) -> Option<(&'static Field, usize, usize)> {
-    static FIELDS: LazyLock<Vec<Field>> = LazyLock::new(|| {
+    static FIELDS: Lazy<Vec<Field>> = Lazy::new(|| {
         TEXT.iter()
             .map(|(name, value)| Name::parse(name.as_bytes()).with_value(value.as_bytes()))
             .collect()
