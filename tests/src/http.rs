@@ -35,13 +35,31 @@ pub fn get_as(address: &str, path: &str, lines: &str) -> HttpResponse {
 #[track_caller]
 pub fn post(address: &str, path: &str, json: &str) -> HttpResponse {
     let length = json.len();
-    exchange(
+    let mut response = exchange(
         address,
         &format!(
             "POST {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Type: \
              application/json\r\nContent-Length: {length}\r\n\r\n{json}"
         ),
-    )
+    );
+    if response.head.contains("transfer-encoding: chunked") {
+        response.body = joined_chunks(&response.body);
+    }
+    response
+}
+
+#[track_caller]
+fn joined_chunks(mut rest: &str) -> String {
+    let mut joined = String::new();
+    loop {
+        let (length, after) = rest.split_once("\r\n").expect("a whole response");
+        let length = usize::from_str_radix(length, 16).expect("a chunk's length");
+        if length == 0 {
+            return joined;
+        }
+        joined += &after[..length];
+        rest = &after[length + 2..];
+    }
 }
 
 #[track_caller]

@@ -17,6 +17,8 @@ pub mod kms;
 pub mod kube;
 pub mod kubectl;
 pub mod kubelet;
+#[doc(hidden)]
+pub mod memory;
 pub mod migration;
 mod mock;
 pub mod process;

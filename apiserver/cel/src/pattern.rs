@@ -100,6 +100,20 @@ mod tests {
     }
 
     #[test]
+    fn a_class_is_read_one_member_at_a_time() {
+        let started = std::time::Instant::now();
+        let spelling = |number: usize| format!("{number:b}").replace('0', "_").replace('1', "-");
+        let spellings: String =
+            (0..3000).map(|number| format!(r"\p{{{}Any}}", spelling(number))).collect();
+        assert_eq!(is_match(&format!("(?i)[{spellings}]"), "a"), Ok(true));
+        let wide: String =
+            (0..3000).map(|start| format!(r"\x{{{start:X}}}-\x{{10FFFF}}")).collect();
+        let compile = || assert!(is_match(&format!("(?i)[{wide}]"), "a").is_err());
+        assert_eq!(attempt(&mut Budget::new(1_000_000), compile), None);
+        assert!(started.elapsed().as_secs() < 5, "each member alone takes milliseconds");
+    }
+
+    #[test]
     fn patterns_match_as_in_go() {
         for (pattern, matching, other) in [
             (r"^\w+$", "cafe_1", "caf\u{e9}"),

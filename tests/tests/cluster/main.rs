@@ -12,6 +12,7 @@ mod damage;
 mod disks;
 mod endpoints;
 mod faults;
+mod full_store;
 mod group_commit;
 mod held;
 mod installation;

@@ -20,6 +20,15 @@ impl Server {
         Server::start_in(Directory::new(), flags)
     }
 
+    /// Like [`start`](Self::start), with another program or environment.
+    pub(crate) fn start_command(mut command: std::process::Command, flags: &[&str]) -> Server {
+        let directory = Directory::new();
+        command.arg("serve").arg("--data-dir").arg(directory.path());
+        command.args(["--secure-port=0", "--listen-client-urls=http://127.0.0.1:0"]).args(flags);
+        let process = Mainstay::spawn(command);
+        Server { api: ApiServer::of(&process, directory.path()), process, directory }
+    }
+
     /// An API server on the store at an address.
     pub(crate) fn on_external(address: &str) -> Server {
         let directory = Directory::new();

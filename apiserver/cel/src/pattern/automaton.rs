@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use regex_syntax::hir::{self, HirKind, Look};
+use regex_syntax::hir::{self, ClassUnicode, ClassUnicodeRange, HirKind, Look};
 
-use super::parse::{Token, parse};
+use super::parse::{self, Token, parse};
 use crate::error::EvaluationError;
 use crate::evaluate::Meter;
 
@@ -73,11 +73,42 @@ impl Automaton {
     }
 }
 
+enum Atom {
+    Assertion(Look),
+    Characters(ClassUnicode),
+}
+
+/// Parses a short text in the syntax of the `regex` crate, and counts the work.
+fn parse_atom(text: &str, meter: &mut Meter) -> Result<Atom, EvaluationError> {
+    let set = match regex_syntax::parse(text).expect("atoms are well-formed").into_kind() {
+        HirKind::Look(look) => return Ok(Atom::Assertion(look)),
+        HirKind::Literal(one) => {
+            let text = String::from_utf8_lossy(&one.0);
+            ClassUnicode::new(text.chars().map(|one| ClassUnicodeRange::new(one, one)))
+        }
+        HirKind::Class(hir::Class::Unicode(set)) => set,
+        HirKind::Class(set) if set.is_empty() => ClassUnicode::empty(),
+        other => unreachable!("not an atom: {other:?}"),
+    };
+    // Case folding visits every character, and does so before a negation.
+    let characters: u64 = set.iter().map(|range| range.len() as u64).sum();
+    let folded = if !text.starts_with("(?i") {
+        0
+    } else if text.contains("[^") {
+        u64::from(char::MAX).saturating_sub(characters)
+    } else {
+        characters
+    };
+    meter.work((text.len() + set.ranges().len()) as u64 + folded)?;
+    Ok(Atom::Characters(set))
+}
+
 #[derive(Default)]
 struct Builder {
     code: Vec<Instruction>,
     classes: Vec<Class>,
     atoms: HashMap<String, Instruction>,
+    known_classes: HashMap<parse::Class, Instruction>,
     /// Where each alternative of each open group begins.
     groups: Vec<Vec<usize>>,
     /// Where the last atom or group begins.
@@ -94,6 +125,10 @@ impl Builder {
             Token::Atom(text) => {
                 let atom = self.atom(text, meter)?;
                 self.single(atom);
+            }
+            Token::Class(class) => {
+                let class = self.class(class, meter)?;
+                self.single(class);
             }
             Token::Open => {
                 self.groups.push(vec![end]);
@@ -124,28 +159,45 @@ impl Builder {
         self.code.push(instruction);
     }
 
+    /// Reads one member at a time, because the `regex` crate cannot be interrupted, and may take
+    /// milliseconds for each.
+    fn class(
+        &mut self,
+        class: &parse::Class,
+        meter: &mut Meter,
+    ) -> Result<Instruction, EvaluationError> {
+        if let Some(known) = self.known_classes.get(class) {
+            return Ok(*known);
+        }
+        let flags = if class.ignores_case { "i" } else { "" };
+        let mut ranges = Vec::new();
+        for member in &class.members {
+            if let Atom::Characters(set) = parse_atom(&format!("(?{flags}:[{member}])"), meter)? {
+                ranges.extend(set.iter());
+            }
+        }
+        let mut set = ClassUnicode::new(ranges);
+        if class.is_negated {
+            set.negate();
+        }
+        let instruction = self.add_class(&set);
+        self.known_classes.insert(class.clone(), instruction);
+        Ok(instruction)
+    }
+
+    fn add_class(&mut self, set: &ClassUnicode) -> Instruction {
+        self.classes
+            .push(Class::new(set.iter().map(|range| (range.start(), range.end())).collect()));
+        Instruction::Class(self.classes.len() as u32 - 1)
+    }
+
     fn atom(&mut self, text: &str, meter: &mut Meter) -> Result<Instruction, EvaluationError> {
         if let Some(known) = self.atoms.get(text) {
             return Ok(*known);
         }
-        let mut class = |ranges: Box<[(char, char)]>| {
-            // Case folding visits every character.
-            let folds = u64::from(text.starts_with("(?i"));
-            let steps = |&(low, high): &(char, char)| 1 + folds * (high as u64 - low as u64);
-            meter.work(text.len() as u64 + ranges.iter().map(steps).sum::<u64>())?;
-            self.classes.push(Class::new(ranges));
-            Ok(Instruction::Class(self.classes.len() as u32 - 1))
-        };
-        let atom = match regex_syntax::parse(text).expect("atoms are well-formed").into_kind() {
-            HirKind::Look(look) => Instruction::Assert(look),
-            HirKind::Literal(one) => {
-                class(String::from_utf8_lossy(&one.0).chars().map(|one| (one, one)).collect())?
-            }
-            HirKind::Class(hir::Class::Unicode(set)) => {
-                class(set.iter().map(|range| (range.start(), range.end())).collect())?
-            }
-            HirKind::Class(set) if set.is_empty() => class(Box::default())?,
-            other => unreachable!("not an atom: {other:?}"),
+        let atom = match parse_atom(text, meter)? {
+            Atom::Assertion(look) => Instruction::Assert(look),
+            Atom::Characters(set) => self.add_class(&set),
         };
         self.atoms.insert(text.to_owned(), atom);
         Ok(atom)

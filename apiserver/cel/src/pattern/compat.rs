@@ -15,6 +15,12 @@ pub fn compile(text: &str) -> Result<Regex, String> {
     let mut write = |token: Token<'_>| match token {
         Token::Literal(literal) => out += &format!(r"\x{{{:X}}}", u32::from(literal)),
         Token::Atom(atom) => out += atom,
+        Token::Class(class) => {
+            let flags = if class.ignores_case { "i" } else { "" };
+            let negation = if class.is_negated { "^" } else { "" };
+            let members: String = class.members.iter().map(String::as_str).collect();
+            out += &format!("(?{flags}:[{negation}{members}])");
+        }
         Token::Open => out += "(?:",
         Token::Or => out += "|",
         Token::Close => out += ")",

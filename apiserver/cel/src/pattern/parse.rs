@@ -7,8 +7,10 @@ use crate::limits::{PATTERN_INSTRUCTIONS, PATTERN_NESTING};
 #[derive(Clone, Copy)]
 pub(super) enum Token<'a> {
     Literal(char),
-    /// A class or an assertion, in the syntax of the `regex` crate.
+    /// A short class or an assertion, in the syntax of the `regex` crate.
     Atom(&'a str),
+    /// A class in brackets, which may have any number of members.
+    Class(&'a Class),
     Open,
     Or,
     Close,
@@ -17,6 +19,14 @@ pub(super) enum Token<'a> {
         max: Option<u32>,
         is_lazy: bool,
     },
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Class {
+    /// Each can stand between the brackets of a class of the `regex` crate.
+    pub(super) members: BTreeSet<String>,
+    pub(super) is_negated: bool,
+    pub(super) ignores_case: bool,
 }
 
 /// Go's description of a syntax error, and the part of the pattern that it quotes.
@@ -134,7 +144,7 @@ impl<'a> Parser<'a, '_> {
             Some('.') => self.atom(if self.group.dot_matches_newline { "(?s:.)" } else { "." }),
             Some('[') => {
                 let class = self.class(start)?;
-                self.characters(&class);
+                self.single(Token::Class(&class));
             }
             Some('\\') => {
                 self.rest = start;
@@ -317,7 +327,9 @@ impl<'a> Parser<'a, '_> {
         let (name, is_negated) = name.strip_prefix('^').map_or((name, false), |name| (name, true));
         if !self.properties.contains_key(name) {
             let is_plain = name.chars().all(|c| c.is_ascii_alphabetic() || " _-".contains(c));
-            let candidates = ["gc", "sc"].map(|property| format!(r"\p{{{property}={name}}}"));
+            // All spellings of a name give one member of a class.
+            let letters = name.replace([' ', '_', '-'], "").to_ascii_lowercase();
+            let candidates = ["gc", "sc"].map(|property| format!(r"\p{{{property}={letters}}}"));
             let known =
                 candidates.into_iter().find(|class| is_plain && regex_syntax::parse(class).is_ok());
             // Strings hold no surrogates, and the `regex` crate has no class for them.
@@ -373,8 +385,8 @@ impl<'a> Parser<'a, '_> {
     }
 
     /// Parses what follows `[`. A `]` in first position is a literal, and so is every `[`.
-    fn class(&mut self, start: &'a str) -> Parsed<'a, String> {
-        let negation = if self.accept("^") { "^" } else { "" };
+    fn class(&mut self, start: &'a str) -> Parsed<'a, Class> {
+        let is_negated = self.accept("^");
         let mut members = BTreeSet::new();
         loop {
             mainstay_request::step();
@@ -386,7 +398,7 @@ impl<'a> Parser<'a, '_> {
                 members.insert(self.range(start)?);
             }
             if self.accept("]") {
-                return Ok(format!("[{negation}{}]", String::from_iter(members)));
+                return Ok(Class { members, is_negated, ignores_case: self.group.ignores_case });
             }
         }
     }

@@ -129,6 +129,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_messages_under_a_long_key_are_bounded() {
+        let fields =
+            Value::Object((0..1000).map(|number| (format!("a{number}"), json!(1))).collect());
+        let key = "k".repeat(100_000);
+        let mut value = json!({});
+        value[key.as_str()] = fields;
+        let mut unknown = Vec::new();
+        prune(&mut value, &json!({"additionalProperties": {}}), "", false, &mut unknown);
+        assert_eq!(value[key.as_str()], json!({}));
+        assert_eq!(unknown.len(), UNKNOWN_FIELDS_BYTES.div_ceil(100_000));
+    }
+
+    #[test]
     fn prunes_unknown_fields() {
         let schema = json!({"type": "object", "properties": {"spec": {"type": "object", "properties": {
             "a": {"type": "string"},

@@ -8,6 +8,8 @@ mod enlarged;
 mod generated;
 mod growth;
 mod heads;
+mod interruption;
+mod large_bursts;
 mod memory;
 mod metered;
 mod ordinary_work;
@@ -19,8 +21,12 @@ mod stalls;
 mod trees;
 mod watch_starts;
 
+use std::path::Path;
+use std::process::Command;
+
 use mainstay_tests::api::Connection;
 use mainstay_tests::http;
+use mainstay_tests::process::binary;
 use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
@@ -49,11 +55,13 @@ const BUDGET_BYTES: usize = 512 << 20;
 /// A server with one core and a budget of 512 MiB, on which the users `tenant` and `other` may do anything.
 /// Unlike `system:masters`, they have no priority.
 fn start_with_tenants() -> Server {
-    let server = Server::start(&[
-        "--cores=1",
-        &format!("--max-memory-bytes={BUDGET_BYTES}"),
-        "--disable-admission-plugins=ServiceAccount",
-    ]);
+    start_with_tenants_from(binary())
+}
+
+fn start_with_tenants_from(program: &Path) -> Server {
+    let budget = format!("--max-memory-bytes={BUDGET_BYTES}");
+    let flags = ["--cores=1", &budget, "--disable-admission-plugins=ServiceAccount"];
+    let server = Server::start_command(Command::new(program), &flags);
     let subjects = ["tenant", "other"].map(|name| json!({"kind": "User", "name": name}));
     let role = json!({"kind": "ClusterRole", "name": "cluster-admin"});
     let binding = json!({"metadata": {"name": "tenants"}, "roleRef": role, "subjects": subjects});

@@ -3,7 +3,7 @@
 use mainstay_tests::wait::wait_for;
 use serde_json::{Value, json};
 
-use super::{MAPS, config_map, metric};
+use super::{MAPS, RBAC, config_map, metric};
 use crate::support::{self, Server};
 
 #[test]
@@ -18,7 +18,66 @@ fn the_parts_add_up_to_the_whole() {
         let used = metric(&server, "mainstay_memory_used_bytes");
         let free = metric(&server, "mainstay_memory_owned_bytes{owner=\"allocator\"}");
         eprintln!("{owners:?} of {used}");
-        (0.8..1.05).contains(&(owners.iter().sum::<usize>() as f64 / used)) && free < used - 80e6
+        let named = owners.iter().sum::<usize>() as f64 - owned(&server, "other");
+        (0.8..1.05).contains(&(named / used)) && free < used - 80e6
+    });
+}
+
+fn owned(server: &Server, owner: &str) -> f64 {
+    metric(server, &format!("mainstay_memory_owned_bytes{{owner=\"{owner}\"}}"))
+}
+
+#[test]
+fn data_counts_once_after_a_restart() {
+    let flags = ["--cores=2", "--max-memory-bytes=1073741824"];
+    let server = Server::start(&flags);
+    let mut client = server.api.connect().patiently();
+    for number in 0..1600 {
+        client.create(MAPS, &config_map(&format!("a{number}"), 50_000));
+    }
+    let Server { process, directory, .. } = server;
+    process.stop();
+    let server = Server::start_in(directory, &flags);
+    wait_for("the owners add up to the whole", || {
+        let owners = support::metric(&mut server.api.connect(), "mainstay_memory_owned_bytes", "");
+        let used = metric(&server, "mainstay_memory_used_bytes");
+        eprintln!("{owners:?} of {used}");
+        owned(&server, "data") > 80e6 && (owners.iter().sum::<usize>() as f64) < 1.1 * used
+    });
+}
+
+#[test]
+fn roles_and_bindings_have_an_owner_and_their_memory_returns() {
+    let server = Server::start(&["--cores=2", "--max-memory-bytes=2147483648"]);
+    let mut client = server.api.connect().patiently();
+    let used_before = metric(&server, "mainstay_memory_used_bytes");
+    let owned_before = owned(&server, "rbac");
+    let names = Value::from_iter((0..100_000).map(|number| format!("{number}")));
+    let rules = json!([{"verbs": ["get"], "apiGroups": [""], "resources": ["pods"], "resourceNames": names}]);
+    let subjects = Value::from_iter(
+        (0..10_000).map(|number| json!({"kind": "User", "name": format!("{number}")})),
+    );
+    let collections =
+        ["roles", "rolebindings"].map(|plural| format!("{RBAC}/namespaces/default/{plural}"));
+    for number in 0..20 {
+        let metadata = json!({"name": format!("a{number}")});
+        let role = json!({"kind": "Role", "name": metadata["name"]});
+        client.create(&collections[0], &json!({"metadata": metadata, "rules": rules}));
+        client.create(
+            &collections[1],
+            &json!({"metadata": metadata, "roleRef": role, "subjects": subjects}),
+        );
+    }
+    assert!(owned(&server, "rbac") > 80e6 && owned(&server, "other") < 40e6);
+    for collection in &collections {
+        assert_eq!(client.ask("DELETE", collection, "", None).status, 200);
+    }
+    wait_for("the memory returns", || {
+        let kept = metric(&server, "mainstay_memory_used_bytes") - used_before;
+        let is_back =
+            owned(&server, "rbac") == owned_before && kept < owned(&server, "history") + 60e6;
+        let owners = support::metric(&mut client, "mainstay_memory_owned_bytes", "");
+        is_back.then_some(()).ok_or(format!("{kept} bytes are kept; the owners have {owners:?}"))
     });
 }
 

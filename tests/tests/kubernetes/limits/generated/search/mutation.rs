@@ -1,4 +1,4 @@
-//! Random changes that make a part of a document wider, longer, deeper or invalid.
+//! Random changes that make a value or a key of a document wider, longer, deeper or invalid.
 
 use mainstay_tests::simulation::random::Random;
 use serde_json::{Value, json};
@@ -47,7 +47,10 @@ pub(super) fn mutate(document: &mut Value, random: &mut Random) -> String {
         Value::Object(map) if !map.is_empty() => {
             let (name, member) = map.iter().nth(random.below(map.len())).unwrap();
             let (name, member) = (name.clone(), member.clone());
-            if how > 1 {
+            if how == 2 && random.chance(50) {
+                map.remove(&name);
+                map.insert(name.repeat(copies(&json!(name)).end), member);
+            } else if how > 1 {
                 map.extend(
                     copies(&json!([name, member]))
                         .map(|number| (format!("{name}{number}"), member.clone())),
