@@ -33,6 +33,11 @@ pub(crate) fn release_free_memory() {
     mi_collect(true);
 }
 
+/// Hands the calling thread's empty pages to the allocator, where [`release_free_memory`] finds them.
+pub(crate) fn release_pages_of_thread() {
+    mi_collect(false);
+}
+
 /// # Safety
 /// The caller owns the `bytes` at `block`, which are at least [`RETURNED_BYTES`], and needs them no more.
 #[cold]

@@ -63,6 +63,10 @@ pub(crate) const MEMORY_GROWTH_BYTES_PER_MS: u64 = 2 << 20;
 pub(crate) const MEMORY_RELEASE_INTERVAL: Duration = Duration::from_secs(2);
 pub(crate) const MEMORY_RELEASE_BYTES: u64 = 48 << 20;
 
+/// The executors release their own pages when the allocator's free memory has grown by this much. It takes
+/// each of them up to a millisecond.
+pub(crate) const MEMORY_RELEASE_GROWTH_BYTES: u64 = 4 << 20;
+
 /// The first and the longest pause between attempts to read or propose the cluster's keys. The first
 /// is short because a proposal commits quickly.
 pub(crate) const AUTHORITY_RETRY_INITIAL: Duration = Duration::from_millis(5);

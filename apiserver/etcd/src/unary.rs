@@ -180,17 +180,21 @@ impl Unary {
                     && bytes > CLIENT_MEMORY_BYTES_ALWAYS
                     && client_memory::pressure() == Pressure::Over =>
             {
-                let encoded = async move { offload(move || grpc::encode(&message)).await };
-                grpc::deferred_response(bytes, encoded)
+                grpc::deferred_response(bytes, encode_reserved(message))
             }
             Ok(message) if has_many_keys || bytes > limits::INLINE_RESPONSE_BYTES => {
-                let encoded = offload(move || grpc::encode(&message));
+                let encoded = encode_reserved(message);
                 Box::pin(grpc::large_response(bytes, Q::READS, encoded)).await
             }
             result if Q::READS => grpc::read_response(result),
             result => grpc::write_response(result),
         }
     }
+}
+
+/// Encodes a large message on another thread, while its response holds the memory for that.
+async fn encode_reserved(message: impl Message + Send + 'static) -> Bytes {
+    offload(move || mainstay_request::without_request(|| grpc::encode(&message))).await
 }
 
 /// Whether a message is decoded on another thread, which is the only place where that can be interrupted.

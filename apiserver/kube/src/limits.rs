@@ -52,6 +52,8 @@ pub(crate) const HEALTH_BOOTSTRAP_WAIT: Duration = Duration::from_millis(250);
 /// The warnings kept for one request. It bounds the check for duplicates, and is more than fits in
 /// the response headers.
 pub(crate) const WARNINGS_PER_REQUEST: usize = 1000;
+/// The most bytes that an encoding makes of one byte of text, as in `\u003c`.
+pub(crate) const ESCAPED_BYTES_FACTOR: usize = 6;
 /// The messages about a custom object's unknown fields end after this many bytes. Each repeats its path,
 /// which a key of a map can make as long as the object.
 pub(crate) const UNKNOWN_FIELDS_BYTES: usize = 1 << 20;

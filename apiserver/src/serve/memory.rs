@@ -9,21 +9,22 @@ use std::time::Duration;
 use mainstay_engine::Store;
 use mainstay_engine::limits::DELETION_BYTES_PER_KEY;
 use mainstay_engine::memory_quota::MemoryQuota;
-use mainstay_engine::runtime::memory::{self, Level};
+use mainstay_engine::runtime::memory::{self, Level, release};
 use mainstay_engine::runtime::{blocking, busy_time, cache, huge_pages, spawn_local, timer};
 use mainstay_net::client_memory;
 
-use crate::allocator::release_free_memory;
+use crate::allocator::{release_free_memory, release_pages_of_thread};
 use crate::cli::StoreConfig;
 use crate::limits::{
     MEMORY_BASE_BYTES, MEMORY_CHECK_INTERVAL, MEMORY_GROWTH_BYTES_PER_MS, MEMORY_RELEASE_BYTES,
-    MEMORY_RELEASE_INTERVAL,
+    MEMORY_RELEASE_GROWTH_BYTES, MEMORY_RELEASE_INTERVAL,
 };
 
 /// Sets the budgets of the process and of its clients.
 pub(super) fn set_budget(flags: &StoreConfig) {
     let given = Some(flags.max_memory_bytes).filter(|bytes| *bytes > 0);
     given.or_else(memory::system_limit_bytes).into_iter().for_each(memory::set_budget_bytes);
+    release::set_function(release_pages_of_thread);
     client_memory::set_budget(flags.bounds.held_bytes());
 }
 
@@ -75,6 +76,7 @@ async fn enforce(
     loop {
         // The allocator keeps freed memory for a second, in which large requests free 100 MiB.
         if memory::level() > Level::Normal {
+            release::request();
             release_free_memory();
         }
         let used_bytes = measure();
@@ -113,11 +115,20 @@ fn deletion_reserve_bytes(keys: u64, budget_bytes: u64) -> u64 {
 /// again at once.
 async fn release_when_idle() {
     let busy = || busy_time::per_core().into_iter().sum::<Duration>();
+    // What the allocator kept when the executors last released their pages, or less if it has kept less since.
+    let mut least_free_bytes = 0;
     loop {
         let before = busy();
         timer::sleep(MEMORY_RELEASE_INTERVAL).await;
         let is_idle = busy().saturating_sub(before) < MEMORY_RELEASE_INTERVAL / 10;
+        let allocated_bytes = memory::allocated_bytes().unwrap_or(usize::MAX) as u64;
+        let free_bytes = memory::used_bytes().saturating_sub(allocated_bytes);
+        least_free_bytes = least_free_bytes.min(free_bytes);
         if is_idle && memory::used_bytes() > MEMORY_RELEASE_BYTES {
+            if free_bytes > least_free_bytes + MEMORY_RELEASE_GROWTH_BYTES {
+                least_free_bytes = free_bytes;
+                release::request();
+            }
             blocking(release_free_memory).await;
         }
     }

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use futures_util::future::{Either, FutureExt as _, LocalBoxFuture, join, join_all, ready, select};
 use http::{Request, Response};
+use mainstay_engine::runtime;
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core};
@@ -36,6 +37,7 @@ type Listening = LocalBoxFuture<'static, ()>;
 /// Starts the listeners on one core and serves until shutdown.
 pub(super) async fn open(core: Core, config: CoreConfig) {
     let (core, config) = (&core, &config);
+    runtime::spawn_local(runtime::memory::release::follow_requests());
     config.options.alarms.load(&core.store).await;
     if core.number == 0 {
         background::start_local(core, config);

@@ -247,6 +247,7 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
     );
     kube.start_informers(post.number == 0);
     kube.share_writes(post.number, post.cores);
+    runtime::spawn_local(runtime::memory::release::follow_requests());
     if post.number == 0 {
         kube.start_background();
         super::memory::start(None, false);

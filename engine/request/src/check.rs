@@ -12,6 +12,8 @@ use crate::{Section, with_owner};
 const STEP_WORK: usize = 32;
 /// The CPU clock takes a system call, so an ordinary request, which does less work, never reads it.
 const UNTIMED_WORK: usize = 256 << 10;
+/// A smaller allocation can wait for the next step.
+const UNRESERVED_BYTES: usize = 1 << 20;
 /// Ends a slice whose steps are slow. Unoptimized code is about ten times slower.
 const SLICE_CPU_NS: u64 = if cfg!(debug_assertions) { 100_000_000 } else { 10_000_000 };
 /// Ends a computation that has no deadline, such as one for a watch: kube-apiserver's request timeout.
@@ -85,6 +87,9 @@ fn judge(state: &State) -> Result<(), Stop> {
         notice_growth(state);
         return Ok(());
     }
+    if check_work == 0 {
+        with_owner(|owner| owner.map_or(Ok(()), |owner| owner.count_test_step()))?;
+    }
     let slice_work = state.slice_work.get();
     if work > UNTIMED_WORK || slice_work == 0 {
         end_interval(state);
@@ -93,17 +98,42 @@ fn judge(state: &State) -> Result<(), Stop> {
     if section.has_slice() && (work > slice_work || cpu_ns > SLICE_CPU_NS) {
         Err(Stop::Slice)
     } else if !section.is_limited() {
-        with_owner(|owner| {
-            if let Some(owner) = owner {
-                owner.charge(state.bytes.get());
-            }
-        });
+        charge_owner(state.bytes.get());
         Ok(())
     } else if cpu_ns > COMPUTATION_CPU_NS {
         Err(Stop::Deadline)
     } else {
         let is_long = work > slice_work;
         with_owner(|owner| owner.map_or(Ok(()), |owner| owner.check(state.bytes.get(), is_long)))
+    }
+}
+
+fn charge_owner(new_bytes: isize) {
+    with_owner(|owner| {
+        if let Some(owner) = owner {
+            owner.charge(new_bytes);
+        }
+    });
+}
+
+/// Call this before allocating `bytes` at once. If they are many, it checks the limits as if they were
+/// allocated already. Work that cannot be interrupted is charged for them.
+#[inline]
+pub fn reserve(bytes: usize) {
+    if bytes > UNRESERVED_BYTES {
+        reserve_many(bytes);
+    }
+}
+
+#[cold]
+fn reserve_many(bytes: usize) {
+    let (held_bytes, is_metered) = STATE.with(|state| (state.bytes.get(), state.is_metered()));
+    let new_bytes = held_bytes.saturating_add_unsigned(bytes);
+    if is_interruptible() && !std::thread::panicking() {
+        with_owner(|owner| owner.map_or(Ok(()), |owner| owner.check(new_bytes, false)))
+            .unwrap_or_else(raise);
+    } else if is_metered {
+        charge_owner(new_bytes);
     }
 }
 

@@ -17,6 +17,11 @@ pub trait Owner: Any + Send + Sync {
     /// Takes the place of [`check`](Owner::check) for work that must not be stopped any more.
     fn charge(&self, _new_bytes: isize) {}
 
+    /// Counts a step of a thread that [checks at every one](crate::check_every_step).
+    fn count_test_step(&self) -> Result<(), Stop> {
+        Ok(())
+    }
+
     /// The memory that the checks have granted the request. The allocator asks, so this must not allocate
     /// or take a lock.
     fn granted_bytes(&self) -> usize {

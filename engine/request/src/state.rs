@@ -25,6 +25,13 @@ pub(crate) struct State {
     pub(crate) slice_work: Cell<usize>,
 }
 
+impl State {
+    /// [`Unmetered`](crate::Unmetered) puts the next check out of reach.
+    pub(crate) fn is_metered(&self) -> bool {
+        self.work_left.get() <= CHECK_WORK
+    }
+}
+
 /// What a section has done without giving up its thread, as of its last check.
 #[derive(Clone, Copy)]
 pub(crate) struct Progress {

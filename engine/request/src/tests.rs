@@ -55,6 +55,15 @@ fn growth_stops_soon_after_the_limit_but_only_in_a_section() {
 }
 
 #[test]
+fn a_large_allocation_is_stopped_before_it_is_made() {
+    let work = || {
+        reserve(2 * LIMIT);
+        charge(2 * LIMIT);
+    };
+    assert_eq!(capped(|| Section::LIMITED.call(work)), (Err(TOO_LARGE), 0));
+}
+
+#[test]
 fn freed_memory_and_shared_tables_are_not_charged() {
     static TABLE: Lazy<()> = Lazy::new(grow);
     let work = || {

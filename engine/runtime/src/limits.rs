@@ -171,3 +171,7 @@ pub const SPILLED_BYTES_MIN: usize = 4 << 20;
 /// A buffer is spilled if it would take more than one in so many of the free bytes of the memory budget. An
 /// entry is in several buffers at once, and the work that it causes needs memory too.
 pub(crate) const SPILLED_ROOM_SHARE: usize = 8;
+
+/// How often an executor looks for a request to release its pages, and how long a pool's thread is idle before
+/// it releases its own.
+pub(crate) const RELEASE_POLL_INTERVAL: Duration = Duration::from_secs(1);

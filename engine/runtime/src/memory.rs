@@ -5,6 +5,7 @@
 
 pub(crate) mod heap;
 mod limit;
+pub mod release;
 pub mod spill;
 
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -13,7 +13,8 @@ use futures_channel::oneshot;
 use super::affinity::unpin_and_lower_priority;
 use super::simulated::{self, JobKind};
 use crate::context::Context;
-use crate::limits::{BLOCKING_THREADS, OFFLOADING_USERS};
+use crate::limits::{BLOCKING_THREADS, OFFLOADING_USERS, RELEASE_POLL_INTERVAL};
+use crate::memory::release;
 
 /// How long an idle pool thread waits for a job before it exits.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -133,6 +134,13 @@ impl Workers {
             let mut state = self.lock();
             state.idle_threads += 1;
             let is_idle = |state: &mut PoolState| state.jobs.is_empty() && !state.is_closed;
+            let waited = self.has_jobs.wait_timeout_while(state, RELEASE_POLL_INTERVAL, is_idle);
+            let (mut state, first_wait) = waited.unwrap_or_else(PoisonError::into_inner);
+            if first_wait.timed_out() {
+                drop(state);
+                release::of_thread();
+                state = self.lock();
+            }
             let waited = self.has_jobs.wait_timeout_while(state, IDLE_TIMEOUT, is_idle);
             let (mut state, _) = waited.unwrap_or_else(PoisonError::into_inner);
             state.idle_threads -= 1;
@@ -193,6 +201,7 @@ pub fn spawn_executor(name: &'static str, first: impl AsyncFnOnce() + Send + 'st
     let run = move || {
         unpin_and_lower_priority();
         crate::scheduler::run(crate::io_backend::IoBackend::Threads, None, move || async move {
+            crate::spawn_local(release::follow_requests());
             first().await
         })
         .unwrap_or_else(log);

@@ -81,7 +81,7 @@ impl Shard {
             let deletion = self.endings.iter().find(covers).filter(|_| !record.is_tombstone());
             if let Some(deletion) = deletion {
                 *previous = record.mod_revision();
-                *record = Record::tombstone(record.key(), deletion.revision);
+                *record = record.deleted_at(deletion.revision);
             }
         }
         chunk

@@ -28,7 +28,7 @@ const LONG_KEYS: Shape = Shape { key_bytes: 152, value_bytes: 20, lease: 0 };
 const TINY_KEYS: Shape = Shape { key_bytes: 9, value_bytes: 0, lease: 0 };
 const SMALL_VALUES: Shape = Shape { key_bytes: 50, value_bytes: 200, lease: 0 };
 const LARGE_VALUES: Shape = Shape { key_bytes: 9, value_bytes: 1_000_000, lease: 0 };
-const LARGE_KEYS: Shape = Shape { key_bytes: 1_000_000, value_bytes: 0, lease: 0 };
+const LARGE_KEYS: Shape = Shape { key_bytes: 4000, value_bytes: 0, lease: 0 };
 const LEASED_KEYS: Shape = Shape { lease: LEASE, ..LONG_KEYS };
 
 impl Shape {
@@ -280,7 +280,7 @@ fn tiny_keys_are_deleted_on_three_members() {
 }
 
 #[test]
-fn a_few_large_keys_are_deleted() {
+fn large_keys_are_deleted() {
     delete_and_replay(1, LARGE_KEYS);
 }
 

@@ -73,13 +73,15 @@ impl Cursor {
     ) -> impl Future<Output = Vec<Bytes>> + use<> {
         let (header, watch_id) = (self.advance(server, &batch), self.watch_id);
         let limit = self.fragment_bytes(server, &batch);
-        offload(move || match (header, limit) {
+        let encode = move || match (header, limit) {
             (None, _) => Vec::new(),
             (Some(header), None) => vec![message::events(header, watch_id, &batch.events)],
             (Some(header), Some(limit)) => {
                 message::fragments(header, watch_id, &batch.events, limit)
             }
-        })
+        };
+        // The store has found room for the copy before it returned the batch.
+        offload(move || mainstay_request::without_request(encode))
     }
 
     /// Moves past a batch. Returns the header of its messages, if it has events.

@@ -149,6 +149,9 @@ where
     response.headers_mut().insert(AUDIT_ID, audit_id.clone());
     response::add_warnings(response.headers_mut(), &call.warnings.take());
     call.flow_control().add_headers(response.headers_mut());
+    if kube.allows_test_interruption.get() {
+        request::with_current(|request| request.report_to_test(response.headers_mut()));
+    }
     if !cors_headers.is_empty() {
         response.headers_mut().extend(cors_headers);
     }

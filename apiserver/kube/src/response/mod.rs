@@ -21,7 +21,7 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
 
 use crate::encoding::{encode_value, has_protobuf};
-use crate::limits::{TRUNCATED_WARNING_CHARS, WHOLE_WARNINGS_CHARS};
+use crate::limits::{ESCAPED_BYTES_FACTOR, TRUNCATED_WARNING_CHARS, WHOLE_WARNINGS_CHARS};
 
 /// The header that carries the request's audit ID in every response.
 pub const AUDIT_ID: HeaderName = HeaderName::from_static("audit-id");
@@ -89,6 +89,8 @@ pub fn streamed(content_type: &'static str, body: BoxedBody) -> HttpResponse {
 
 /// An error as a `Status` response.
 pub fn error(error: &ApiError, representation: Representation) -> HttpResponse {
+    // Nothing stops the encoding of an error, which may quote its request with every byte escaped.
+    mainstay_request::reserve(ESCAPED_BYTES_FACTOR * error.status().message.len());
     let mut response = document(error.code(), &error.to_value(), representation);
     if let Some(seconds) = error.status().retry_after_seconds {
         response.headers_mut().insert(RETRY_AFTER, HeaderValue::from(seconds));

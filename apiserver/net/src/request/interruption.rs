@@ -2,7 +2,8 @@
 //!
 //! In a server with `MAINSTAY_TEST_INTERRUPTION=1`, every step checks the limits. The header
 //! `Mainstay-Test-Fail-At: N` then stops a request at its Nth step as a deadline would, and
-//! `Mainstay-Test-Repeat-At: N` as the end of its slice would.
+//! `Mainstay-Test-Repeat-At: N` as the end of its slice would. A step at which that cannot happen is passed.
+//! The response has the header `Mainstay-Test-Reached` if the request has had so many steps.
 
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
@@ -35,8 +36,14 @@ impl Interruption {
             .or_else(|| of_header("mainstay-test-repeat-at", Stop::Slice))
     }
 
+    pub(super) fn is_reached(&self) -> bool {
+        self.steps_left.load(Relaxed) == 0
+    }
+
     pub(super) fn step(&self) -> Result<(), Stop> {
-        let may_stop = self.stop != Stop::Slice || Section::current().has_slice();
+        let section = Section::current();
+        let may_stop =
+            if self.stop == Stop::Slice { section.has_slice() } else { section.is_limited() };
         let before = self.steps_left.fetch_update(Relaxed, Relaxed, |left| left.checked_sub(1));
         if before == Ok(1) && may_stop { Err(self.stop) } else { Ok(()) }
     }

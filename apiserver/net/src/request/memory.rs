@@ -86,17 +86,18 @@ impl Memory {
     }
 
     /// Reserves the memory of work that cannot be stopped, even beyond the limits, so that others make room.
+    /// That lasts until the thread leaves the request, because the settled balance of a stream drifts.
     pub(super) fn charge(&self, new_bytes: isize, requester: impl FnOnce() -> Requester) {
-        let bytes = self.bytes_with(new_bytes);
+        let bytes = new_bytes.max(0).cast_unsigned();
         if bytes > UNRESERVED_REQUEST_BYTES {
             let mut large = self.large();
             large.peak_bytes = large.peak_bytes.max(bytes);
             let held_bytes = bytes.min(client_memory::budget() / 2);
             requester().force(&mut large.reservation, held_bytes);
         }
-        // What follows a commit may be as large as what a request may be, and no larger.
-        if bytes <= self.purpose().limit_bytes() {
-            self.most_granted_bytes.fetch_max(new_bytes.max(0).cast_unsigned(), Relaxed);
+        // Beyond the limit of a request, the work counts as unchecked.
+        if bytes <= Purpose::Read.limit_bytes() {
+            self.most_granted_bytes.fetch_max(bytes, Relaxed);
         }
     }
 
@@ -146,6 +147,8 @@ impl Memory {
 
     pub(super) fn lower_floor(&self, bytes: usize) {
         let mut large = self.large();
+        // What the work has allocated within the floor stays reserved.
+        large.granted_bytes = large.granted_bytes.max(large.floor_bytes);
         large.floor_bytes -= bytes;
         if let Some(reservation) = &mut large.reservation {
             reservation.remove_admitted(bytes);
@@ -200,7 +203,7 @@ impl Memory {
         if self.large.get().is_some() {
             let mut large = self.large();
             large.granted_bytes = large.granted_bytes.min(bytes);
-            let kept_bytes = bytes.max(large.floor_bytes);
+            let kept_bytes = large.granted_bytes.max(large.floor_bytes);
             if let Some(reservation) = &mut large.reservation {
                 reservation.shrink_to(kept_bytes);
             }

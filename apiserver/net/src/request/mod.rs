@@ -248,6 +248,13 @@ impl RequestState {
         }
     }
 
+    /// Tells that test whether the request has had the step that it named.
+    pub fn report_to_test(&self, headers: &mut http::HeaderMap) {
+        if self.interruption.get().is_some_and(Interruption::is_reached) {
+            headers.insert("mainstay-test-reached", http::HeaderValue::from_static("true"));
+        }
+    }
+
     pub fn set_purpose(&self, purpose: Purpose) {
         self.memory.set_purpose(purpose);
     }
@@ -260,9 +267,6 @@ impl RequestState {
 
 impl Owner for RequestState {
     fn check(&self, new_bytes: isize, is_long: bool) -> Result<(), Stop> {
-        if let Some(interruption) = self.whole().interruption.get() {
-            interruption.step()?;
-        }
         if is_long && timer::monotonic_ms() >= self.deadline_ms() {
             Err(Stop::Deadline)
         } else if is_long && self.whole().is_abandoned.load(Relaxed) {
@@ -270,6 +274,10 @@ impl Owner for RequestState {
         } else {
             self.memory.check(new_bytes, || self.requester())
         }
+    }
+
+    fn count_test_step(&self) -> Result<(), Stop> {
+        self.whole().interruption.get().map_or(Ok(()), Interruption::step)
     }
 
     fn charge(&self, new_bytes: isize) {

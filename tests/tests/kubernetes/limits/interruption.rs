@@ -55,6 +55,10 @@ fn without_varying(mut value: Value) -> Value {
         Value::Object(members) => {
             members.retain(|name, _| !VARYING.contains(&name.as_str()));
             members.values_mut().for_each(|member| *member = without_varying(member.take()));
+            // They are in the order of their times.
+            if let Some(Value::Array(managers)) = members.get_mut("managedFields") {
+                managers.sort_by_key(Value::to_string);
+            }
         }
         Value::Array(items) => {
             items.iter_mut().for_each(|item| *item = without_varying(item.take()))
@@ -78,8 +82,9 @@ impl Interrupter {
         Interrupter { client: server.api.connect().patiently(), server }
     }
 
-    /// The status and the body. A streamed response that breaks off has the status 0.
-    fn send(&mut self, call: &Call, header: &str) -> (u16, Value) {
+    /// The status and the body, and whether the request has had the step that `header` names. A streamed
+    /// response that breaks off has the status 0.
+    fn send(&mut self, call: &Call, header: &str) -> ((u16, Value), bool) {
         let client = &mut self.client;
         let lines = format!("{}{header}", call.lines);
         let sent = client.begin(call.method, &call.path, &lines, call.body.len());
@@ -87,10 +92,11 @@ impl Interrupter {
             sent.and_then(|()| client.send(&call.body)).and_then(|()| client.answer())
         else {
             self.client = self.server.api.connect().patiently();
-            return (0, Value::Null);
+            return ((0, Value::Null), true);
         };
         let text = response.text();
-        (response.status, serde_json::from_str(&text).map_or_else(|_| text.into(), without_varying))
+        let body = serde_json::from_str(&text).map_or_else(|_| text.into(), without_varying);
+        ((response.status, body), response.header("mainstay-test-reached").is_some())
     }
 
     /// The stored bytes and revisions of the keys with these prefixes.
@@ -110,29 +116,34 @@ impl Interrupter {
     fn interrupt(&mut self, prepare: &[Call], tried: &Call, observe: &[Call], prefixes: &[&str]) {
         let what = format!("{} {}", tried.method, tried.path);
         let mut outcomes = Vec::new();
+        let mut failures = 0;
         for step in 1.. {
             prepare.iter().for_each(|call| _ = self.send(call, ""));
             let before = self.stored(prefixes);
-            let mut response = self.send(tried, &format!("Mainstay-Test-Fail-At: {step}\r\n"));
-            let is_past_the_end = (200..300).contains(&response.0);
-            let is_committed = response.1.to_string().contains("the change was made");
-            if is_committed {
-                prepare.iter().for_each(|call| _ = self.send(call, ""));
-            } else if !is_past_the_end {
+            let (mut response, is_reached) =
+                self.send(tried, &format!("Mainstay-Test-Fail-At: {step}\r\n"));
+            let is_made = (200..300).contains(&response.0);
+            if is_made || response.1.to_string().contains("the change was made") {
+                if is_reached {
+                    prepare.iter().for_each(|call| _ = self.send(call, ""));
+                }
+            } else {
                 assert!(matches!(response.0, 0 | 504), "{what} at step {step}: {response:?}");
                 assert_eq!(self.stored(prefixes), before, "{what} at step {step}");
+                failures += 1;
             }
-            if !is_past_the_end {
-                response = self.send(tried, &format!("Mainstay-Test-Repeat-At: {step}\r\n"));
+            if is_reached {
+                response = self.send(tried, &format!("Mainstay-Test-Repeat-At: {step}\r\n")).0;
             }
             let state = Vec::from_iter(observe.iter().map(|call| self.send(call, "")));
             outcomes.push((response, state));
-            if is_past_the_end {
+            if !is_reached {
                 break;
             }
         }
         let uninterrupted = outcomes.pop().unwrap();
-        eprintln!("{what}: {} steps", outcomes.len());
+        eprintln!("{what}: {} steps, of which {failures} can fail", outcomes.len());
+        assert!(failures > 0 || tried.method == "GET", "{what} never fails");
         assert!(!outcomes.is_empty(), "{what} takes no step");
         for (outcome, step) in outcomes.iter().zip(1..) {
             assert_eq!(*outcome, uninterrupted, "{what} at step {step}");

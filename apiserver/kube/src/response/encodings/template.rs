@@ -60,7 +60,7 @@ pub(crate) fn render(mut template: &[u8], value: &[u8], now_unix_seconds: i64, o
         match template.get_u8() {
             TEXT => {
                 let length = template.get_u32_ne() as usize;
-                out.reserve(length);
+                mainstay_request::reserve(length);
                 mainstay_request::step();
                 out.extend_from_slice(&template[..length]);
                 template.advance(length);

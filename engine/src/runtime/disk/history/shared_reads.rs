@@ -273,7 +273,9 @@ impl HistoryReader {
         }
         let job = Arc::new(Job { reads: Arc::clone(&self.reads), is_overdue: false.into() });
         let (history, queued) = (self.clone(), Arc::clone(&job));
-        let run = move || (!queued.is_overdue.load(Ordering::Relaxed)).then(|| read(&history));
+        // Reads serve all clients, and find their own room in the budget.
+        let read = move || mainstay_request::without_request(|| read(&history));
+        let run = move || (!queued.is_overdue.load(Ordering::Relaxed)).then(read);
         timeout(max_wait, blocking(run)).await.flatten().ok_or_else(|| {
             self.reads.overdue.fetch_add(1, Ordering::Relaxed);
             job.is_overdue.store(true, Ordering::Relaxed);

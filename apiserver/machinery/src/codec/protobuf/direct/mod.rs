@@ -56,9 +56,11 @@ struct Transcoder<'a> {
 
 impl Transcoder<'_> {
     fn run(type_id: TypeId, json: &[u8], holes: Option<&mut Vec<Hole>>) -> Option<Vec<u8>> {
+        let capacity = 4 * json.len() + HEAD_BYTES;
+        mainstay_request::reserve(capacity);
         let mut transcoder = Transcoder {
             json: Parser::new(json),
-            out: Vec::with_capacity(4 * json.len() + HEAD_BYTES),
+            out: Vec::with_capacity(capacity),
             pieces: Vec::with_capacity(64),
             depth: 0,
             holes,

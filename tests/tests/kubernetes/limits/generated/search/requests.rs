@@ -154,6 +154,9 @@ impl Search {
 
     /// The object is stored before its schema applies, and is read in another version.
     fn use_custom_object(&mut self, input: &Value) {
+        if !input["version"].is_object() {
+            return;
+        }
         let (definition, object) =
             (format!("{DEFINITIONS}/things.example.com"), thing(input["object"].clone()));
         self.patch(&definition, MERGE, &definition_of_things(&any_fields(), &json!({})));
