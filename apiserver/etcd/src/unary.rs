@@ -193,7 +193,7 @@ impl Unary {
 }
 
 /// Encodes a large message on another thread, while its response holds the memory for that.
-async fn encode_reserved(message: impl Message + Send + 'static) -> Bytes {
+async fn encode_reserved(message: impl Message + 'static) -> Bytes {
     offload(move || mainstay_request::without_request(|| grpc::encode(&message))).await
 }
 

@@ -108,21 +108,6 @@ fn files(root: &Path, directory: &Path) -> Vec<String> {
     paths.flat_map(below).collect()
 }
 
-/// A request that is interrupted while it builds one would poison it for all later requests.
-#[test]
-fn interruptible_code_has_no_lazy_lock() {
-    for name in ["kube", "machinery", "resources", "podsecurity", "json"] {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).with_file_name(name).join("src");
-        for file in files(&root, &root)
-            .iter()
-            .filter(|file| file.ends_with(".rs") && !file.ends_with("tests.rs"))
-        {
-            let text = fs::read_to_string(root.join(file)).unwrap();
-            assert!(!text.contains("Lazy"), "{name}/src/{file}: use mainstay_request::Lazy");
-        }
-    }
-}
-
 #[test]
 fn modules_import_only_lower_ones() {
     let (root, patterns) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), Patterns::new());

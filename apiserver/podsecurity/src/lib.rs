@@ -3,6 +3,7 @@
 //!
 //! The crate has no I/O: it takes a pod as JSON and returns [`Violation`]s with kube-apiserver's
 //! texts.
+#![warn(clippy::disallowed_types)]
 
 mod checks;
 mod pod;

@@ -11,7 +11,6 @@ use std::time::Duration;
 
 use futures_util::future::{Either, FutureExt as _, LocalBoxFuture, join, join_all, ready, select};
 use http::{Request, Response};
-use mainstay_engine::runtime;
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core};

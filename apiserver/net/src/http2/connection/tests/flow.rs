@@ -59,7 +59,7 @@ fn a_client_that_does_not_read_cannot_open_streams() {
     assert!(!connection.keeps(RESPONSE) && connection.keeps(limits::CLIENT_MEMORY_BYTES_ALWAYS));
     sent(&mut connection);
     assert!(receive(&mut connection, &get(next)).is_empty());
-    assert_eq!(sent(&mut connection), [format!("RST_STREAM {next} REFUSED_STREAM")]);
+    assert_eq!(sent(&mut connection), [format!("HEADERS {next} flags 5, 9 bytes")], "a 429");
     // A late window update still releases data, and a reset frees capacity for a new stream.
     receive(&mut connection, &window_update(1, 10));
     connection.send_pending();
@@ -154,7 +154,8 @@ fn a_client_gets_its_windows_back_in_large_steps() {
     }
     assert_eq!(
         updates,
-        ["WINDOW_UPDATE 1 +1048576", "WINDOW_UPDATE 0 +2097152", "WINDOW_UPDATE 1 +1048576"]
+        ["WINDOW_UPDATE 1 +2064385", "WINDOW_UPDATE 1 +1048576", "WINDOW_UPDATE 0 +2097152"],
+        "the first enlarges the stream's window"
     );
 }
 
@@ -174,30 +175,44 @@ fn padding_counts_and_is_given_back() {
 
 #[test]
 fn more_than_the_window_is_an_error() {
-    let data = frame(kind::DATA, 0, 1, &[0; 16_384]);
-    let mut connection = connected();
-    receive(&mut connection, &post(1));
-    // Nothing is consumed here.
-    for _ in 0..limits::STREAM_WINDOW_BYTES / 16_384 {
-        assert!(matches!(connection.receive(&mut &data[..]), Ok(Some(Event::Data { .. }))));
+    let data = |stream| frame(kind::DATA, 0, stream, &[0; 16_384]);
+    // After two frames were read, the window is the large one.
+    for (read, window) in [(0, limits::FIRST_STREAM_WINDOW_BYTES), (2, limits::STREAM_WINDOW_BYTES)]
+    {
+        let mut connection = connected();
+        receive(&mut connection, &[post(1), data(1).repeat(read)].concat());
+        // Nothing is consumed here.
+        for _ in 0..window / 16_384 {
+            assert!(matches!(connection.receive(&mut &data(1)[..]), Ok(Some(Event::Data { .. }))));
+        }
+        let result = connection.receive(&mut &data(1)[..]);
+        assert!(
+            matches!(result, Ok(Some(Event::Reset { code: ErrorCode::FLOW_CONTROL_ERROR, .. }))),
+            "{result:?}"
+        );
     }
-    let result = connection.receive(&mut &data[..]);
-    assert!(
-        matches!(result, Ok(Some(Event::Reset { code: ErrorCode::FLOW_CONTROL_ERROR, .. }))),
-        "{result:?}"
-    );
     let mut connection = connected();
-    receive(&mut connection, &[post(1), post(3), post(5)].concat());
-    let mut fault = None;
-    for at in 0..3 * limits::STREAM_WINDOW_BYTES / 16_384 {
-        let data = frame(kind::DATA, 0, 1 + 2 * (at % 3), &[0; 16_384]);
-        fault = connection.receive(&mut &data[..]).err();
-        if fault.is_some() {
-            assert_eq!(at, limits::CONNECTION_WINDOW_BYTES / 16_384);
-            break;
+    for stream in [1, 3, 5] {
+        receive(&mut connection, &[post(stream), data(stream).repeat(2)].concat());
+    }
+    let fault = (0..3 * limits::STREAM_WINDOW_BYTES / 16_384).find_map(|at| {
+        Some((at, connection.receive(&mut &data(1 + 2 * (at % 3))[..]).err()?.code))
+    });
+    let left = limits::CONNECTION_WINDOW_BYTES / 16_384 - 6;
+    assert_eq!(fault, Some((left, ErrorCode::FLOW_CONTROL_ERROR)));
+}
+
+#[test]
+fn requests_that_wait_do_not_use_up_the_connections_window() {
+    let mut connection = connected();
+    for stream in (1..400).step_by(2) {
+        receive(&mut connection, &post(stream));
+        let data = frame(kind::DATA, 0, stream, &[0; 16_384]);
+        for _ in 0..3 {
+            assert!(matches!(connection.receive(&mut &data[..]), Ok(Some(Event::Data { .. }))));
         }
     }
-    assert_eq!(fault.map(|fault| fault.code), Some(ErrorCode::FLOW_CONTROL_ERROR));
+    assert!(connection.unread > 2 * limits::CONNECTION_WINDOW_BYTES as usize);
 }
 
 #[test]
