@@ -24,18 +24,13 @@ unsafe extern "C" {
     safe fn mi_collect(force: bool);
 }
 
-/// Returns free memory to the kernel. mimalloc otherwise does so only while it allocates, so an
-/// idle server would keep the buffers of its recovery, and the data that was deleted.
+/// Returns free memory to the kernel, with the calling thread's empty pages. mimalloc otherwise does so only
+/// while it allocates, so an idle server would keep the buffers of its recovery, and the data that was deleted.
 pub(crate) fn release_free_memory() {
     let _running = Kind::MemoryRelease.begin();
     // The call does nothing on a thread that has never allocated.
     drop(std::hint::black_box(Box::new(0_u8)));
     mi_collect(true);
-}
-
-/// Hands the calling thread's empty pages to the allocator, where [`release_free_memory`] finds them.
-pub(crate) fn release_pages_of_thread() {
-    mi_collect(false);
 }
 
 /// # Safety

@@ -82,7 +82,7 @@ async fn single(
     operation: Operation,
 ) -> Result<(i64, OperationResponse), Status> {
     let transaction = Transaction::of(operation);
-    response_room::check_room(server, &transaction).await?;
+    let _room = response_room::check_room(server, &transaction).await?;
     let TransactionResponse { mut responses, revision, .. } =
         server.store.transact(transaction).await.map_err(from_store)?;
     let response = responses.pop().ok_or_else(mismatch)?;
@@ -109,9 +109,7 @@ pub(super) async fn transaction(
     }
     let bytes = [&request.failure, &request.success].map(|branch| put_bytes(branch));
     let transaction = by_size(is_large, move || convert::transaction(request)).await??;
-    if writes {
-        response_room::check_room(&server, &transaction).await?;
-    }
+    let _room = if writes { response_room::check_room(&server, &transaction).await? } else { None };
     let keys_only = KeysOnly::of(&transaction);
     let response = server.store.transact(transaction).await.map_err(from_store)?;
     usage::add(Cost::WrittenBytes, bytes[usize::from(response.succeeded)]);

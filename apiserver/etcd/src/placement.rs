@@ -29,14 +29,17 @@ pub(crate) async fn by_cost<T: Send + 'static>(
 }
 
 async fn limited<T>(work: impl Future<Output = T>) -> Result<T, Status> {
-    Section::LIMITED.run(pin!(work)).await.map_err(|stop| {
-        let code = match stop {
-            Stop::Deadline => Code::DeadlineExceeded,
-            Stop::Abandoned => Code::Canceled,
-            _ => Code::ResourceExhausted,
-        };
-        Status::new(code, request::report(stop))
-    })
+    Section::LIMITED.run(pin!(work)).await.map_err(stopped)
+}
+
+/// The error of a call that was stopped.
+pub(crate) fn stopped(stop: Stop) -> Status {
+    let code = match stop {
+        Stop::Deadline => Code::DeadlineExceeded,
+        Stop::Abandoned => Code::Canceled,
+        _ => Code::ResourceExhausted,
+    };
+    Status::new(code, request::report(stop))
 }
 
 /// The error of a call that was stopped after it had succeeded. The client must not take it for a refusal.

@@ -14,30 +14,30 @@ use mainstay_engine::{Record, StoreError};
 use mainstay_net::client_memory::fits;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::limits::PENDING_BYTES;
-use mainstay_net::request::RequestScope;
+use mainstay_net::request::{RequestScope, Room};
 
 use crate::Authorized;
 use crate::errors::from_store;
 use crate::limits::{
     FORWARDED_RESPONSE_COPIES, INLINE_ITEMS, UNCHECKED_RESPONSE_KEYS, UNRESERVED_RESPONSES,
 };
-use crate::placement::by_size;
+use crate::placement::{by_size, stopped};
 
 static RESERVED_BYTES: ServerLocal<AtomicUsize> = ServerLocal::new(AtomicUsize::default);
 
-/// The room that a request keeps for its response, until it ends.
-struct Room {
+/// The part of the process's budget that a request keeps for its response, until it ends.
+struct Share {
     bytes: AtomicUsize,
     of_server: Arc<AtomicUsize>,
 }
 
-impl Default for Room {
-    fn default() -> Room {
-        Room { bytes: 0.into(), of_server: RESERVED_BYTES.get() }
+impl Default for Share {
+    fn default() -> Share {
+        Share { bytes: 0.into(), of_server: RESERVED_BYTES.get() }
     }
 }
 
-impl Room {
+impl Share {
     /// Sets this request's part, and returns the sum of all parts.
     fn reserve(&self, bytes: usize) -> usize {
         let more = bytes.wrapping_sub(self.bytes.swap(bytes, Relaxed));
@@ -45,24 +45,25 @@ impl Room {
     }
 }
 
-impl Drop for Room {
+impl Drop for Share {
     fn drop(&mut self) {
         self.reserve(0);
     }
 }
 
-/// Checks both branches. It reads their keys unless many copies of the whole store would fit.
+/// Checks both branches. It reads their keys unless many copies of the whole store would fit. The caller
+/// keeps the result until it has the response.
 pub(super) async fn check_room(
     server: &Authorized,
     transaction: &Transaction,
-) -> Result<(), Status> {
+) -> Result<Option<Room>, Status> {
     let (mut keys, mut intervals) = (0, 0);
     visit_returned(transaction, &mut |read| match read.range {
         KeyRange::Single(_) => keys += 1,
         _ => intervals += 1,
     });
     if intervals == 0 && keys <= UNCHECKED_RESPONSE_KEYS {
-        return Ok(());
+        return Ok(None);
     }
     // Boxed to keep the future of an ordinary write small.
     Box::pin(check_reads(server, transaction, keys, intervals)).await
@@ -102,7 +103,7 @@ async fn check_reads(
     transaction: &Transaction,
     keys: usize,
     intervals: usize,
-) -> Result<(), Status> {
+) -> Result<Option<Room>, Status> {
     let store = &server.store;
     let copies = if store.is_leader() { 1 } else { FORWARDED_RESPONSE_COPIES };
     let (mut reads, mut puts) = (Vec::new(), Vec::new());
@@ -118,7 +119,7 @@ async fn check_reads(
     if reads.iter().all(|read| read.revision <= 0)
         && (most_bytes < PENDING_BYTES || fits(UNRESERVED_RESPONSES * copies * most_bytes))
     {
-        return Ok(());
+        return Ok(None);
     }
     puts.sort_unstable();
     let (request, mut bytes) = (RequestScope::current(), 0);
@@ -142,7 +143,7 @@ async fn check_reads(
         };
         let is_large = records.len() > INLINE_ITEMS;
         bytes += by_size(is_large, move || records.into_iter().map(size).sum::<usize>()).await?;
-        if bytes >= PENDING_BYTES && !fits(request.journal::<Room>().reserve(copies * bytes)) {
+        if bytes >= PENDING_BYTES && !fits(request.journal::<Share>().reserve(copies * bytes)) {
             let text = format!(
                 "nothing was deleted or written: a response of {bytes} bytes does not fit into the server's \
                  memory budget (--max-memory-bytes, --max-held-bytes); use smaller ranges, fewer at a time, or no prev_kv"
@@ -151,5 +152,8 @@ async fn check_reads(
         }
         yield_now().await;
     }
-    Ok(())
+    if bytes < PENDING_BYTES {
+        return Ok(None);
+    }
+    Room::wait_for(copies * bytes).await.map(Some).map_err(stopped)
 }

@@ -52,6 +52,9 @@ pub(crate) const HEALTH_BOOTSTRAP_WAIT: Duration = Duration::from_millis(250);
 /// The warnings kept for one request. It bounds the check for duplicates, and is more than fits in
 /// the response headers.
 pub(crate) const WARNINGS_PER_REQUEST: usize = 1000;
+/// A CRD's versions times its short names and categories. Each version has all of them, on each core and in
+/// discovery, so a small definition could otherwise take gigabytes.
+pub(crate) const CRD_VERSION_NAMES: usize = 10_000;
 /// The most bytes that an encoding makes of one byte of text, as in `\u003c`.
 pub(crate) const ESCAPED_BYTES_FACTOR: usize = 6;
 /// The messages about a custom object's unknown fields end after this many bytes. Each repeats its path,

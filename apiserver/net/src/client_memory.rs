@@ -22,9 +22,9 @@ pub(crate) use charge::Charge;
 pub use charge::charged;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::memory::{self, Level};
-pub(crate) use reservation::wait_for;
 #[doc(hidden)]
 pub use reservation::{Requester, Reservation};
+pub(crate) use reservation::{may_admit, wait_for};
 
 use super::limits;
 #[doc(hidden)]

@@ -263,7 +263,11 @@ fn unfinished_requests_time_out_and_unread_responses_wait() {
             raw.send(request.as_bytes()).expect("sent");
             std::thread::sleep(PAUSE);
             let response = raw.rest(TIMEOUT).expect("an end");
-            assert!(response.len() > 9 * MIB && response.ends_with(b"}"), "{}", response.len());
+            assert!(
+                response.len() > 9 * MIB && response.ends_with(b"}\r\n0\r\n\r\n"),
+                "{}",
+                response.len()
+            );
         });
     });
     bystander.assert_fine("beside them");
@@ -353,7 +357,7 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
 /// A watch stops reading when its first response meets the zero response window.
 #[test]
 fn requests_that_are_not_read_are_bounded() {
-    let peak = fill_request_windows(&watch(1, "k"));
+    let peak = fill_request_windows(|stream| watch(stream, "k"));
     assert!(peak > 32 * MIB, "the requests were read: the server grew by only {peak} bytes");
 }
 
@@ -364,12 +368,14 @@ fn empty_requests_leave_time_for_others() {
         let reason = "a debug build is too slow; `tests/run full` uses a release build";
         return mainstay_tests::skip("a flood of empty requests", reason);
     }
-    fill_request_windows(&raw::frame(kind::HEADERS, flag::END_HEADERS, 1, &raw::call_block(WATCH)));
+    fill_request_windows(|stream| {
+        raw::frame(kind::HEADERS, flag::END_HEADERS, stream, &raw::call_block(WATCH))
+    });
 }
 
 /// Opens streams and fills their request windows with small frames, which would cost
 /// many times their size if each were retained. Returns the server's largest growth in bytes.
-fn fill_request_windows(start_of_stream: &[u8]) -> usize {
+fn fill_request_windows(start_of_stream: fn(u32) -> Vec<u8>) -> usize {
     let _exclusive = one_flood_at_a_time();
     let directory = Directory::new();
     let server = start(&directory, &["--max-held-bytes=67108864"]);
@@ -378,9 +384,11 @@ fn fill_request_windows(start_of_stream: &[u8]) -> usize {
     let (mut connections, mut peak) = (Vec::new(), 0);
     for _ in 0..40 {
         let mut raw = Raw::connect(&server.etcd, &[(raw::INITIAL_WINDOW, 0)]);
-        let mut bytes = start_of_stream.to_vec();
-        for _ in 0..(limits::STREAM_WINDOW_BYTES as usize / 100) {
-            bytes.extend(raw::frame(kind::DATA, 0, 1, &[0; 100]));
+        let mut bytes = Vec::new();
+        // Each stream's first window is 64 KiB.
+        for stream in (1..64).step_by(2) {
+            bytes.extend(start_of_stream(stream));
+            bytes.extend(raw::frame(kind::DATA, 0, stream, &[0; 100]).repeat(650));
         }
         bytes.extend(raw::frame(kind::PING, 0, 0, &[7; 8]));
         // Pace the connections: wait until this one's data has been processed or refused.

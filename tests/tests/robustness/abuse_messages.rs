@@ -116,12 +116,12 @@ fn all_leases_may_be_renewed_at_once() {
     assert!(server.stop().success());
 }
 
-/// Write transactions whose responses are too large to buffer for a client that does not read.
+/// Write transactions whose responses exceed what a client that does not read may hold.
 #[test]
-fn committed_writes_are_not_reported_as_retryable() {
+fn committed_writes_keep_their_responses() {
     const WRITES: u32 = 40;
     let directory = Directory::new();
-    let server = start(&directory, &[]);
+    let server = start(&directory, &["--max-held-bytes=33554432"]);
     block_on(async {
         let client = Client::connect(&server.etcd).await;
         let large =
@@ -155,10 +155,7 @@ fn committed_writes_are_not_reported_as_retryable() {
             _ => {}
         }
     }
-    assert!(responded > 0 && failed > 0, "{responded} answered, {failed} told, {refused} refused");
-    // The error must say that the outcome is unknown, not that the write was rejected.
-    assert!(messages.contains("etcdserver: request timed out"), "{messages}");
-    assert!(!messages.contains("too many requests"), "{messages}");
+    assert!(responded > 0 && failed == 0, "{responded} answered, {refused} refused: {messages}");
     block_on(async {
         let client = Client::connect(&server.etcd).await;
         let all = RangeRequest {

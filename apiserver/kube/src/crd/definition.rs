@@ -173,9 +173,12 @@ fn row(definition: &Object, version: &Value, schema: CustomSchema) -> Row {
     let kind = str_field(names, "kind").to_owned();
     let plural = str_field(names, "plural").to_owned();
 
+    // Validation allows no more, but another server may have stored the definition.
+    let most_names = crate::limits::CRD_VERSION_NAMES
+        / object::list_at(definition, &["spec", "versions"]).len().max(1);
     let texts = |field: &str| -> Vec<String> {
         let list = names.get(field).and_then(Value::as_array).into_iter().flatten();
-        list.filter_map(Value::as_str).map(str::to_owned).collect()
+        list.filter_map(Value::as_str).take(most_names).map(str::to_owned).collect()
     };
     let kind_of = |version: &str| GroupVersionKind {
         group: group.clone(),

@@ -18,6 +18,7 @@ use super::waivers::{Requirement, Waivers};
 use super::{
     approval, defaults, embedded, flag, is_same_everywhere, schema_rules, str_field, walk,
 };
+use crate::limits::CRD_VERSION_NAMES;
 
 const SCOPES: [&str; 2] = ["Cluster", "Namespaced"];
 const SELECTABLE_FIELDS: usize = 8;
@@ -211,6 +212,15 @@ fn versions(spec: &FieldRef<'_>, waivers: &mut Waivers<'_>, errors: &mut Errors)
         errors.push(invalid_versions(
             &list,
             "must have exactly one version marked as storage version",
+        ));
+    }
+    let names = spec.child("names");
+    let count =
+        |field: &str| names.value().get(field).and_then(Value::as_array).map_or(0, Vec::len);
+    if versions.len() * (count("shortNames") + count("categories")) > CRD_VERSION_NAMES {
+        errors.push(FieldError::forbidden(
+            "spec.names",
+            format!("the versions times the short names and categories must not exceed {CRD_VERSION_NAMES}"),
         ));
     }
     let first = versions.first().map(|first| first.child("name").with_path("spec.version"));

@@ -19,8 +19,6 @@ use crate::request::{self, RequestState};
 pub struct Reservation {
     ledger: Arc<Ledger>,
     bytes: usize,
-    /// What its request was admitted with.
-    admitted_bytes: usize,
     user: Option<Arc<User>>,
 }
 
@@ -61,19 +59,24 @@ impl Reservation {
         has_room
     }
 
-    pub(crate) fn add_admitted(&mut self, bytes: usize) {
-        self.admitted_bytes += bytes;
+    pub(crate) fn add_admitted(&self, bytes: usize) {
         if let Some(user) = &self.user {
             user.admitted_bytes.fetch_add(bytes, Relaxed);
         }
     }
 
-    pub(crate) fn remove_admitted(&mut self, bytes: usize) {
-        self.admitted_bytes -= bytes;
+    pub(crate) fn remove_admitted(&self, bytes: usize) {
         if let Some(user) = &self.user {
             user.admitted_bytes.fetch_sub(bytes, Relaxed);
         }
     }
+}
+
+/// Whether a further request of a user may be admitted with `bytes`. As much must stay free as that user's other
+/// requests were admitted with.
+pub(crate) fn may_admit(bytes: usize, of_others: usize) -> bool {
+    super::total_bytes() + bytes + of_others
+        <= Standing::Largest.limit_bytes(budget(), memory::level())
 }
 
 /// Repeats `reserve` until it succeeds, for as long as other requests release memory and the `deadline_ms`
@@ -134,13 +137,9 @@ impl Requester {
         wait_for(deadline_ms, || self.try_reserve(bytes)).await.ok_or(Stop::Busy { bytes })
     }
 
-    /// Whether a request that has `own` may be admitted with `more_bytes`. A user's first one may. Further
-    /// ones must leave as much free as the others were admitted with.
-    pub(crate) fn may_admit(&self, own: Option<&Reservation>, more_bytes: usize) -> bool {
-        let of_user = self.user.as_ref().map_or(0, |user| user.admitted_bytes.load(Relaxed));
-        let of_others = of_user.saturating_sub(own.map_or(0, |own| own.admitted_bytes));
-        let limit_bytes = Standing::Largest.limit_bytes(budget(), memory::level());
-        of_others == 0 || super::total_bytes() + more_bytes + of_others <= limit_bytes
+    /// What is in the [rooms](request::Room) of this user's requests.
+    pub(crate) fn admitted_bytes(&self) -> usize {
+        self.user.as_ref().map_or(0, |user| user.admitted_bytes.load(Relaxed))
     }
 
     pub fn try_reserve(&self, bytes: usize) -> Option<Reservation> {
@@ -187,7 +186,7 @@ impl Requester {
     }
 
     fn empty_reservation(&self) -> Reservation {
-        Reservation { ledger: LEDGER.get(), bytes: 0, admitted_bytes: 0, user: self.user.clone() }
+        Reservation { ledger: LEDGER.get(), bytes: 0, user: self.user.clone() }
     }
 }
 

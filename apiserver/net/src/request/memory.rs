@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicIsize, AtomicU8, AtomicUsize};
 use mainstay_request::{Interval, Lock, LockGuard, Stop};
 use mainstay_runtime::memory::{self, Level};
 
+use super::room::Need;
 use crate::client_memory::{self, Requester, Reservation};
 use crate::limits::{
     HEAVY_USER_SHARE, PROCESS_MARGIN_SHARE, STORED_OBJECT_SHARES, UNRESERVED_REQUEST_BYTES,
@@ -133,11 +134,21 @@ impl Memory {
 
     /// Reserves `bytes` in all until [`lower_floor`](Self::lower_floor). Returns by how much the floor has
     /// risen, or `None` if there is no room.
-    pub(super) fn raise_floor(&self, requester: &Requester, bytes: usize) -> Option<usize> {
+    pub(super) fn raise_floor(
+        &self,
+        requester: &Requester,
+        bytes: usize,
+        need: Need,
+    ) -> Option<usize> {
         let mut large = self.large();
         let more = bytes.saturating_sub(large.floor_bytes);
-        let is_reserved = requester.may_admit(large.reservation.as_ref(), more)
-            && self.reserve(requester, &mut large.reservation, bytes);
+        let of_others = requester.admitted_bytes().saturating_sub(large.floor_bytes);
+        let is_reserved = if of_others == 0 && need == Need::Body {
+            requester.try_grow(&mut large.reservation, bytes, Level::Normal)
+        } else {
+            (of_others == 0 || client_memory::may_admit(more, of_others))
+                && self.reserve(requester, &mut large.reservation, bytes)
+        };
         let reservation = large.reservation.as_mut().filter(|_| is_reserved)?;
         reservation.add_admitted(more);
         large.floor_bytes += more;

@@ -12,6 +12,15 @@ use super::{Purpose, RequestScope};
 use crate::client_memory;
 use crate::limits::REQUEST_BODY_COPIES;
 
+/// What a room is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Need {
+    Work,
+    /// A user's first room for a body needs only the clients' memory. When the process's is short, the quota
+    /// decides whether the write is served.
+    Body,
+}
+
 /// Memory that is reserved for one request.
 #[must_use]
 pub struct Room {
@@ -22,9 +31,13 @@ pub struct Room {
 impl Room {
     /// Waits until the current request may have `bytes` in all.
     pub async fn wait_for(bytes: usize) -> Result<Room, Stop> {
+        Room::wait(bytes, Need::Work).await
+    }
+
+    async fn wait(bytes: usize, need: Need) -> Result<Room, Stop> {
         let request = RequestScope::current();
         let requester = request.requester();
-        let reserve = || request.memory.raise_floor(&requester, bytes);
+        let reserve = || request.memory.raise_floor(&requester, bytes, need);
         let added = client_memory::wait_for(request.deadline_ms(), reserve).await;
         added.map(|bytes| Room { request, bytes }).ok_or(Stop::Busy { bytes })
     }
@@ -36,7 +49,7 @@ impl Room {
         if bytes > Purpose::Creation.limit_bytes() / 2 {
             return Ok(None);
         }
-        let room = Room::wait_for(bytes).await;
+        let room = Room::wait(bytes, Need::Body).await;
         room.map(Some).inspect_err(|stop| drop(super::report(*stop)))
     }
 }

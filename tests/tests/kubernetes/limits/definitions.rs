@@ -100,3 +100,17 @@ fn a_long_page_of_metrics_is_streamed_with_every_count() {
     let text = std::io::read_to_string(flate2::read::GzDecoder::new(&page.body[..])).unwrap();
     assert!(text.len() > 3 << 20 && text.contains("kubernetes_build_info"));
 }
+
+#[test]
+fn the_names_of_all_versions_are_bounded() {
+    let server = super::start_with_tenants();
+    let mut client = server.api.connect().patiently();
+    let mut definition = super::definition_of_things(&super::any_fields(), &json!({}));
+    for (names, status) in [(5001, 422), (5000, 201)] {
+        definition["spec"]["names"]["shortNames"] =
+            (0..names).map(|number| format!("a{number}")).collect();
+        let response = client.post(super::DEFINITIONS, &definition);
+        assert_eq!(response.status, status, "{:.300}", response.text());
+        assert_eq!(response.text().contains("must not exceed 10000"), status == 422);
+    }
+}

@@ -126,7 +126,8 @@ fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
     // Few keys can be large, too.
     let large = json!({"key": base64("large"), "value": base64(&"x".repeat(1_200_000))});
     assert_eq!(transact(vec![json!({"request_put": large})]).status, 200);
-    let reads = vec![json!({"request_range": {"key": base64("large")}}); 120];
+    let often = |read: Value| vec![json!({"request_txn": {"success": vec![read; 110]}}); 4];
+    let reads = often(json!({"request_range": {"key": base64("large")}}));
     assert_refused([reads.clone(), vec![put("written".to_owned())]].concat());
     // The store need not have them at present.
     let deleted = transact(vec![json!({"request_delete_range": {"key": base64("large")}})]).body;
@@ -136,7 +137,7 @@ fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
         .parse()
         .unwrap();
     let old_reads =
-        vec![json!({"request_range": {"key": base64("large"), "revision": revision - 1}}); 120];
+        often(json!({"request_range": {"key": base64("large"), "revision": revision - 1}}));
     assert_refused([old_reads, vec![put("written".to_owned())]].concat());
     assert_refused(
         [vec![json!({"request_put": large}), put("written".to_owned())], reads].concat(),
@@ -147,21 +148,16 @@ fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
 }
 
 #[test]
-fn a_deletion_at_the_gateway_returns_its_values_or_changes_nothing() {
+fn a_deletion_at_the_gateway_returns_values_that_are_as_large_as_the_clients_memory() {
     let server = Server::start(&["--cores=1", "--max-held-bytes=33554432"]);
     let (address, value) = (&server.process.etcd, base64(&"x".repeat(1_000_000)));
     for number in 0..30 {
         let body = format!(r#"{{"key": "{}", "value": "{value}"}}"#, base64(&format!("a{number}")));
         assert_eq!(http::post(address, "/v3/kv/put", &body).status, 200);
     }
-    let delete_up_to = |end| {
-        let request = json!({"key": base64("a"), "range_end": base64(end), "prev_kv": true});
-        http::post(address, "/v3/kv/deleterange", &request.to_string()).body
-    };
-    let refused = delete_up_to("b");
-    assert!(refused.contains("nothing was deleted"), "{refused:.300}");
-    let deleted = delete_up_to("a2");
-    assert!(deleted.len() > 12 * value.len(), "{deleted:.300}");
+    let request = json!({"key": base64("a"), "range_end": base64("b"), "prev_kv": true});
+    let deleted = http::post(address, "/v3/kv/deleterange", &request.to_string()).body;
+    assert_eq!(deleted.matches(&value).count(), 30, "{deleted:.300}");
 }
 
 #[test]

@@ -48,7 +48,8 @@ fn data_counts_once_after_a_restart() {
 
 #[test]
 fn roles_and_bindings_have_an_owner_and_their_memory_returns() {
-    let server = Server::start(&["--cores=2", "--max-memory-bytes=2147483648"]);
+    // With a larger budget, huge pages keep free memory resident.
+    let server = Server::start(&["--cores=2", "--max-memory-bytes=1000000000"]);
     let mut client = server.api.connect().patiently();
     let used_before = metric(&server, "mainstay_memory_used_bytes");
     let owned_before = owned(&server, "rbac");
