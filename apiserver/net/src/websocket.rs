@@ -221,7 +221,10 @@ impl Reader {
             let end = start + length as usize;
             while message.len() < end {
                 let filled = message.len();
-                message.resize(end.min(filled + limits::READ_BYTES), 0);
+                // It counts as `reserved`, and not as the memory of a request.
+                mainstay_request::without_request(|| {
+                    message.resize(end.min(filled + limits::READ_BYTES), 0);
+                });
                 reserved.set(message.len());
                 if reserved.total() > limits::RECEIVED_BYTES_PER_CORE
                     || message.len() > limits::READ_BYTES && refuses_input()

@@ -7,11 +7,12 @@ use std::task::{Context, Poll};
 use bytes::{Bytes, BytesMut};
 use http_body::{Body, Frame, SizeHint};
 use hyper::body::Incoming;
+use mainstay_request::Unmetered;
 
 use super::Failure;
 use super::pool::Lease;
 use crate::BoxError;
-use crate::client_memory::Requester;
+use crate::client_memory::{Requester, Reservation};
 use crate::limits::UNRESERVED_RESPONSE_BYTES;
 
 /// A response body, read as it arrives. The server is blocked while it is not read. Dropping it
@@ -68,10 +69,26 @@ impl ResponseBody {
                 reservations.push(Box::pin(requester.reserve(more)).await.map_err(no_room)?);
                 allowed += more;
             }
+            let _has_reservations = (!reservations.is_empty()).then(Unmetered::begin);
             joined.extend_from_slice(&data);
         }
         self.release_if_ended(true);
-        Ok(joined.freeze())
+        if reservations.is_empty() {
+            return Ok(joined.freeze());
+        }
+        Ok(Bytes::from_owner(Reserved { body: joined, _reservations: reservations }))
+    }
+}
+
+/// A large body, which keeps its reservations until it is dropped.
+struct Reserved {
+    body: BytesMut,
+    _reservations: Vec<Reservation>,
+}
+
+impl AsRef<[u8]> for Reserved {
+    fn as_ref(&self) -> &[u8] {
+        &self.body
     }
 }
 
