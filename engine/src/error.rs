@@ -38,6 +38,10 @@ pub enum StoreError {
     /// An older version could not be read. The text names the file, offset and remedy.
     #[error("{0}")]
     HistoryUnreadable(String),
+    /// The memory budget has no room for the request, which had no effect. The text names the remedy.
+    #[doc(hidden)]
+    #[error("{0}")]
+    NoRoom(String),
     #[error("the store is stopping")]
     Stopped,
     /// No leader is known. The request had no effect.

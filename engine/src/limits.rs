@@ -474,6 +474,25 @@ pub(crate) const FULL_DISK_TRANSFER_MS: u64 = 30_000;
 /// server's own calls, end within this time.
 pub(crate) const DESCRIPTOR_WAIT_MS: u64 = 30_000;
 
+/// The changes that are copied at once to write the key index of a segment: 4 MiB.
+pub(crate) const SORTED_KEYS_AT_ONCE: usize = 256 << 10;
+
+/// What a read takes for each record that it has gathered: a pointer, and a copy of that while the list grows
+/// or is sorted.
+pub(crate) const GATHERED_RECORD_BYTES: usize = 16;
+
+/// A read may gather this many records without counting them, which is enough for a page of a list.
+pub(crate) const UNCOUNTED_RECORDS: usize = 2048;
+
+/// The size of a block whose first key stays in memory, in an index of all blocks. Long keys get larger blocks
+/// than `least_bytes`, so that the index takes a small part of their size.
+pub(crate) fn indexed_block_bytes(least_bytes: usize, first_key: &[u8]) -> usize {
+    const KEYS: usize = 64;
+    // A block is read and written as a whole.
+    const MOST_BYTES: usize = 4 << 20;
+    (KEYS * first_key.len()).clamp(least_bytes, MOST_BYTES)
+}
+
 /// What a record takes in a response besides its key and value, until that is encoded.
 #[doc(hidden)]
 pub const RESPONSE_RECORD_BYTES: usize = 128;

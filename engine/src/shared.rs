@@ -53,6 +53,7 @@ pub struct Shared {
     /// Only the reserve is left.
     disk_is_full: AtomicBool,
     memory_room_bytes: AtomicUsize,
+    gathered_bytes: Arc<AtomicUsize>,
     /// A WAL write has been pending for two election timeouts.
     disk_is_stalled: AtomicBool,
     /// The quota on bytes of live keys and values; 0 for none.
@@ -192,6 +193,7 @@ impl Shared {
             catch_up: CatchUp::default().into(),
             disk_is_full: AtomicBool::new(false),
             memory_room_bytes: AtomicUsize::new(usize::MAX),
+            gathered_bytes: Arc::default(),
             disk_is_stalled: AtomicBool::new(false),
             quota_bytes: AtomicU64::new(0),
             memory_quota: SharedQuota::none(),
@@ -444,6 +446,11 @@ impl Shared {
     pub(crate) fn reserve_memory(&self, bytes: usize) -> bool {
         let take = |room: usize| room.checked_sub(bytes).filter(|left| *left >= bytes);
         self.memory_room_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
+    }
+
+    /// The memory in which the large reads of all cores have gathered their records.
+    pub(crate) fn gathered_bytes(&self) -> Arc<AtomicUsize> {
+        Arc::clone(&self.gathered_bytes)
     }
 
     pub(crate) fn set_memory_room_bytes(&self, bytes: usize) {

@@ -151,6 +151,11 @@ pub(super) fn key_value(record: &Record, keys_only: bool) -> KeyValue {
     }
 }
 
+fn key_values(records: &[Record], keys_only: bool) -> Vec<KeyValue> {
+    mainstay_request::reserve(records.len() * size_of::<KeyValue>());
+    records.iter().map(|record| key_value(record, keys_only)).collect()
+}
+
 pub(super) fn range_response(
     header: ResponseHeader,
     response: &store::RangeResponse,
@@ -158,7 +163,7 @@ pub(super) fn range_response(
 ) -> RangeResponse {
     RangeResponse {
         header: Some(header),
-        kvs: response.records.iter().map(|record| key_value(record, keys_only)).collect(),
+        kvs: key_values(&response.records, keys_only),
         more: response.more,
         count: response.count as i64,
     }
@@ -301,7 +306,7 @@ pub(super) fn delete_range_response(
     DeleteRangeResponse {
         header: Some(header),
         deleted: deleted as i64,
-        prev_kvs: previous.iter().map(|record| key_value(record, false)).collect(),
+        prev_kvs: key_values(previous, false),
     }
 }
 

@@ -224,6 +224,9 @@ pub(super) fn from_store(error: StoreError) -> Status {
         StoreError::HistoryUnreadable(reason) => {
             Status::new(Code::Internal, format!("etcdserver: {reason}"))
         }
+        StoreError::NoRoom(reason) => {
+            Status::new(ResourceExhausted, format!("etcdserver: {reason}"))
+        }
         other => Status::new(Unknown, format!("etcdserver: {other}")),
     }
 }

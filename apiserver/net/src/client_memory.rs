@@ -19,7 +19,7 @@ pub use account::identify;
 pub(crate) use account::{Account, Name, current_user, is_dismissed, is_identified};
 pub(crate) use charge::Charge;
 #[doc(hidden)]
-pub use charge::charged;
+pub use charge::{charged, charged_response};
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::memory::{self, Level};
 #[doc(hidden)]

@@ -125,15 +125,28 @@ pub fn reserve(bytes: usize) {
     }
 }
 
+/// Like [`reserve`], for code that must not unwind.
+#[inline]
+pub fn charge(bytes: usize) {
+    if bytes > UNRESERVED_BYTES {
+        charge_many(bytes);
+    }
+}
+
 #[cold]
 fn reserve_many(bytes: usize) {
-    let (held_bytes, is_metered) = STATE.with(|state| (state.bytes.get(), state.is_metered()));
-    let new_bytes = held_bytes.saturating_add_unsigned(bytes);
-    if is_interruptible() && !std::thread::panicking() {
-        with_owner(|owner| owner.map_or(Ok(()), |owner| owner.check(new_bytes, false)))
-            .unwrap_or_else(raise);
-    } else if is_metered {
-        charge_owner(new_bytes);
+    if !is_interruptible() || std::thread::panicking() {
+        return charge_many(bytes);
+    }
+    let new_bytes = STATE.with(|state| state.bytes.get()).saturating_add_unsigned(bytes);
+    with_owner(|owner| owner.map_or(Ok(()), |owner| owner.check(new_bytes, false)))
+        .unwrap_or_else(raise);
+}
+
+#[cold]
+fn charge_many(bytes: usize) {
+    if STATE.with(State::is_metered) {
+        charge_owner(STATE.with(|state| state.bytes.get()).saturating_add_unsigned(bytes));
     }
 }
 

@@ -24,7 +24,7 @@ mod unchecked;
 
 #[doc(hidden)]
 pub use self::{
-    check::{Interval, Stop, check_now, count_error_bytes, raise, reserve, step, steps},
+    check::{Interval, Stop, charge, check_now, count_error_bytes, raise, reserve, step, steps},
     lazy::Lazy,
     lock::{Guard, Lock, LockGuard, ReadGuard, SharedLock, WriteGuard},
     owner::{Owner, carry, enter, with_owner, without_request},

@@ -142,23 +142,32 @@ impl Header {
 
 /// Encodes a file from sorted entries.
 pub fn encode(header: &Header, entries: &[KeyPosition], salt: u64) -> Vec<u8> {
-    assert_eq!(header.entries, entries.len() as u64);
-    assert!(entries.is_sorted());
-    let mut bytes = Vec::with_capacity(header.file_bytes() as usize);
-    bytes.extend_from_slice(&header.encode(salt));
-    for (number, items) in entries.chunks(BLOCK_ITEMS).enumerate() {
-        let start = bytes.len();
-        for item in items {
-            bytes.extend_from_slice(&item.hash.to_le_bytes());
-            bytes.extend_from_slice(&item.age.to_le_bytes());
-            bytes.extend_from_slice(&item.block.to_le_bytes());
+    blocks(*header, entries.iter().copied(), salt).flatten().collect()
+}
+
+/// Like [`encode`], a block at a time.
+pub(crate) fn blocks(
+    header: Header,
+    mut entries: impl Iterator<Item = KeyPosition>,
+    salt: u64,
+) -> impl Iterator<Item = [u8; INDEX_BLOCK_BYTES]> {
+    let mut last = None;
+    let block = move |number: u64| {
+        let mut bytes = [0; INDEX_BLOCK_BYTES];
+        let (items, trailer) = bytes.split_at_mut(INDEX_BLOCK_BYTES - ITEM_BYTES);
+        let remaining = (header.entries - number * BLOCK_ITEMS as u64) as usize;
+        for item in items.chunks_exact_mut(ITEM_BYTES).take(remaining) {
+            let entry = entries.next().expect("the header counts the entries");
+            assert!(last.replace(entry) <= Some(entry), "the entries are sorted");
+            item[..8].copy_from_slice(&entry.hash.to_le_bytes());
+            item[8..12].copy_from_slice(&entry.age.to_le_bytes());
+            item[12..].copy_from_slice(&entry.block.to_le_bytes());
         }
-        bytes.resize(start + INDEX_BLOCK_BYTES - ITEM_BYTES, 0);
-        let crc = crc(salt, header.sequence, 1 + number as u64, &bytes[start..]);
-        bytes.extend_from_slice(&crc.to_le_bytes());
-        bytes.resize(start + INDEX_BLOCK_BYTES, 0);
-    }
-    bytes
+        assert!(remaining > BLOCK_ITEMS || entries.next().is_none(), "the header counts the entries");
+        trailer[..4].copy_from_slice(&crc(salt, header.sequence, 1 + number, items).to_le_bytes());
+        bytes
+    };
+    std::iter::once(header.encode(salt)).chain((0..header.blocks()).map(block))
 }
 
 /// A block of entries that was read and checked.

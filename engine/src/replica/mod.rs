@@ -13,7 +13,7 @@ mod membership;
 mod output;
 mod owner;
 mod read;
-mod response_room;
+pub(crate) mod response_room;
 mod snapshot;
 #[cfg(test)]
 mod tests;

@@ -1,17 +1,22 @@
-//! Bounds what a small request can make the store copy: the ranges of one transaction, which may each return
-//! the same keys, the values that its puts keep, and the keys of a lease.
+//! Bounds what a small request can make the store copy: the records of a range, the ranges of one transaction,
+//! which may each return the same keys, the values that its puts keep, and the keys of a lease.
 //!
 //! The leader evaluates a transaction for whichever member received it. So the evaluation has an owner of
 //! its own, which is charged for the response before anything is changed.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
 
 use mainstay_request::{Owner, Section, Stop};
 
 use crate::error::StoreError;
-use crate::limits::{EFFECT_COPIES, ENTRY_BYTES, LOOKUP_BYTES};
+use crate::limits::{
+    EFFECT_COPIES, ENTRY_BYTES, GATHERED_RECORD_BYTES, LOOKUP_BYTES, UNCOUNTED_RECORDS,
+};
 use crate::mvcc::View;
 use crate::request::{Operation, Transaction};
+use crate::shared::Shared;
 
 /// Whether the budget has room for a response. The last quarter is left to other requests.
 pub(super) fn fits(bytes: usize, room_bytes: usize) -> bool {
@@ -22,16 +27,54 @@ pub(super) fn no_room() -> StoreError {
     refusal("do not fit into the server's memory budget (--max-memory-bytes)")
 }
 
-/// Members of all releases pass the text of this variant on.
 fn refusal(reason: &str) -> StoreError {
-    StoreError::HistoryUnreadable(format!(
+    StoreError::NoRoom(format!(
         "nothing was changed: the ranges of the transaction {reason}; read fewer keys at a time"
     ))
 }
 
 pub(super) fn no_room_for_keys(count: usize) -> StoreError {
-    StoreError::HistoryUnreadable(format!(
+    StoreError::NoRoom(format!(
         "the {count} keys of the lease do not fit into the server's memory budget (--max-memory-bytes)"
+    ))
+}
+
+/// One read's part of the memory that all reads have gathered records in. It is released on drop.
+#[derive(Debug, Default)]
+pub(super) struct GatheredBytes {
+    own: usize,
+    of_all: Option<Arc<AtomicUsize>>,
+}
+
+impl GatheredBytes {
+    /// Counts the `records` that the read has by now. Fails if those of all reads do not fit.
+    pub(super) fn grow_to(&mut self, records: usize, shared: &Shared) -> Result<(), StoreError> {
+        if records <= UNCOUNTED_RECORDS {
+            return Ok(());
+        }
+        let more = (records * GATHERED_RECORD_BYTES).saturating_sub(self.own);
+        let of_all = self.of_all.get_or_insert_with(|| shared.gathered_bytes());
+        self.own += more;
+        if fits(of_all.fetch_add(more, Relaxed) + more, shared.memory_room_bytes()) {
+            return Ok(());
+        }
+        Err(no_room_for_range("the keys of the range"))
+    }
+}
+
+impl Drop for GatheredBytes {
+    fn drop(&mut self) {
+        if let Some(of_all) = &self.of_all {
+            of_all.fetch_sub(self.own, Relaxed);
+        }
+    }
+}
+
+/// A sorted or filtered read needs all keys of its range, whatever its limit.
+pub(crate) fn no_room_for_range(what: &str) -> StoreError {
+    StoreError::NoRoom(format!(
+        "the memory budget has no room for {what}: read a smaller range, or read it in smaller pages \
+         without sorting or filters"
     ))
 }
 
@@ -45,7 +88,7 @@ pub(super) fn check_kept_values(
     if bytes <= 2 * ENTRY_BYTES || reserve(EFFECT_COPIES * bytes) {
         return Ok(());
     }
-    Err(StoreError::HistoryUnreadable(format!(
+    Err(StoreError::NoRoom(format!(
         "nothing was changed: the transaction keeps {bytes} bytes of values (ignore_value), whose new \
          versions do not fit into the server's memory budget (--max-memory-bytes); put fewer keys at a time"
     )))

@@ -10,6 +10,7 @@ use super::rows::{
     DirectoryRow, DirectoryRows, Document, DocumentRow, DocumentRows, LeaseRow, LeaseRows,
     RecordRow, RecordRows, archive,
 };
+use crate::limits::indexed_block_bytes;
 use crate::mvcc::Settled;
 use crate::record::Record;
 
@@ -102,7 +103,7 @@ impl Encoder {
         self.last = Some(record.clone());
         self.entries.push(entry);
         self.entries_bytes += length + ROW_BYTES;
-        if self.entries_bytes >= BLOCK_BYTES {
+        if self.entries_bytes >= indexed_block_bytes(BLOCK_BYTES, self.entries[0].record.key()) {
             self.end_records();
         }
     }

@@ -48,6 +48,15 @@ impl Touched {
     }
 }
 
+/// One revision can have millions of events. The watcher's request is charged for their list.
+#[inline]
+fn make_room(events: &mut Vec<Event>, more: usize) {
+    if events.capacity() - events.len() < more {
+        mainstay_request::charge(more.max(events.len()) * size_of::<Event>());
+        events.reserve(more);
+    }
+}
+
 impl Cursor {
     pub(super) fn new(request: &WatchRequest, from: Revision, head: Revision) -> Cursor {
         // An empty store is at revision 1, so no event is older than 2.
@@ -121,7 +130,7 @@ impl Cursor {
                 Revised::Deletion(deletion) => {
                     let records = deletion.deleted.records_in(range);
                     looked_at += records.len();
-                    events.reserve(if self.no_delete { 0 } else { records.len() });
+                    make_room(&mut events, if self.no_delete { 0 } else { records.len() });
                     for record in records.iter().filter(|_| !self.no_delete) {
                         let tombstone = record.deleted_at(deletion.revision);
                         let previous = self.has_previous(deletion.revision).then(|| record.clone());
@@ -175,6 +184,7 @@ impl Cursor {
     fn add_event(&self, change: &Change, events: &mut Vec<Event>) -> usize {
         let previous =
             change.previous.as_ref().filter(|_| self.has_previous(change.record.mod_revision()));
+        make_room(events, 1);
         events.push(Event { record: change.record.clone(), previous: previous.cloned() });
         bytes_of_record(&change.record) + previous.map_or(0, bytes_of_record)
     }

@@ -1,5 +1,7 @@
 //! A store at its quota recovers in each way that the manual describes, and stays within its budget.
 
+use std::time::{Duration, Instant};
+
 use bytes::Bytes;
 use futures_util::future::join_all;
 use mainstay_proto::kv::*;
@@ -9,12 +11,15 @@ use mainstay_tests::cluster::scenario::{is_long, one_at_a_time};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::grpc::{Client, Failure, Stream, block_on};
 use mainstay_tests::memory::{ConfinedServer, Peak, anonymous_bytes};
+use mainstay_tests::process::Directory;
 
 use crate::support::{try_put, wait_for};
 
 const BUDGET_BYTES: usize = 512 << 20;
 const TXN: &str = "/etcdserverpb.KV/Txn";
 const LEASE: i64 = 7;
+const RESOURCE_EXHAUSTED: u32 = 8;
+const UNAVAILABLE: u32 = 14;
 
 /// What a store is filled with.
 #[derive(Clone, Copy)]
@@ -28,7 +33,7 @@ const LONG_KEYS: Shape = Shape { key_bytes: 152, value_bytes: 20, lease: 0 };
 const TINY_KEYS: Shape = Shape { key_bytes: 9, value_bytes: 0, lease: 0 };
 const SMALL_VALUES: Shape = Shape { key_bytes: 50, value_bytes: 200, lease: 0 };
 const LARGE_VALUES: Shape = Shape { key_bytes: 9, value_bytes: 1_000_000, lease: 0 };
-const LARGE_KEYS: Shape = Shape { key_bytes: 4000, value_bytes: 0, lease: 0 };
+const LARGE_KEYS: Shape = Shape { key_bytes: 30_000, value_bytes: 0, lease: 0 };
 const LEASED_KEYS: Shape = Shape { lease: LEASE, ..LONG_KEYS };
 
 impl Shape {
@@ -59,9 +64,10 @@ struct FullStore {
 }
 
 impl FullStore {
-    fn start(members: usize, shape: Shape) -> FullStore {
+    fn start(members: usize, shape: Shape, flags: &[&str]) -> FullStore {
         let program = ConfinedServer::new(BUDGET_BYTES);
-        let flags = vec![format!("--max-memory-bytes={BUDGET_BYTES}")];
+        let mut flags = Vec::from_iter(flags.iter().map(ToString::to_string));
+        flags.push(format!("--max-memory-bytes={BUDGET_BYTES}"));
         let options = Options { members, flags, ..Options::three(Kind::Mainstay) };
         let cluster = Cluster::start_from(options, Some(program.program()));
         let peak = Peak::default();
@@ -69,9 +75,7 @@ impl FullStore {
         let mut store = FullStore { cluster, peak, revision: 0, keys: 0, _program: program };
         let grant = LeaseGrantRequest { id: LEASE, ttl: 3600 };
         let _: LeaseGrantResponse = store.call("/etcdserverpb.Lease/LeaseGrant", &grant).unwrap();
-        store.fill(shape);
-        (store.keys, store.revision) = store.count(store.cluster.leader());
-        store.check(&format!("{} keys fill it", store.keys));
+        store.fill(shape, 0);
         store
     }
 
@@ -87,21 +91,28 @@ impl FullStore {
         self.cluster.ask(self.cluster.leader(), path, request).expect("a response")
     }
 
-    fn fill(&self, shape: Shape) {
+    /// Puts the keys from `first_number` on, until the store refuses them.
+    fn fill(&mut self, shape: Shape, first_number: usize) {
         const WRITERS: usize = 8;
+        const FILL_TIMEOUT: Duration = Duration::from_secs(300);
         let at_once = (1_000_000 / (shape.key_bytes + shape.value_bytes)).clamp(1, 128);
         let leader = self.leader();
+        let begun = Instant::now();
         let write = async |writer: usize| {
             let client = Client::connect(leader).await;
-            for first in (writer * at_once..).step_by(WRITERS * at_once) {
+            for first in (first_number + writer * at_once..).step_by(WRITERS * at_once) {
                 let puts = (first..first + at_once).map(|number| Request::Put(shape.put(number)));
-                if let Err(refusal) = client.unary::<_, TxnResponse>(TXN, &transaction(puts)).await
-                {
-                    return assert!(refusal.message.contains("space exceeded"), "{refusal:?}");
+                match client.unary::<_, TxnResponse>(TXN, &transaction(puts)).await {
+                    Err(refusal) if refusal.message.contains("space exceeded") => return,
+                    Err(failure) => assert!(may_be_applied(&failure), "{failure:?}"),
+                    Ok(_) => {}
                 }
+                assert!(begun.elapsed() < FILL_TIMEOUT, "the store does not fill");
             }
         };
         block_on(join_all((0..WRITERS).map(write)));
+        (self.keys, self.revision) = self.count(self.cluster.leader());
+        self.check(&format!("{} keys fill it", self.keys));
     }
 
     /// The keys that start with `a`, and the revision.
@@ -200,26 +211,33 @@ impl FullStore {
     }
 }
 
-/// A large deletion may time out on a busy machine, and is applied all the same.
+/// The members share a disk, on which a large write may time out or cost the leadership.
 fn may_be_applied(failure: &Failure) -> bool {
-    failure.message.contains("timed out")
+    failure.code == UNAVAILABLE
 }
 
+/// Repeats the request as a user would. An attempt that failed may have deleted the keys.
 fn delete(address: &str, keys: i64) {
     let request = DeleteRangeRequest { key: "a".into(), range_end: "b".into(), prev_kv: false };
-    let deleted: Result<DeleteRangeResponse, _> = block_on(async {
-        Client::connect(address).await.unary("/etcdserverpb.KV/DeleteRange", &request).await
+    let mut has_failed = false;
+    wait_for("the deletion is acknowledged", || {
+        let deleted: Result<DeleteRangeResponse, _> = block_on(async {
+            Client::connect(address).await.unary("/etcdserverpb.KV/DeleteRange", &request).await
+        });
+        match &deleted {
+            Ok(response) if has_failed => assert!([0, keys].contains(&response.deleted)),
+            Ok(response) => assert_eq!(response.deleted, keys),
+            Err(failure) => assert!(may_be_applied(failure), "{failure:?}"),
+        }
+        has_failed = deleted.is_err();
+        !has_failed
     });
-    match deleted {
-        Ok(response) => assert_eq!(response.deleted, keys),
-        Err(failure) => assert!(may_be_applied(&failure), "{failure:?}"),
-    }
 }
 
 fn with_full_store(members: usize, shape: Shape, test: impl FnOnce(FullStore)) {
     if is_long("the recovery of a full store") {
         let _alone = one_at_a_time();
-        test(FullStore::start(members, shape));
+        test(FullStore::start(members, shape, &[]));
     }
 }
 
@@ -244,6 +262,28 @@ fn restart_and_delete(members: usize, shape: Shape) {
         store.expect_empty();
         store.expect_recovery();
     });
+}
+
+/// The tombstones of each round are still there in the next, which has partly the same keys.
+fn delete_repeatedly(members: usize, shape: Shape) {
+    if !is_long("the recovery of a full store") {
+        return;
+    }
+    let _alone = one_at_a_time();
+    let backups = Directory::new();
+    let flags = [&format!("--backup-dir={}", backups.path().display()), "--backup-archive"];
+    let mut store = FullStore::start(members, shape, &flags);
+    let half = store.keys as usize / 2;
+    for first_number in [0, half] {
+        delete(store.leader(), store.keys);
+        store.expect_empty();
+        wait_for("a new key is accepted", || try_put(store.leader(), "c", "1").is_ok());
+        store.fill(shape, first_number);
+    }
+    delete(store.leader(), store.keys);
+    store.expect_empty();
+    store.restart(Cluster::kill);
+    store.expect_recovery();
 }
 
 fn revoke(members: usize) {
@@ -282,6 +322,41 @@ fn tiny_keys_are_deleted_on_three_members() {
 #[test]
 fn large_keys_are_deleted() {
     delete_and_replay(1, LARGE_KEYS);
+}
+
+#[test]
+fn large_keys_are_deleted_repeatedly_on_three_members() {
+    delete_repeatedly(3, LARGE_KEYS);
+}
+
+#[test]
+fn tiny_keys_are_deleted_repeatedly_on_three_members() {
+    delete_repeatedly(3, TINY_KEYS);
+}
+
+#[test]
+fn concurrent_reads_of_all_keys_are_served_or_refused() {
+    with_full_store(1, TINY_KEYS, |store| {
+        let all = RangeRequest { key: "a".into(), range_end: "b".into(), ..Default::default() };
+        let sorted =
+            RangeRequest { limit: 1, sort_order: SortOrder::Descend.into(), ..all.clone() };
+        let leader = store.leader();
+        for (request, least_served) in [(all, 0), (sorted, 1)] {
+            let read = async |_| {
+                let client = Client::connect(leader).await;
+                let read =
+                    client.unary::<_, RangeResponse>("/etcdserverpb.KV/Range", &request).await;
+                read.inspect(|response| assert_eq!(response.count, store.keys))
+                    .inspect_err(|refusal| {
+                        assert_eq!(refusal.code, RESOURCE_EXHAUSTED, "{refusal:?}")
+                    })
+                    .is_ok()
+            };
+            let served = block_on(join_all((0..48).map(read)));
+            assert!(served.into_iter().filter(|is_served| *is_served).count() >= least_served);
+            store.check("48 reads");
+        }
+    });
 }
 
 #[test]

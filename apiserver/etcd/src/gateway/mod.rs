@@ -161,7 +161,10 @@ fn first_value(text: &[u8], shape: &Shape) -> Result<Bytes, Status> {
 async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     match replies.next().await {
         Ok(Some(message)) if message.len() > limits::GATEWAY_PIECE_BYTES => {
-            respond(StatusCode::OK, in_pieces(message, route.response))
+            match client_memory::charged_response(message, route.method == crate::Method::Range) {
+                Some(message) => respond(StatusCode::OK, in_pieces(message, route.response)),
+                None => refuse(&grpc::too_busy()),
+            }
         }
         Ok(Some(message)) => {
             let mut text = String::new();
@@ -179,8 +182,7 @@ async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {
 /// for which its method has found room.
 fn in_pieces(message: Bytes, shape: &'static Shape) -> BoxedBody {
     let encoder = Encoder::new(message.len(), shape);
-    let state = (encoder, client_memory::charged(message));
-    BoxedBody::stream(stream::try_unfold(state, async |(mut encoder, message)| {
+    BoxedBody::stream(stream::try_unfold((encoder, message), async |(mut encoder, message)| {
         if encoder.is_done() {
             return Ok(None);
         }

@@ -363,7 +363,7 @@ fn to_storage_error(error: StoreError) -> StorageError {
         StoreError::FutureRevision { requested, current } => {
             StorageError::Future { requested, current }
         }
-        StoreError::TooManyRequests => StorageError::Busy,
+        StoreError::TooManyRequests | StoreError::NoRoom(_) => StorageError::Busy,
         // The messages that operators know from etcd.
         StoreError::NoSpace => StorageError::Unavailable(super::error::NO_SPACE.to_owned()),
         StoreError::Corrupt => StorageError::Unavailable("etcdserver: corrupt cluster".to_owned()),

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use mainstay_request::Lock;
 
 use super::account::{self, User};
-use super::{LEDGER, Ledger};
+use super::{LEDGER, Ledger, Reservation};
 use crate::limits;
 
 /// A buffer's end, and the address of a total that it is charged to.
@@ -83,6 +83,25 @@ impl Drop for Charge {
 /// Keeps a large request body charged until its last slice is dropped.
 #[doc(hidden)]
 pub fn charged(body: Bytes) -> Bytes {
+    let bytes = body.len();
+    charged_as(body, bytes)
+}
+
+/// Charges a message that is converted as its client reads it. However slow that client is, the message leaves
+/// the last quarter of the clients' memory to others. `None` if it `may_be_refused`, and has no room.
+#[doc(hidden)]
+pub fn charged_response(message: Bytes, may_be_refused: bool) -> Option<Bytes> {
+    let (used_bytes, budget) = super::usage();
+    // As for a request, the rest has to be free in the process's budget.
+    let bytes = message.len().min(budget / 2);
+    if bytes < budget / limits::HEAVY_USER_SHARE {
+        return Some(charged(message));
+    }
+    let free_bytes = Reservation::limit_bytes().saturating_sub(used_bytes);
+    (bytes <= free_bytes || !may_be_refused).then(|| charged_as(message, bytes.min(free_bytes)))
+}
+
+fn charged_as(body: Bytes, bytes: usize) -> Bytes {
     struct Charged {
         // Declared first, so that it is released before the address can be reused.
         _charge: Charge,
@@ -93,8 +112,8 @@ pub fn charged(body: Bytes) -> Bytes {
             &self.body
         }
     }
-    if body.len() <= limits::CLIENT_MEMORY_BYTES_ALWAYS {
+    if bytes <= limits::CLIENT_MEMORY_BYTES_ALWAYS {
         return body;
     }
-    Bytes::from_owner(Charged { _charge: Charge::of(&body, body.len()), body })
+    Bytes::from_owner(Charged { _charge: Charge::of(&body, bytes), body })
 }

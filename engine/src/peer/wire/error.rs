@@ -32,6 +32,8 @@ pub(super) fn row(error: &StoreError, contents: &mut Contents) -> ErrorRow {
         StoreError::DocumentChanged => (11, 0, 0),
         StoreError::TooManyRequests => (12, 0, 0),
         StoreError::HistoryUnreadable(_) => (13, 0, 0),
+        // Older members ignore the field, and pass the text on.
+        StoreError::NoRoom(_) => (13, 1, 0),
         StoreError::Stopped => (14, 0, 0),
         StoreError::NoLeader => (15, 0, 0),
         StoreError::NotLeader => (16, 0, 0),
@@ -52,7 +54,7 @@ pub(super) fn row(error: &StoreError, contents: &mut Contents) -> ErrorRow {
         StoreError::AuthChanged => (31, 0, 0),
     };
     let text = match error {
-        StoreError::HistoryUnreadable(text) => contents.add_text(text),
+        StoreError::HistoryUnreadable(text) | StoreError::NoRoom(text) => contents.add_text(text),
         _ => contents.add(&Bytes::new()),
     };
     ErrorRow { code, first, second, text }
@@ -75,6 +77,7 @@ pub(super) fn error(row: &ArchivedErrorRow, reading: &mut ContentReader) -> Deco
         10 => StoreError::Corrupt,
         11 => StoreError::DocumentChanged,
         12 => StoreError::TooManyRequests,
+        13 if first == 1 => StoreError::NoRoom(text),
         13 => StoreError::HistoryUnreadable(text),
         14 => StoreError::Stopped,
         15 => StoreError::NoLeader,

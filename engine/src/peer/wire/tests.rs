@@ -259,6 +259,7 @@ fn responses(depth: usize) -> TransactionResponse {
 
 fn outcomes() -> Vec<crate::message::Outcome> {
     let mut outcomes: Vec<_> = errors().into_iter().map(Err).collect();
+    outcomes.push(Err(StoreError::NoRoom("words".to_owned())));
     let usage = PrefixUsage { prefix: b"/a/".to_vec(), keys: 1, bytes: 2 };
     let hash = HashKv { hash: u64::MAX, revision: 1, compacted_revision: 2, current_revision: 3 };
     let keys = vec!["a".into(), "b".into()];

@@ -113,3 +113,26 @@ fn a_list_locks_only_the_shards_that_have_had_keys_in_its_directory() {
         }
     }
 }
+
+#[test]
+fn concurrent_reads_share_the_room_for_their_records() {
+    const READS: usize = 200;
+    let (mut cores, mut out) = (cores_with_keys(), Output::default());
+    cores[READER].shared.set_memory_room_bytes(0);
+    for id in 0..READS {
+        let request = RangeRequest::new(KeyRange::prefix(b"/pods/"));
+        cores[READER].request(id as u64, Request::Range(request), 0, &mut out);
+    }
+    while let Some(mut read) = cores[READER].take_next_read() {
+        read.run(&mut 1024, |core| Some(&cores[core]));
+        cores[READER].return_read(read, 0, &mut out);
+    }
+    let served = out.responses().iter().filter(|(_, outcome)| match outcome {
+        Ok(Response::Range(response)) => response.records.len() == KEYS,
+        Err(StoreError::NoRoom(_)) => false,
+        other => panic!("{other:?}"),
+    });
+    assert!((READS / 8..READS / 2).contains(&served.count()));
+    assert_eq!(out.responses().len(), READS);
+    assert_eq!(cores[READER].shared.gathered_bytes().load(std::sync::atomic::Ordering::Relaxed), 0);
+}

@@ -210,8 +210,12 @@ impl Replica {
         self.request_steps(number, steps, out);
     }
 
-    /// Sends the steps of a read to their shards, or to the log.
+    /// Ends a turn of an incomplete read: sends its steps to their shards, or to the log.
     pub(super) fn request_steps(&mut self, number: u64, steps: Vec<ReadStep>, out: &mut Output) {
+        let read = self.reads.get_mut(&number).expect("the read is incomplete");
+        if let Err(error) = read.check_room(&self.shared) {
+            return self.end_read(number, error, out);
+        }
         for step in steps {
             let read = &self.reads[&number];
             let (range, revision) = (read.request.range.clone(), read.revision);

@@ -17,7 +17,9 @@ use crate::message::RequestId;
 use crate::mvcc::range::{self, Chunk, CountChunk, Lookup};
 use crate::placement::cores_in;
 use crate::record::{Record, Revision};
+use crate::replica::response_room::GatheredBytes;
 use crate::request::{RangeRequest, RangeResponse};
+use crate::shared::Shared;
 
 /// Keys that one slice looks at: about 50 microseconds of a core.
 pub(crate) const SLICE_KEYS: usize = 512;
@@ -90,6 +92,7 @@ pub(crate) struct Gathering {
     /// The number of records that suffices, if not all are needed.
     needed: Option<usize>,
     merged: Vec<Record>,
+    merged_bytes: GatheredBytes,
     /// Receives the records instead of `merged` if only an aggregate is wanted.
     pub(crate) sum: Option<Sum>,
     /// The outcome is for a transaction that waits for it.
@@ -182,6 +185,7 @@ impl Gathering {
             tournament: None,
             last_of_slice: None,
             merged: Vec::new(),
+            merged_bytes: GatheredBytes::default(),
             sum: None,
             in_transaction: false,
             found_bytes: 0,
@@ -215,6 +219,11 @@ impl Gathering {
         };
         let records = std::mem::take(&mut self.merged);
         Some(range::build_response(&self.request, records, count, self.header_revision))
+    }
+
+    /// Fails if the memory budget has no room for the records that are merged so far.
+    pub(crate) fn check_room(&mut self, shared: &Shared) -> Result<(), StoreError> {
+        self.merged_bytes.grow_to(self.merged.len(), shared)
     }
 
     fn request_slices(&mut self, steps: &mut Vec<ReadStep>) {

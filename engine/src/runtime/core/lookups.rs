@@ -7,6 +7,7 @@ use crate::error::StoreError;
 use crate::limits::{DISK_READ_TIMEOUT, LOOKUP_BATCHES, LOOKUP_BYTES, LOOKUPS_AT_ONCE};
 use crate::mvcc::Lookup;
 use crate::record::Record;
+use crate::replica::response_room::no_room_for_range;
 use crate::runtime::disk::HistoryError;
 use crate::runtime::timer::monotonic_ms;
 use crate::runtime::{memory, spawn_local};
@@ -95,11 +96,9 @@ impl CoreState {
             HistoryError::TimedOut => StoreError::TimedOut,
             error => StoreError::HistoryUnreadable(error.to_string()),
         });
-        let text =
-            "the memory budget has no room for these old versions: read them in smaller pages";
         let found = found.and_then(|found| {
             let found = found.filter(|found| self.may_keep(id, found));
-            found.ok_or_else(|| StoreError::HistoryUnreadable(text.to_owned()))
+            found.ok_or_else(|| no_room_for_range("these old versions"))
         });
         self.drive(|replica, out| replica.history_found(id, found, monotonic_ms(), out));
     }

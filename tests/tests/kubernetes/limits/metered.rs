@@ -161,6 +161,30 @@ fn a_deletion_at_the_gateway_returns_values_that_are_as_large_as_the_clients_mem
 }
 
 #[test]
+fn slow_downloads_at_the_gateway_leave_room_for_other_clients() {
+    let server = Server::start(&["--cores=1", "--max-held-bytes=67108864"]);
+    let (address, value) = (&server.process.etcd, base64(&"x".repeat(1_000_000)));
+    for number in 0..30 {
+        let body = format!(r#"{{"key": "{}", "value": "{value}"}}"#, base64(&format!("a{number}")));
+        assert_eq!(http::post(address, "/v3/kv/put", &body).status, 200);
+    }
+    let range = json!({"key": base64("a"), "range_end": base64("b")}).to_string();
+    let begin = |_| {
+        let mut stream = std::net::TcpStream::connect(address).unwrap();
+        let head =
+            format!("POST /v3/kv/range HTTP/1.1\r\nhost: a\r\ncontent-length: {}", range.len());
+        std::io::Write::write_all(&mut stream, format!("{head}\r\n\r\n{range}").as_bytes())
+            .unwrap();
+        let mut status = [0; 12];
+        std::io::Read::read_exact(&mut stream, &mut status).unwrap();
+        (String::from_utf8_lossy(&status[9..]).into_owned(), stream)
+    };
+    let downloads = [0, 1, 2].map(begin);
+    assert_eq!(downloads.each_ref().map(|(status, _)| status), ["200", "429", "429"]);
+    assert_eq!(http::get(address, "/health").status, 200);
+}
+
+#[test]
 fn simultaneous_writes_share_the_room_for_their_responses() {
     let server = start_with_tenants();
     let post = |method: &str, body: Value| {

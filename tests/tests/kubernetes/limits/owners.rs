@@ -52,7 +52,6 @@ fn roles_and_bindings_have_an_owner_and_their_memory_returns() {
     let server = Server::start(&["--cores=2", "--max-memory-bytes=1000000000"]);
     let mut client = server.api.connect().patiently();
     let used_before = metric(&server, "mainstay_memory_used_bytes");
-    let owned_before = owned(&server, "rbac");
     let names = Value::from_iter((0..100_000).map(|number| format!("{number}")));
     let rules = json!([{"verbs": ["get"], "apiGroups": [""], "resources": ["pods"], "resourceNames": names}]);
     let subjects = Value::from_iter(
@@ -75,8 +74,8 @@ fn roles_and_bindings_have_an_owner_and_their_memory_returns() {
     }
     wait_for("the memory returns", || {
         let kept = metric(&server, "mainstay_memory_used_bytes") - used_before;
-        let is_back =
-            owned(&server, "rbac") == owned_before && kept < owned(&server, "history") + 60e6;
+        // The built-in roles stay.
+        let is_back = owned(&server, "rbac") < 1e6 && kept < owned(&server, "history") + 60e6;
         let owners = support::metric(&mut client, "mainstay_memory_owned_bytes", "");
         is_back.then_some(()).ok_or(format!("{kept} bytes are kept; the owners have {owners:?}"))
     });

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use super::HistoryError;
 use super::index::Extent;
+use crate::limits::indexed_block_bytes;
 use crate::log::decode::{visit_changes, visit_deletions};
 use crate::log::frame::{FrameHeader, HEADER_BYTES};
 use crate::log::segment::SegmentBytes;
@@ -40,6 +41,12 @@ struct Piece {
     crc: u32,
 }
 
+impl Piece {
+    fn most_bytes(&self) -> usize {
+        indexed_block_bytes(PIECE_BYTES, &self.first_key)
+    }
+}
+
 impl DeletedKeys {
     /// Indexes a verified payload. Returns `None` if it contains anything but sorted deletions.
     pub(crate) fn of(offset: u64, header: &FrameHeader, payload: &[u8]) -> Option<DeletedKeys> {
@@ -53,7 +60,9 @@ impl DeletedKeys {
                 return;
             }
             match pieces.last_mut() {
-                Some(piece) if change.end - piece.start <= PIECE_BYTES => piece.end = change.end,
+                Some(piece) if change.end - piece.start <= piece.most_bytes() => {
+                    piece.end = change.end
+                }
                 _ => pieces.push(Piece {
                     first_key: change.key.into(),
                     start: change.start,

@@ -8,11 +8,11 @@ use std::sync::Arc;
 use super::HistoryError;
 use super::frames::visit_frames;
 use super::index::Extent;
-use crate::limits::LOG_KEYS_AT_ONCE;
+use crate::limits::{BACKGROUND_STEP_BYTES, LOG_KEYS_AT_ONCE};
 use crate::log::decode::visit_changes;
 use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind};
 use crate::log::key_index::{
-    Block, ChangedKey, Header, INDEX_BLOCK_BYTES, KeyIndexDefect, KeyPosition, encode, find_before,
+    Block, ChangedKey, Header, INDEX_BLOCK_BYTES, KeyIndexDefect, KeyPosition, blocks, find_before,
     find_last,
 };
 use crate::placement;
@@ -110,18 +110,48 @@ pub(crate) fn key_file(segment: &Path) -> PathBuf {
 pub(crate) fn write(
     segment: &Path,
     header: &Header,
-    positions: &[KeyPosition],
+    sorted: impl Iterator<Item = KeyPosition>,
     salt: u64,
 ) -> io::Result<()> {
     let path = key_file(segment);
     let draft = path.with_extension("keys.tmp");
     let written = fs::open(&draft, Access::CREATE)
-        .and_then(|file| file.write_all_at(&encode(header, positions, salt), 0))
+        .and_then(|file| write_blocks(&file, blocks(*header, sorted, salt)))
         .and_then(|()| fs::rename(&draft, &path));
     if written.is_err() {
         let _ = fs::remove_file(&draft);
     }
     written
+}
+
+fn write_blocks(
+    file: &File,
+    mut blocks: impl Iterator<Item = [u8; INDEX_BLOCK_BYTES]>,
+) -> io::Result<()> {
+    let mut offset = 0;
+    loop {
+        let step = Vec::from_iter(blocks.by_ref().take(BACKGROUND_STEP_BYTES / INDEX_BLOCK_BYTES));
+        if step.is_empty() {
+            return Ok(());
+        }
+        file.write_all_at(step.as_flattened(), offset)?;
+        offset += step.as_flattened().len() as u64;
+    }
+}
+
+/// The changes of all `lists` in file order. A segment can have millions, so they are copied and sorted for one
+/// range of hashes at a time, with `at_once` of them on average.
+pub(crate) fn sorted<'a>(
+    lists: &'a [Arc<Vec<KeyPosition>>],
+    at_once: usize,
+) -> impl Iterator<Item = KeyPosition> + 'a {
+    let ranges = lists.iter().map(|list| list.len()).sum::<usize>().div_ceil(at_once);
+    (0..ranges).flat_map(move |range| {
+        let all = lists.iter().flat_map(|list| list.iter().copied());
+        let mut part = Vec::from_iter(all.filter(|one| placement::shard_of(one.hash, ranges) == range));
+        part.sort_unstable();
+        part
+    })
 }
 
 /// A searchable key index, on disk or in memory.
@@ -229,5 +259,23 @@ impl KeyFile {
         let block = Block::decode(&bytes, &self.header, number, self.salt)?;
         self.last = Some((number, block.clone()));
         Ok(block)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sorting_by_ranges_of_hashes_gives_the_order_of_the_file() {
+        let change = |age: u32| {
+            KeyPosition { hash: placement::hash(&(age % 300).to_le_bytes()), age, block: 1 }
+        };
+        let lists = [500..1000, 0..0, 0..500].map(|ages| Arc::new(Vec::from_iter(ages.map(change))));
+        let mut expected = Vec::from_iter((0..1000).map(change));
+        expected.sort_unstable();
+        for at_once in [1, 7, 1000, 5000] {
+            assert_eq!(Vec::from_iter(sorted(&lists, at_once)), expected, "{at_once}");
+        }
     }
 }

@@ -12,8 +12,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use super::deleted_keys::{DeletedKeys, LARGE_BYTES};
 use super::frames::read_frame;
 use super::index::{Extent, Keys, SegmentIndex};
-use super::keys::{KeyFile, KeySource, Unusable, key_file, scan, write};
+use super::keys::{KeyFile, KeySource, Unusable, key_file, scan, sorted, write};
 use super::{HistoryError, HistoryReader};
+use crate::limits::SORTED_KEYS_AT_ONCE;
 use crate::log::decode::{DecodeError, RawChange, visit_changes};
 use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind};
 use crate::log::key_index::{Header, KeyPosition};
@@ -297,25 +298,24 @@ impl HistoryReader {
         // If the segment is unreadable, the next lookup reports the error.
         let early = early.clone().or_else(|| self.early(&view, *from).ok());
         if let (Some(early), Some(end)) = (early, view.end) {
-            let all = later.iter().chain([&early]).flat_map(|positions| positions.iter());
-            let mut positions: Vec<KeyPosition> = all.copied().collect();
-            positions.sort_unstable();
-            self.write_file(&view, end, &positions);
+            let lists = [&later[..], &[early]].concat();
+            let entries = lists.iter().map(|list| list.len()).sum();
+            self.write_file(&view, end, entries, sorted(&lists, SORTED_KEYS_AT_ONCE));
         }
         let mut index = self.lock_index();
         index.keys_are_in_file(sequence);
     }
 
-    fn write_file(&self, view: &View, end: u64, positions: &[KeyPosition]) {
+    fn write_file(&self, view: &View, end: u64, entries: usize, sorted: impl Iterator<Item = KeyPosition>) {
         let header = Header {
             sequence: view.file.sequence,
             base: view.base,
             revision_after: view.after,
             log_end: end,
-            entries: positions.len() as u64,
+            entries: entries as u64,
         };
         // The file is a cache: after a failed write it is rebuilt on demand.
-        let _ = write(&view.file.path, &header, positions, self.salt);
+        let _ = write(&view.file.path, &header, sorted, self.salt);
         // A segment is released before its files are removed. If that already happened, do not
         // leave this file behind.
         if !self.lock_index().files.contains_key(&view.file.sequence) {
@@ -350,7 +350,7 @@ impl HistoryReader {
             None => self.find_end(view)?,
         };
         let positions = scan(&Extent::of(&view.file, 0, end), view.base, self.salt)?;
-        self.write_file(view, end, &positions);
+        self.write_file(view, end, positions.len(), positions.iter().copied());
         Ok(Opened { source: KeySource::Sorted(Arc::new(positions)), end, number: None })
     }
 
