@@ -226,6 +226,15 @@ pub const LOG_SEGMENT_REVISIONS: i64 = 1 << 31;
 /// [`LOG_SEGMENT_BYTES`] and are prepared in the background.
 pub const LOG_FIRST_SEGMENT_BYTES: u64 = 1 << 20;
 
+/// The factor between two sizes of segments, and how many segments have each size at most. Two or three files
+/// serve them all, so under a fifth of the WAL's bytes are zeros.
+pub(crate) const LOG_SEGMENT_GROWTH: u64 = 4;
+pub(crate) const LOG_SEGMENTS_PER_SIZE: usize = 16;
+
+/// A segment holds at least this many writes of the current size. Preparing the next one takes a few flushes,
+/// which must be rare among them, and be done in time.
+pub(crate) const LOG_SEGMENT_WRITES: usize = 200;
+
 /// Free bytes that ordinary writes leave on the file system, besides the room for a snapshot. Below
 /// that, requests that add data fail with [`NoSpace`](crate::StoreError::NoSpace). The reserve is for
 /// writes in flight, deletions and compactions.

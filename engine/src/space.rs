@@ -47,6 +47,11 @@ impl Space {
         self.ordinary() <= self.queued.saturating_sub(self.unused)
     }
 
+    /// Whether ordinary writes have plenty of room without these `bytes` of spare segments.
+    pub(crate) fn may_keep_spares(&self, bytes: u64) -> bool {
+        self.ordinary() >= self.reserve + 2 * bytes
+    }
+
     /// The size of the next segment, unless none of `needed` bytes fits. Segments shrink with the
     /// free space, because the newest cannot be released.
     pub(crate) fn segment_bytes(&self, wanted: u64, needed: u64) -> Option<u64> {

@@ -163,7 +163,10 @@ pub(crate) fn blocks(
             item[8..12].copy_from_slice(&entry.age.to_le_bytes());
             item[12..].copy_from_slice(&entry.block.to_le_bytes());
         }
-        assert!(remaining > BLOCK_ITEMS || entries.next().is_none(), "the header counts the entries");
+        assert!(
+            remaining > BLOCK_ITEMS || entries.next().is_none(),
+            "the header counts the entries"
+        );
         trailer[..4].copy_from_slice(&crc(salt, header.sequence, 1 + number, items).to_le_bytes());
         bytes
     };

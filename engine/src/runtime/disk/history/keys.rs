@@ -148,7 +148,8 @@ pub(crate) fn sorted<'a>(
     let ranges = lists.iter().map(|list| list.len()).sum::<usize>().div_ceil(at_once);
     (0..ranges).flat_map(move |range| {
         let all = lists.iter().flat_map(|list| list.iter().copied());
-        let mut part = Vec::from_iter(all.filter(|one| placement::shard_of(one.hash, ranges) == range));
+        let mut part =
+            Vec::from_iter(all.filter(|one| placement::shard_of(one.hash, ranges) == range));
         part.sort_unstable();
         part
     })
@@ -268,10 +269,13 @@ mod tests {
 
     #[test]
     fn sorting_by_ranges_of_hashes_gives_the_order_of_the_file() {
-        let change = |age: u32| {
-            KeyPosition { hash: placement::hash(&(age % 300).to_le_bytes()), age, block: 1 }
+        let change = |age: u32| KeyPosition {
+            hash: placement::hash(&(age % 300).to_le_bytes()),
+            age,
+            block: 1,
         };
-        let lists = [500..1000, 0..0, 0..500].map(|ages| Arc::new(Vec::from_iter(ages.map(change))));
+        let lists =
+            [500..1000, 0..0, 0..500].map(|ages| Arc::new(Vec::from_iter(ages.map(change))));
         let mut expected = Vec::from_iter((0..1000).map(change));
         expected.sort_unstable();
         for at_once in [1, 7, 1000, 5000] {

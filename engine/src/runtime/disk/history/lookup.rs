@@ -306,7 +306,13 @@ impl HistoryReader {
         index.keys_are_in_file(sequence);
     }
 
-    fn write_file(&self, view: &View, end: u64, entries: usize, sorted: impl Iterator<Item = KeyPosition>) {
+    fn write_file(
+        &self,
+        view: &View,
+        end: u64,
+        entries: usize,
+        sorted: impl Iterator<Item = KeyPosition>,
+    ) {
         let header = Header {
             sequence: view.file.sequence,
             base: view.base,

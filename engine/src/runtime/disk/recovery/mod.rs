@@ -23,6 +23,7 @@ use super::wal::prepare::{Preparer, Work};
 use super::wal::priority::realtime_is_permitted;
 use super::wal::probe::{Free, synced_writes_are_faster};
 use super::wal::simulated_writer::SimulatedWriter;
+use super::wal::sizing::Sizes;
 use super::wal::spares::Files;
 use super::wal::staged::Stager;
 use super::wal::state::{Shared, Start, State};
@@ -182,7 +183,10 @@ impl ReadWal {
             terms: replayed.terms.clone(),
             prepared: segments.prepared,
             scheduler: Arc::clone(&scheduler),
-            segment_bytes: options.segment_bytes,
+            sizes: Sizes {
+                first_bytes: options.first_segment_bytes,
+                most_bytes: options.segment_bytes,
+            },
         };
         let history = Arc::new(Mutex::new(found.history));
         let reader = HistoryReader::new(Arc::clone(&history), start.salt, scheduler);

@@ -11,6 +11,7 @@ pub(super) mod probe;
 pub(super) mod ring;
 pub(super) mod segment_locks;
 pub(super) mod simulated_writer;
+pub(super) mod sizing;
 pub(super) mod spares;
 pub(super) mod staged;
 #[cfg(test)]

@@ -206,10 +206,12 @@ impl Work {
         }
     }
 
-    fn make(&mut self, sequence: u64, sizes: (u64, u64)) -> io::Result<SegmentFile> {
-        let draft = match self.files.take_spare(sizes.1) {
+    fn make(&mut self, sequence: u64, (wanted, needed): (u64, u64)) -> io::Result<SegmentFile> {
+        let capacity =
+            self.measure()?.segment_bytes(wanted, needed).ok_or(io::ErrorKind::StorageFull)?;
+        let draft = match self.files.take_spare(capacity) {
             Some(spare) => spare,
-            None => self.fill(sequence, sizes)?,
+            None => self.fill(sequence, capacity)?,
         };
         install(&draft, &self.files.wal, sequence)?;
         newest::record(&self.files.wal, sequence)?;
@@ -217,9 +219,7 @@ impl Work {
     }
 
     /// Writes a new file for a segment, and returns its temporary name.
-    fn fill(&mut self, sequence: u64, (wanted, needed): (u64, u64)) -> io::Result<PathBuf> {
-        let capacity =
-            self.measure()?.segment_bytes(wanted, needed).ok_or(io::ErrorKind::StorageFull)?;
+    fn fill(&mut self, sequence: u64, capacity: u64) -> io::Result<PathBuf> {
         let draft = self.files.wal.join(format!("{}.tmp", file_name(sequence)));
         let (mut job, direct) = (self.shared.scheduler.job(Kind::ZeroFill), self.files.mode.direct);
         let before_step = |done| {
@@ -246,9 +246,12 @@ impl Work {
 
     /// Spares must not make a disk full.
     fn measure(&mut self) -> io::Result<Space> {
-        if self.shared.scheduler.is_low_on_space() {
-            self.files.delete_spares();
+        let space = self.shared.measure(&self.files.wal)?;
+        let spare_bytes = self.files.spare_bytes();
+        if spare_bytes == 0 || space.may_keep_spares(spare_bytes) {
+            return Ok(space);
         }
+        self.files.delete_spares();
         self.shared.measure(&self.files.wal)
     }
 

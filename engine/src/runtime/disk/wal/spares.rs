@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::log::frame::BLOCK_BYTES;
 use crate::log::segment::SegmentBytes;
 use crate::runtime::disk::file::{OpenMode, SegmentFile, is_packed};
 use crate::runtime::disk::fs::{self, sync_directory};
@@ -35,9 +36,12 @@ fn ignore_not_found(result: io::Result<()>) -> io::Result<()> {
 pub(crate) struct Files {
     pub(super) wal: PathBuf,
     pub(super) mode: OpenMode,
-    /// The size of spare segments.
+    /// The size of the largest spare.
     segment_bytes: u64,
-    spares: Vec<PathBuf>,
+    /// The size of the newest segment that was wanted. A smaller spare would not be used.
+    wanted_bytes: u64,
+    /// Each with its size.
+    spares: Vec<(PathBuf, u64)>,
     /// Segments to release, oldest first. The order ensures that a crash leaves no gap in the WAL.
     pub(super) released: VecDeque<Arc<SegmentFile>>,
     /// The last release failed and a warning was logged.
@@ -82,6 +86,7 @@ impl Files {
             wal: wal.to_owned(),
             mode,
             segment_bytes,
+            wanted_bytes: 0,
             spares: Vec::new(),
             released: VecDeque::new(),
             release_failed: false,
@@ -102,13 +107,26 @@ impl Files {
         Ok(files)
     }
 
-    /// A spare that has room for `needed` bytes.
-    pub(super) fn take_spare(&mut self, needed: u64) -> Option<PathBuf> {
-        self.spares.pop_if(|_| needed <= self.segment_bytes)
+    /// A spare for a segment that should have `bytes`. Those that are too small for it are deleted.
+    pub(super) fn take_spare(&mut self, bytes: u64) -> Option<PathBuf> {
+        // A segment for one large frame says nothing about later ones.
+        self.wanted_bytes = bytes.min(self.segment_bytes);
+        self.delete_spares_below(self.wanted_bytes);
+        self.spares.pop_if(|(_, length)| *length >= bytes).map(|(path, _)| path)
+    }
+
+    pub(super) fn spare_bytes(&self) -> u64 {
+        self.spares.iter().map(|(_, length)| length).sum()
     }
 
     pub(super) fn delete_spares(&mut self) {
-        self.spares.retain(|spare| ignore_not_found(self.scheduler.delete(spare)).is_err());
+        self.delete_spares_below(u64::MAX);
+    }
+
+    fn delete_spares_below(&mut self, bytes: u64) {
+        self.spares.retain(|(spare, length)| {
+            *length >= bytes || ignore_not_found(self.scheduler.delete(spare)).is_err()
+        });
     }
 
     fn release(&mut self, segment: &Arc<SegmentFile>) -> io::Result<()> {
@@ -133,7 +151,7 @@ impl Files {
     /// Makes the old file of a packed segment a spare, if there is none. A steady load then neither fills
     /// nor deletes a segment.
     pub(super) fn recycle_packed(&mut self, old: &Path) -> io::Result<()> {
-        if !self.spares.is_empty() || self.scheduler.is_low_on_space() {
+        if !self.spares.is_empty() {
             return self.scheduler.delete(old);
         }
         let spare = old.with_extension("").with_extension("spare");
@@ -142,12 +160,16 @@ impl Files {
     }
 
     fn keep_or_delete(&mut self, spare: PathBuf) -> io::Result<()> {
-        let standard = fs::metadata(&spare)?.length == self.segment_bytes && !is_packed(&spare)?;
-        if standard && self.spares.contains(&spare) {
+        if self.spares.iter().any(|(known, _)| *known == spare) {
             return Ok(());
         }
-        if standard && self.spares.len() < SPARES {
-            self.spares.push(spare);
+        let length = fs::metadata(&spare)?.length;
+        let least_bytes = self.wanted_bytes.max(2 * BLOCK_BYTES as u64);
+        let is_usable = (least_bytes..=self.segment_bytes).contains(&length)
+            && length.is_multiple_of(BLOCK_BYTES as u64)
+            && !is_packed(&spare)?;
+        if is_usable && self.spares.len() < SPARES {
+            self.spares.push((spare, length));
             return Ok(());
         }
         self.scheduler.delete(&spare)

@@ -69,7 +69,8 @@ fn a_staged_frame_is_in_the_log_like_any_other() {
     // The current segment, the staged frame's segment and the next one.
     assert_eq!(directory.segments()[..3], [1, 2, 3]);
     let length = |sequence| fs::metadata(directory.segment(sequence)).expect("a file").len();
-    assert!(length(2) > LOG_STAGED_BYTES as u64 && length(3) == 4 * length(1));
+    assert!(length(2) > LOG_STAGED_BYTES as u64);
+    assert!([length(1), 4 * length(1)].contains(&length(3)), "it has an ordinary size");
     block_on(log.writer.close()).expect("an orderly stop");
     let (_, batches) = directory.open();
     assert_eq!(batches.len(), 20);

@@ -14,6 +14,7 @@ use mainstay_raft::Membership;
 use super::group::{Frame, Group};
 use super::prepare::{Command, has_time};
 use super::segment_locks::SegmentLocks;
+use super::sizing::{Demand, Sizes};
 use super::staged::Staged;
 use crate::limits;
 use crate::log::HardState;
@@ -135,8 +136,8 @@ pub(crate) struct State {
     is_raising_format: bool,
     prepare: Sender<Command>,
     scheduler: Arc<DiskScheduler>,
-    /// The size of new segments.
-    segment_bytes: u64,
+    sizes: Sizes,
+    demand: Demand,
     /// The number of appends so far.
     pub(crate) appended: u64,
     /// The number of appends that have been assigned a position.
@@ -286,8 +287,7 @@ pub(crate) struct Start {
     pub(crate) terms: Terms,
     pub(crate) prepared: Option<Arc<SegmentFile>>,
     pub(crate) scheduler: Arc<DiskScheduler>,
-    /// The size of new segments.
-    pub(crate) segment_bytes: u64,
+    pub(crate) sizes: Sizes,
 }
 
 impl State {
@@ -317,7 +317,8 @@ impl State {
             needs_format: None,
             is_raising_format: false,
             prepare,
-            segment_bytes: start.segment_bytes,
+            sizes: start.sizes,
+            demand: Demand::default(),
             appended: 0,
             placed: 0,
             placed_wakers: Vec::new(),
@@ -367,6 +368,7 @@ impl State {
         let last_position = self.appender.position();
         self.in_flight.push_back(InFlight { last_position, written: None });
         self.scheduler.flush_begun();
+        self.demand.add_write(length);
         Some(Group { file: Arc::clone(&self.segment), frames, length, last_position })
     }
 
@@ -434,7 +436,7 @@ impl State {
             self.await_prepared(needed);
             return None;
         };
-        self.blocked = None;
+        self.demand = Demand::new(self.blocked.take().is_some());
         let staged = self.staged.as_ref().map(|staged| staged.sequence);
         if staged == Some(next.sequence) && self.settle_staged() != staged {
             // Another frame comes first and needs the staged segment.
@@ -585,12 +587,14 @@ impl State {
         if self.preparing || hopeless || !self.prepared.is_empty() {
             return;
         }
-        // A backlog does not wait for each of the growing sizes in turn.
-        let backlog = (self.queued_bytes() + BLOCK_BYTES as u64).next_power_of_two();
-        // A member that is catching up has received only a part of its backlog.
-        let growth = if self.waiting.len() >= limits::LOG_FRAMES_IN_FLIGHT { 16 } else { 4 };
-        let capacity = (self.segment.capacity * growth).max(backlog).min(self.segment_bytes);
         let sequence = self.segment.sequence + 1;
+        let mut backlog_bytes = self.queued_bytes() + BLOCK_BYTES as u64;
+        if self.waiting.len() >= limits::LOG_FRAMES_IN_FLIGHT {
+            // A member that is catching up has received only a part of its backlog.
+            backlog_bytes =
+                backlog_bytes.max(self.segment.capacity * limits::LOG_SEGMENT_GROWTH.pow(2));
+        }
+        let capacity = self.sizes.next(sequence, self.segment.capacity, self.demand, backlog_bytes);
         // The preparer outlives the writer threads.
         self.preparing = self.prepare.send(Command::Prepare { sequence, capacity, needed }).is_ok();
     }

@@ -456,3 +456,21 @@ fn every_way_to_write_works() {
         }
     }
 }
+
+#[test]
+fn a_new_wal_prepares_little_more_than_its_lone_writes_use() {
+    const WRITES: u64 = 3000;
+    let directory = TestDirectory::new();
+    let recovery = DataDirectory::open(&directory.0).unwrap().recover(Commitment::EveryEntry);
+    let mut recovery = recovery.unwrap();
+    assert!(recovery.next_batch().unwrap().is_none());
+    let mut log = recovery.start(LogOptions::default()).unwrap();
+    for index in 1..=WRITES {
+        let number = log.writer.append(encode(&batch(index, 512))).unwrap();
+        log.writer.wait_blocking(number).unwrap();
+    }
+    let files = fs::read_dir(directory.0.join("member/wal")).unwrap().flatten();
+    let bytes: u64 = files.filter_map(|file| file.metadata().ok()).map(|file| file.len()).sum();
+    // On a busy machine a write may wait for its segment, after which they are four times larger.
+    assert!(bytes < 4 * WRITES * BLOCK_BYTES as u64, "{bytes}");
+}
