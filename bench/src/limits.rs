@@ -305,3 +305,9 @@ pub(crate) const PHASE_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The longest phase of a scenario, so that all phases fit into [`DURATION_MAX`].
 pub(crate) const PHASE_MAX: Duration = Duration::from_secs(24 * 3600);
+
+/// The compressed parts of watches that a thread keeps inflated: the latest batches of a few groups.
+pub(crate) const INFLATED_PARTS: usize = 16;
+
+/// A part that is longer than this when inflated is not shared.
+pub(crate) const INFLATED_PART_BYTES: usize = 512 << 10;

@@ -357,7 +357,7 @@ impl Response {
                 return Ok(Some(bytes));
             }
             let Some(input) = self.body.chunk().await? else { return Ok(None) };
-            decompressor.input = input;
+            decompressor.feed(input);
         }
     }
 
