@@ -37,7 +37,13 @@ pub(crate) const CLAIM_USE_DELAY_MS: u64 = 1000;
 
 /// Shorter batches of a streamed list only get gzip's framing: setting up a compressor for each event
 /// would cost more than sending it.
-pub(crate) const WATCH_DEFLATE_MIN_BYTES: u16 = 16 * 1024;
+pub(crate) const WATCH_DEFLATE_MIN_BYTES: usize = 16 * 1024;
+
+/// Deflating a group's batch costs about what it saves in the encryption and the sends for this many members.
+pub(crate) const GROUP_DEFLATE_WATCHES_MIN: usize = 32;
+
+/// A longer batch would hold the executor for more than 5 ms. One with a full EndpointSlice is shorter.
+pub(crate) const GROUP_DEFLATE_MAX_BYTES: usize = 256 * 1024;
 
 /// How long a read waits for a revision that the store has not reached yet.
 pub(crate) const FRESHNESS_WAIT: Duration = Duration::from_secs(3);

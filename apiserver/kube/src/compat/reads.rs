@@ -37,7 +37,7 @@ pub async fn watch(
     shutdown: Shutdown,
 ) -> Result<impl Stream<Item = Result<Bytes, BoxError>> + use<>, ApiError> {
     let feeds = Rc::new(registry.feeds.share());
-    Ok(crate::watch::start(registry.reader().clone(), feeds, request, false, shutdown).await?.0)
+    Ok(crate::watch::start(registry.reader().clone(), feeds, request, None, shutdown).await?.0)
 }
 
 pub async fn resolve(

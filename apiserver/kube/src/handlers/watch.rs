@@ -1,13 +1,16 @@
 //! GET with `watch=true`.
 
-use futures_util::StreamExt as _;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use futures_util::{Stream, StreamExt as _};
 use http::header::{CONTENT_ENCODING, HeaderValue, VARY};
 use mainstay_machinery::feature;
-use mainstay_machinery::request::negotiation::Offer;
+use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::BoxedBody;
 use mainstay_net::usage::OpenWatch;
+use mainstay_net::{BoxError, BoxedBody};
 
 use super::ResourceRequest;
 use crate::metrics::{Labels, Running};
@@ -15,6 +18,7 @@ use crate::response::HttpResponse;
 use crate::response::shape::IncludeObject;
 use crate::storage::storage_error;
 use crate::watch::WatchRequest;
+use crate::watch::gzip::{Gzip, Purpose, is_fan_out};
 use crate::{response, watch};
 
 impl ResourceRequest<'_> {
@@ -32,12 +36,7 @@ impl ResourceRequest<'_> {
             let newest = self.kube.reader.storage.newest_revision(directory.as_bytes()).await;
             options.resource_version = Some(newest.map_err(storage_error)?);
         }
-        let headers = &self.call.head.headers;
-        let is_gzipped = options.send_initial_events
-            && options.allow_bookmarks
-            && self.call.gates().has(feature!(WatchListCompression))
-            && response::accepts_gzip(headers)
-            && !mainstay_net::websocket::is_requested(headers);
+        let gzip = self.gzip_of_watch(&options, representation.encoding);
         let turn_to_end = self.kube.turn_to_end();
         let request = WatchRequest {
             target: self.target.clone(),
@@ -52,7 +51,7 @@ impl ResourceRequest<'_> {
             self.kube.reader.clone(),
             self.kube.feeds.clone(),
             request,
-            is_gzipped,
+            gzip.clone(),
             end,
         )
         .await?;
@@ -63,9 +62,10 @@ impl ResourceRequest<'_> {
             let _open = (&running, &counted);
             event
         });
+        let is_gzipped = gzip.is_some();
         let body = match turn_to_end {
-            Some(turn) => BoxedBody::stream(events.take_until(turn)),
-            None => BoxedBody::stream(events),
+            Some(turn) => body_of(events.take_until(turn), gzip),
+            None => body_of(events, gzip),
         };
         let mut response = response::streamed(
             representation.encoding.stream_content_type(),
@@ -76,6 +76,30 @@ impl ResourceRequest<'_> {
             response.headers_mut().append(VARY, HeaderValue::from_static("Accept-Encoding"));
         }
         Ok(response)
+    }
+
+    /// `None` if the response is not compressed.
+    fn gzip_of_watch(&self, options: &ListOptions, encoding: Encoding) -> Option<Rc<Gzip>> {
+        let purpose = Purpose {
+            is_streamed_list: options.send_initial_events
+                && options.allow_bookmarks
+                && self.call.gates().has(feature!(WatchListCompression)),
+            is_fan_out: is_fan_out(&self.target.entry, encoding),
+        };
+        let is_gzipped = (purpose.is_streamed_list || purpose.is_fan_out)
+            && self.may_compress()
+            && !mainstay_net::websocket::is_requested(&self.call.head.headers);
+        is_gzipped.then(|| Gzip::new(purpose))
+    }
+}
+
+fn body_of(
+    events: impl Stream<Item = Result<Bytes, BoxError>> + 'static,
+    gzip: Option<Rc<Gzip>>,
+) -> BoxedBody {
+    match gzip {
+        Some(gzip) => BoxedBody::stream(gzip.frame(events)),
+        None => BoxedBody::stream(events),
     }
 }
 

@@ -7,6 +7,8 @@ use flate2::write::DeflateEncoder;
 
 /// Deflate, without a name or a time (RFC 1952).
 pub(crate) const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
+/// An empty block, at which a reader returns all that it has decoded (RFC 1951).
+pub(crate) const FLUSH: [u8; 5] = [0, 0, 0, 0xff, 0xff];
 /// An empty last block (RFC 1951).
 const LAST_BLOCK: [u8; 5] = [1, 0, 0, 0xff, 0xff];
 
@@ -30,9 +32,14 @@ pub(crate) fn blocks(mut encoder: DeflateEncoder<Vec<u8>>) -> Vec<u8> {
 
 /// Spares each response the state of a compressor, which is far larger than a list's envelope.
 pub(crate) fn uncompressed_blocks(plain: &[u8]) -> Vec<u8> {
-    let block = |chunk: &[u8]| {
+    let chunks = plain.chunks(u16::MAX.into());
+    // With room for a flush. The header of each block is as long as that.
+    let mut blocks = Vec::with_capacity(plain.len() + (chunks.len() + 1) * FLUSH.len());
+    for chunk in chunks {
         let length = chunk.len() as u16;
-        [&[0][..], &length.to_le_bytes(), &(!length).to_le_bytes(), chunk].concat()
-    };
-    plain.chunks(u16::MAX.into()).flat_map(block).collect()
+        blocks.push(0);
+        blocks.extend(length.to_le_bytes().into_iter().chain((!length).to_le_bytes()));
+        blocks.extend_from_slice(chunk);
+    }
+    blocks
 }

@@ -96,13 +96,22 @@ impl Segments {
         if self.gzip {
             let mut whole = Crc::new();
             whole.update(&head);
-            self.all.iter().for_each(|segment| whole.combine(&segment.plain));
+            self.add_checksums(&mut whole);
             whole.update(&tail);
             head = [&gzip_parts::HEADER[..], &uncompressed_blocks(&head)].concat().into();
             tail = [uncompressed_blocks(&tail), gzip_parts::trailer(&whole)].concat().into();
         }
-        let items = self.all.into_iter().flat_map(|segment| segment.parts(LIST_CHUNK_BYTES));
-        [head].into_iter().chain(items).chain([tail]).filter(|part| !part.is_empty())
+        [head].into_iter().chain(self.pieces()).chain([tail]).filter(|part| !part.is_empty())
+    }
+
+    /// Extends `whole` by the plain bytes of the items.
+    pub(crate) fn add_checksums(&self, whole: &mut Crc) {
+        self.all.iter().for_each(|segment| whole.combine(&segment.plain));
+    }
+
+    /// The items alone. If they are compressed, they are deflate blocks that end with a flush.
+    pub(crate) fn pieces(self) -> impl Iterator<Item = Bytes> {
+        self.all.into_iter().flat_map(|segment| segment.parts(LIST_CHUNK_BYTES))
     }
 }
 

@@ -24,10 +24,11 @@ use mainstay_net::outlet::Outlet;
 use mainstay_net::usage::{Cost, Payer};
 use slab::Slab;
 
+use super::definition;
 use super::event::{Event, Format};
 use super::events::{EventWriter, joined};
 use super::feed::{Feed, Interest, Step, Subscription};
-use super::{definition, gzip};
+use super::gzip::{Gzip, Part};
 use crate::catalog::Entry;
 use crate::limits::FAN_OUT_SLICE;
 use crate::limits::{
@@ -143,11 +144,16 @@ struct Batch {
     first: i64,
     last: i64,
     bytes: Bytes,
-    gzipped: OnceCell<Bytes>,
+    /// The same for the members that take gzip.
+    gzipped: OnceCell<Rc<Part>>,
     events: usize,
 }
 
 impl Batch {
+    fn gzipped(&self, gzip: &Gzip, members: usize) -> &Rc<Part> {
+        self.gzipped.get_or_init(|| Rc::new(gzip.purpose.shared_part(&self.bytes, members)))
+    }
+
     /// How long to gather changes after the `pass` that sent this batch to `members`.
     fn time_to_gather(&self, members: usize, pass: Duration, has_more: bool) -> Duration {
         let is_busy = has_more || self.events > 1;
@@ -165,26 +171,26 @@ struct Member {
     /// Where the oldest batch begins that it was woken for and has not taken.
     waiting: Option<i64>,
     waker: Option<Waker>,
-    /// With whether it takes gzip.
-    outlet: Option<(Outlet, Payer, bool)>,
+    outlet: Option<(Outlet, Payer)>,
+    gzip: Option<Rc<Gzip>>,
     /// The last revision that went through the outlet.
     sent: Option<i64>,
 }
 
 impl Member {
     /// Sends the batch through the outlet, if that is open and the batch is the member's next.
-    fn send(&mut self, batch: &Batch) -> bool {
+    fn send(&mut self, batch: &Batch, members: usize) -> bool {
         let is_next = self.waiting.is_none() && self.after < batch.first;
-        let Some((outlet, payer, is_gzipped)) = &self.outlet else { return false };
+        let Some((outlet, payer)) = &self.outlet else { return false };
         if !is_next || !outlet.is_open() {
             return false;
         }
-        let bytes = match is_gzipped {
-            true => batch.gzipped.get_or_init(|| gzip::member(&batch.bytes)),
-            false => &batch.bytes,
+        let bytes = match &self.gzip {
+            Some(gzip) => gzip.add(batch.gzipped(gzip, members)),
+            None => batch.bytes.clone(),
         };
-        outlet.send(bytes.clone());
         payer.add(Cost::SentBytes, bytes.len());
+        outlet.send(bytes);
         (self.after, self.sent) = (batch.last, Some(batch.last));
         true
     }
@@ -262,7 +268,8 @@ impl FanOut {
         if after < self.latest.borrow().last {
             return None;
         }
-        let member = Member { after, waiting: None, waker: None, outlet: None, sent: None };
+        let member =
+            Member { after, waiting: None, waker: None, outlet: None, gzip: None, sent: None };
         let slot = self.members.borrow_mut().insert(member);
         Some(Membership { fan_out: self.clone(), slot })
     }
@@ -334,10 +341,11 @@ impl FanOut {
     /// `may_send`. Returns their number.
     pub(super) fn wake(&self, next: &mut usize, most: usize, may_send: bool) -> usize {
         let (latest, mut members) = (self.latest.borrow(), self.members.borrow_mut());
+        let count = members.len();
         let mut woken = 0;
         while woken < most && *next < members.capacity() {
             if let Some(member) = members.get_mut(*next) {
-                if may_send && member.send(&latest) {
+                if may_send && member.send(&latest, count) {
                     self.taken.set(self.taken.get().map(|events| events + latest.events));
                     woken += 1;
                 } else if member.after < latest.last {
@@ -364,17 +372,19 @@ pub(super) struct Membership {
 /// What a member gets next.
 #[derive(Debug)]
 pub(super) enum Delivery {
-    /// The events up to `revision`. The member adds `uncounted` of them to the metric.
-    Events { bytes: Bytes, revision: i64, uncounted: usize },
+    /// The events up to `revision`, also `gzipped` if the member takes that. It adds `uncounted` of them to the
+    /// metric.
+    Events { bytes: Bytes, gzipped: Option<Rc<Part>>, revision: i64, uncounted: usize },
     /// It must continue on its own from this revision.
     Left { from_revision: i64 },
 }
 
 impl Membership {
     /// Lets the group send to `outlet`, at the cost of whoever is charged now.
-    pub(super) fn send_to(&self, outlet: Outlet, is_gzipped: bool) {
-        self.fan_out.members.borrow_mut()[self.slot].outlet =
-            Some((outlet, Payer::current(), is_gzipped));
+    pub(super) fn send_to(&self, outlet: Outlet, gzip: Option<Rc<Gzip>>) {
+        let member = &mut self.fan_out.members.borrow_mut()[self.slot];
+        member.outlet = Some((outlet, Payer::current()));
+        member.gzip = gzip;
     }
 
     /// The last revision that the group has sent to the outlet.
@@ -384,7 +394,9 @@ impl Membership {
 
     pub(super) fn poll_next(&self, context: &mut Context<'_>) -> Poll<Delivery> {
         let FanOut { members, latest, end, taken, .. } = &*self.fan_out;
-        let (member, latest) = (&mut members.borrow_mut()[self.slot], latest.borrow());
+        let count = members.borrow().len();
+        let member = &mut members.borrow_mut()[self.slot];
+        let latest = latest.borrow();
         let from_revision = match (member.after < latest.last, end.get()) {
             (true, _) => member.waiting.unwrap_or(latest.first),
             (false, Some(end)) => end,
@@ -398,11 +410,13 @@ impl Membership {
                 from_revision: from_revision.max(member.after + 1),
             });
         }
+        let gzipped = member.gzip.as_ref().map(|gzip| latest.gzipped(gzip, count).clone());
         (member.after, member.waiting) = (latest.last, None);
         taken.set(taken.get().map(|events| events + latest.events));
         let uncounted = if taken.get().is_some() { 0 } else { latest.events };
         Poll::Ready(Delivery::Events {
             bytes: latest.bytes.clone(),
+            gzipped,
             revision: latest.last,
             uncounted,
         })

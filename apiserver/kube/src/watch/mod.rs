@@ -2,6 +2,7 @@
 //! its events and `bookmarks` schedules its bookmarks. A `feed` shares each `event` among a
 //! resource's watches on all cores, `feeds` assigns each feed to a core, `filler` fills it there after
 //! `preparation`, and `backfill` extends it into the past. Equal watches of a core form a `group`.
+//! `gzip` compresses a response.
 
 mod backfill;
 mod backfill_state;
@@ -15,7 +16,7 @@ mod feed_tests;
 mod feeds;
 mod filler;
 mod group;
-mod gzip;
+pub(crate) mod gzip;
 mod index;
 mod preparation;
 mod stream;

@@ -29,7 +29,8 @@ use super::events::{EventWriter, joined, write_error};
 use super::feed::{Feed, Interest, Step, Subscription};
 use super::feeds::Feeds;
 use super::group::{Delivery, Group, Membership};
-use super::{backfill, definition, gzip};
+use super::gzip::{Gzip, Part};
+use super::{backfill, definition};
 use crate::catalog::Target;
 use crate::fairness::Seats;
 use crate::fairness::shared::Counted;
@@ -89,7 +90,7 @@ struct Watch {
     unwritten: Option<Box<Changes>>,
     /// Counts the watch in flow control's estimate of the cost of writes.
     counted: Option<Counted>,
-    is_gzipped: bool,
+    gzip: Option<Rc<Gzip>>,
     has_sent: bool,
     ended: bool,
 }
@@ -126,12 +127,12 @@ struct Initial {
 }
 
 /// Starts a watch. Failures before the response starts are errors. Later ones are ERROR events.
-/// The outlet is for the response's body.
+/// The outlet is for the response's body. With `gzip`, the caller [frames](Gzip::frame) the stream.
 pub(crate) async fn start(
     reader: Rc<ObjectReader>,
     feeds: Rc<Feeds>,
     request: WatchRequest,
-    is_gzipped: bool,
+    gzip: Option<Rc<Gzip>>,
     shutdown: Shutdown,
 ) -> Result<(impl Stream<Item = Result<Bytes, BoxError>> + use<>, Option<Outlet>), ApiError> {
     let selection = Rc::new(Selection::new(&request.target, &request.options)?);
@@ -191,7 +192,7 @@ pub(crate) async fn start(
         is_new: true,
         unwritten: None,
         counted: None,
-        is_gzipped,
+        gzip,
         has_sent: false,
         ended: false,
     });
@@ -224,30 +225,53 @@ pub(crate) async fn start(
                 }
                 let mut out = Vec::new();
                 write_error(&error, watch.request.representation.encoding, &mut out);
-                Some((Ok(encoded(out.into(), watch.is_gzipped)), (watch, None)))
+                Some((Ok(watch.encoded(out.into())), (watch, None)))
             }
         }
     });
     Ok((events, outlet))
 }
 
-fn encoded(events: Bytes, is_gzipped: bool) -> Bytes {
-    if is_gzipped { gzip::member(&events) } else { events }
-}
-
 impl Watch {
+    /// The bytes of these events in the response, which must be sent next.
+    fn encoded(&self, events: Bytes) -> Bytes {
+        match &self.gzip {
+            Some(gzip) => gzip.add(&gzip.purpose.own_part(&events)),
+            None => events,
+        }
+    }
+
     /// Joins and compresses events, on another thread if they are long.
     async fn to_part(&self, events: Vec<Bytes>) -> Result<Option<Bytes>, ApiError> {
-        let (is_gzipped, bytes) = (self.is_gzipped, events.iter().map(Bytes::len).sum::<usize>());
         // A group has no tables, and could send its next batch during a wait.
-        let is_long = bytes > COPIED_ON_CORE_BYTES_MAX
-            && (is_gzipped || events.len() > 1)
+        let is_long = events.iter().map(Bytes::len).sum::<usize>() > COPIED_ON_CORE_BYTES_MAX
+            && (self.gzip.is_some() || events.len() > 1)
             && !matches!(self.source, Source::Group(_));
-        let encode = move || Ok(Some(encoded(joined(events), is_gzipped)));
-        if !is_long {
-            return encode();
+        if is_long {
+            Box::pin(self.to_part_in_background(events)).await.map(Some)
+        } else {
+            Ok(Some(self.encoded(joined(events))))
         }
-        Box::pin(self.reader.in_background(&self.request.target.entry, move |_, _| encode())).await
+    }
+
+    async fn to_part_in_background(&self, events: Vec<Bytes>) -> Result<Bytes, ApiError> {
+        let entry = &self.request.target.entry;
+        let Some(gzip) = &self.gzip else {
+            return self.reader.in_background(entry, move |_, _| Ok(joined(events))).await;
+        };
+        let purpose = gzip.purpose;
+        let part =
+            self.reader.in_background(entry, move |_, _| Ok(purpose.own_part(&joined(events))));
+        Ok(gzip.add(&part.await?))
+    }
+
+    /// The bytes of a group's compressed batch, and of a bookmark after it if that is due.
+    fn with_bookmark(&mut self, batch: &Part) -> Bytes {
+        let mut bookmark = Vec::new();
+        self.write_bookmark_if_due(&mut bookmark);
+        let gzip = self.gzip.as_ref().expect("only such a member gets a compressed batch");
+        let batch = [gzip.add(batch)].into_iter();
+        joined(batch.chain(bookmark.into_iter().map(|event| self.encoded(event))).collect())
     }
 
     /// Whether the watch names a single object.
@@ -313,7 +337,10 @@ impl Watch {
     async fn next_bytes(&mut self) -> Result<Option<Bytes>, ApiError> {
         if let Some(initial) = &mut self.initial {
             if let Some(events) = initial.shared.next() {
-                return Ok(Some(encoded(events, self.is_gzipped)));
+                if let Some(gzip) = &self.gzip {
+                    gzip.count_sent_piece();
+                }
+                return Ok(Some(events));
             }
             // Boxed, like other rare steps, to keep the future of every idle watch small.
             let events = Box::pin(self.initial_events()).await?;
@@ -353,10 +380,13 @@ impl Watch {
                 }
                 WakeReason::Changes(Err(error)) => return Err(self.watch_error(error)),
                 WakeReason::SharedChanges => self.write_shared(&mut out).await?,
-                WakeReason::Delivery(Delivery::Events { bytes, revision, uncounted }) => {
+                WakeReason::Delivery(Delivery::Events { bytes, gzipped, revision, uncounted }) => {
                     watch_cache::count(&EVENTS, &self.request.target.entry, uncounted);
                     self.bookmarks.delivered(revision);
-                    out.push(bytes);
+                    match gzipped {
+                        Some(batch) => return Ok(Some(self.with_bookmark(&batch))),
+                        None => out.push(bytes),
+                    }
                 }
                 WakeReason::Delivery(Delivery::Left { from_revision }) => {
                     Box::pin(self.leave_group(from_revision)).await?;
@@ -487,7 +517,7 @@ impl Watch {
         if let (Source::Shared(own), Some((group, outlet))) = (&self.source, &self.group)
             && let Some(membership) = group.join(own, &self.reader)
         {
-            membership.send_to(outlet.clone(), self.is_gzipped);
+            membership.send_to(outlet.clone(), self.gzip.clone());
             self.source = Source::Group(membership);
         }
     }
@@ -601,9 +631,14 @@ impl Watch {
         };
         let variant = ("events", format.0 as u8, shape_code(format.1));
         let segments =
-            Segments::of(reader, initial.chunks.as_ref()?, (variant, false), encode).await?;
+            Segments::of(reader, initial.chunks.as_ref()?, (variant, self.gzip.is_some()), encode)
+                .await?;
         watch_cache::count(&INITIAL_EVENTS, entry, segments.objects());
-        initial.shared = Vec::from_iter(segments.between(Default::default())).into_iter();
+        let pieces = match &self.gzip {
+            Some(gzip) => gzip.add_segments(segments),
+            None => segments.pieces().collect(),
+        };
+        initial.shared = pieces.into_iter();
         initial.chunks = None;
         Some(())
     }

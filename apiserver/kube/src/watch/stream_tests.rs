@@ -30,7 +30,7 @@ async fn watch_after(
         phase: 0,
         held: None,
     };
-    let starting = start(world.0.reader.clone(), feeds.clone(), request, false, <_>::default());
+    let starting = start(world.0.reader.clone(), feeds.clone(), request, None, <_>::default());
     starting.await.unwrap().0.boxed_local()
 }
 
