@@ -42,9 +42,14 @@ impl Monitor {
 
     /// For how long the core has not checked its timers, if it is running a server's task.
     pub fn blocked_for(&self) -> Option<Duration> {
+        self.0.is_serving.load(Ordering::Relaxed).then(|| self.since_round())
+    }
+
+    /// For how long the core has not checked its timers, whatever it does. It may be asleep.
+    #[doc(hidden)]
+    pub fn since_round(&self) -> Duration {
         let since_ms = self.0.round_ms.load(Ordering::Relaxed);
-        let blocked = || Duration::from_millis(monotonic_ms().saturating_sub(since_ms));
-        self.0.is_serving.load(Ordering::Relaxed).then(blocked)
+        Duration::from_millis(monotonic_ms().saturating_sub(since_ms))
     }
 
     pub(crate) fn begin_round(&self, now_us: u64) {

@@ -296,9 +296,15 @@ fn revoke(members: usize) {
         }
         store.check("the lease's keys");
         let request = LeaseRevokeRequest { id: LEASE };
-        let revoked =
-            store.call::<LeaseRevokeResponse>("/etcdserverpb.Lease/LeaseRevoke", &request);
-        assert!(revoked.as_ref().err().is_none_or(may_be_applied), "{revoked:?}");
+        wait_for("the revocation is acknowledged", || {
+            match store.call::<LeaseRevokeResponse>("/etcdserverpb.Lease/LeaseRevoke", &request) {
+                Err(failure) if may_be_applied(&failure) => false,
+                Err(failure) if !failure.message.contains("lease not found") => {
+                    panic!("{failure:?}")
+                }
+                _ => true,
+            }
+        });
         store.expect_empty();
         store.expect_recovery();
     });

@@ -4,7 +4,8 @@
 //! recovers, and followers and recovery must read whatever was logged. So a large [`Buffer`] without room
 //! is *spilled*: it maps a file that has no name, whose pages the kernel writes out when memory is short.
 //!
-//! * Using a spilled buffer may wait for the disk.
+//! * Using a spilled buffer may wait for the disk, for longer than an election timeout. So Raft's standby thread
+//!   stands in for the store while one [is in use](is_in_use).
 //! * A buffer must hold only what is stored on that disk anyway, and so never a decrypted value.
 #![allow(unsafe_code)] // a file mapping
 
@@ -12,7 +13,7 @@ use std::io;
 use std::ops::{Deref, DerefMut};
 use std::path::{Path, PathBuf};
 use std::ptr::{self, NonNull};
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use rustix::fs::{FallocateFlags, Mode, OFlags};
@@ -25,13 +26,24 @@ use crate::limits::{SPILLED_BYTES_MIN, SPILLED_ROOM_SHARE};
 struct Disk {
     directory: PathBuf,
     reserve_bytes: u64,
+    /// Each mapping holds a reference.
+    users: Arc<()>,
 }
 
 static DISK: ServerLocal<OnceLock<Disk>> = ServerLocal::new(OnceLock::new);
 
 /// Lets this server's buffers spill to `directory`, as long as `reserve_bytes` stay free there.
 pub fn set_directory(directory: &Path, reserve_bytes: u64) {
-    DISK.get().get_or_init(|| Disk { directory: directory.to_owned(), reserve_bytes });
+    DISK.get().get_or_init(|| Disk {
+        directory: directory.to_owned(),
+        reserve_bytes,
+        users: Arc::default(),
+    });
+}
+
+/// Whether this server has a spilled buffer, for which any of its threads may be waiting.
+pub fn is_in_use() -> bool {
+    DISK.with(|disk| disk.get().is_some_and(|disk| Arc::strong_count(&disk.users) > 1))
 }
 
 /// A file's first `capacity` bytes, of which `length` are in use. The others are zeros.
@@ -39,6 +51,7 @@ struct Mapping {
     start: NonNull<u8>,
     capacity: usize,
     length: usize,
+    _user: Arc<()>,
 }
 
 // SAFETY: it owns its bytes, as a `Vec` does.
@@ -62,7 +75,7 @@ impl Mapping {
             rustix::mm::mmap(ptr::null_mut(), capacity, access, MapFlags::SHARED, file, 0)
         }?;
         let start = NonNull::new(start.cast()).expect("the kernel maps nothing at address 0");
-        Ok(Mapping { start, capacity, length: 0 })
+        Ok(Mapping { start, capacity, length: 0, _user: Arc::clone(&disk.users) })
     }
 }
 

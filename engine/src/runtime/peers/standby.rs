@@ -1,4 +1,5 @@
-//! Keeps a member alive in its peers' eyes while a server's task holds core 0.
+//! Keeps a member alive in its peers' eyes while a server's task holds core 0, or while that core works on a
+//! [spilled](spill) entry.
 //!
 //! At each tick, Raft leaves [signs of life](mainstay_raft::Node::signs_of_life) here. A thread
 //! repeats them on connections of its own while the core is blocked, for at most [`STANDBY_HOLD`]. To
@@ -14,6 +15,7 @@ use std::time::Duration;
 use futures_util::io::AsyncWriteExt;
 use mainstay_raft::{Body, Message};
 use mainstay_runtime::io_backend::IoBackend;
+use mainstay_runtime::memory::spill;
 use mainstay_runtime::standby::{self, Monitor};
 
 use super::connection::{ConnectionError, handshake, receive};
@@ -84,10 +86,7 @@ impl Standby {
     ) {
         let mut slots: BTreeMap<u64, Weak<Slot>> = BTreeMap::new();
         while !self.is_stopped.load(Ordering::Relaxed) {
-            if core
-                .blocked_for()
-                .is_some_and(|blocked| (heartbeat..STANDBY_HOLD).contains(&blocked))
-            {
+            if needs_stand_in(&core, heartbeat) {
                 self.has_stood_in.store(true, Ordering::Relaxed);
                 let messages = self.messages().clone();
                 for (url, message) in messages {
@@ -110,6 +109,14 @@ impl Standby {
             slots.retain(|_, slot| slot.strong_count() > 0);
             sleep(heartbeat).await;
         }
+    }
+}
+
+fn needs_stand_in(core: &Monitor, heartbeat: Duration) -> bool {
+    match core.blocked_for() {
+        Some(blocked) => (heartbeat..STANDBY_HOLD).contains(&blocked),
+        // An idle core sleeps for one heartbeat.
+        None => spill::is_in_use() && (2 * heartbeat..STANDBY_HOLD).contains(&core.since_round()),
     }
 }
 
