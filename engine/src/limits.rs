@@ -483,6 +483,10 @@ pub(crate) const FULL_DISK_TRANSFER_MS: u64 = 30_000;
 /// server's own calls, end within this time.
 pub(crate) const DESCRIPTOR_WAIT_MS: u64 = 30_000;
 
+/// The most that one system call reads or writes. Direct I/O pins its pages until it is complete, also those of
+/// a spilled buffer, which the kernel must be able to reclaim. An ordinary write to the WAL is never longer.
+pub(crate) const TRANSFER_BYTES: usize = LOG_WRITE_BYTES;
+
 /// The changes that are copied at once to write the key index of a segment: 4 MiB.
 pub(crate) const SORTED_KEYS_AT_ONCE: usize = 256 << 10;
 

@@ -276,6 +276,9 @@ mod tests {
             let zeros = Buffer::zeroed(SPILLED_BYTES_MIN);
             assert!(zeros.is_spilled() && zeros[..] == vec![0; SPILLED_BYTES_MIN]);
             assert_eq!(std::fs::read_dir(directory).unwrap().count(), 0);
+            assert!(is_in_use());
+            drop(zeros);
+            assert!(!is_in_use());
         });
     }
 

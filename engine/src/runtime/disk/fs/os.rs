@@ -11,6 +11,7 @@ use rustix::io::Errno;
 
 use super::{Access, File, FileHandle, FileSystem, Metadata};
 use crate::limits::DESCRIPTOR_WAIT_MS;
+use crate::limits::TRANSFER_BYTES;
 use crate::log::frame::BLOCK_BYTES;
 
 /// The free space of a file system without a size. Sums with it do not overflow.
@@ -114,11 +115,13 @@ impl FileHandle for OsFile {
     }
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-        self.0.read_exact_at(buffer, offset)
+        let mut pieces = buffer.chunks_mut(TRANSFER_BYTES).zip((offset..).step_by(TRANSFER_BYTES));
+        pieces.try_for_each(|(piece, offset)| self.0.read_exact_at(piece, offset))
     }
 
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        self.0.write_all_at(bytes, offset)
+        let mut pieces = bytes.chunks(TRANSFER_BYTES).zip((offset..).step_by(TRANSFER_BYTES));
+        pieces.try_for_each(|(piece, offset)| self.0.write_all_at(piece, offset))
     }
 
     fn sync_data(&self) -> io::Result<()> {

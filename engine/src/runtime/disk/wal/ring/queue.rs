@@ -20,9 +20,8 @@ use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::wal::group::{Group, trim};
 use crate::runtime::timer::monotonic_us;
 
-/// The largest single write. Linux transfers less than 2 GiB per call. Tests use little, so that
-/// ordinary frames take several writes.
-const WRITE_BYTES_MAX: usize = if cfg!(test) { 128 << 10 } else { 1 << 30 };
+/// The largest single write. Tests use little, so that ordinary frames take several writes.
+const WRITE_BYTES_MAX: usize = if cfg!(test) { 128 << 10 } else { crate::limits::TRANSFER_BYTES };
 
 /// The bit of `user_data` that marks a sync. The others hold the slot.
 const IS_SYNC: u32 = 1 << 31;
