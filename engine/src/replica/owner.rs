@@ -99,11 +99,16 @@ pub(super) fn has_intervals(transaction: &Transaction) -> bool {
 
 /// Whether a transaction has so many intervals that even few keys take long.
 pub(super) fn has_many_intervals(transaction: &Transaction) -> bool {
+    intervals(transaction) > crate::limits::INTERVALS_ON_A_CORE
+}
+
+/// How many of its ranges are not single keys.
+pub(super) fn intervals(transaction: &Transaction) -> usize {
     let mut count = 0;
     visit_ranges(transaction, &mut |range| {
         count += usize::from(!matches!(range, KeyRange::Single(_)))
     });
-    count > crate::limits::INTERVALS_ON_A_CORE
+    count
 }
 
 /// The puts of both branches that keep their keys' values, and so copy more than the request has.

@@ -44,6 +44,20 @@ pub(crate) enum Work {
     },
 }
 
+impl Work {
+    /// Whether it gathers any number of records without freezing them. Jobs that freeze the same keys take turns,
+    /// but scans would all have their copies at once.
+    fn is_scan(&self) -> bool {
+        match self {
+            Work::Transact { transaction, .. } => {
+                !owner::writes(transaction) && owner::intervals(transaction) > 0
+            }
+            Work::Revoke { .. } => false,
+            Work::LeaseKeys { .. } => true,
+        }
+    }
+}
+
 /// The outcome of a job, for the member to act on.
 #[derive(Debug)]
 pub(crate) enum Finished {
@@ -77,6 +91,7 @@ pub(crate) struct Results {
 #[derive(Debug)]
 struct Job {
     work: Work,
+    is_scan: bool,
     /// The shards concerned, in order.
     shards: Vec<usize>,
     /// Shards that have not gathered, or not installed.
@@ -90,6 +105,7 @@ struct Job {
 pub(crate) struct Coordinator {
     placement: Placement,
     waiting: VecDeque<Work>,
+    waiting_scans: VecDeque<Work>,
     /// Revocations run one job at a time, each until it is committed.
     waiting_revocations: VecDeque<Work>,
     revoking: bool,
@@ -103,6 +119,9 @@ pub(crate) struct Coordinator {
 /// Concurrent jobs, not counting revocations. Each holds the records of its footprint.
 const JOBS_MAX: usize = 64;
 
+/// Concurrent [scans](Work::is_scan), besides those jobs. One gathers while the other is evaluated.
+const SCANS_MAX: usize = 2;
+
 /// The most records evaluated on this core: about half a millisecond of work.
 const RECORDS_HERE: Threshold = Threshold { normal: 1024, small: 3 };
 
@@ -111,6 +130,7 @@ impl Coordinator {
         Coordinator {
             placement,
             waiting: VecDeque::new(),
+            waiting_scans: VecDeque::new(),
             waiting_revocations: VecDeque::new(),
             revoking: false,
             jobs: BTreeMap::new(),
@@ -132,6 +152,7 @@ impl Coordinator {
         }
         let waiting = match &work {
             Work::Revoke { .. } => &mut self.waiting_revocations,
+            _ if work.is_scan() => &mut self.waiting_scans,
             _ => &mut self.waiting,
         };
         if waiting.len() >= limits::COORDINATED_REQUESTS {
@@ -158,6 +179,12 @@ impl Coordinator {
         {
             self.start_job(work, outbox);
         }
+        while !self.waiting_scans.is_empty()
+            && self.jobs.values().filter(|job| job.is_scan).count() < SCANS_MAX
+            && let Some(work) = self.waiting_scans.pop_front()
+        {
+            self.start_job(work, outbox);
+        }
         if !self.revoking
             && let Some(work) = self.waiting_revocations.pop_front()
         {
@@ -176,7 +203,8 @@ impl Coordinator {
             outbox.send(shard, Message::Gather(gather));
         }
         let (gathered, results) = (Vec::new(), Results::default());
-        self.jobs.insert(id, Job { work, shards, missing, gathered, results });
+        self.jobs
+            .insert(id, Job { is_scan: work.is_scan(), work, shards, missing, gathered, results });
     }
 
     /// The gather request for each shard.
@@ -401,7 +429,9 @@ impl Coordinator {
     /// evaluation is ignored.
     pub(crate) fn abandon(&mut self) -> Vec<GlobalRequestId> {
         let jobs = std::mem::take(&mut self.jobs).into_values().map(|job| job.work);
-        let waiting = self.waiting.drain(..).chain(self.waiting_revocations.drain(..));
+        let waiting = [&mut self.waiting, &mut self.waiting_scans, &mut self.waiting_revocations]
+            .into_iter()
+            .flat_map(|queue| queue.drain(..));
         let requesters = jobs.chain(waiting).flat_map(|work| match work {
             Work::Transact { requester, .. } | Work::LeaseKeys { requester, .. } => vec![requester],
             Work::Revoke { leases } => leases.into_iter().filter_map(|lease| lease.1).collect(),
