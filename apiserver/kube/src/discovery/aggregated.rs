@@ -17,15 +17,14 @@ pub(super) fn group_list() -> Value {
     })
 }
 
-pub(super) fn group_discovery(group: &Group<'_>) -> Value {
+/// The group as JSON. It may have thousands of versions, so only one at a time is a tree.
+pub(super) fn group_discovery(group: &Group<'_>) -> String {
     let metadata = match group.name {
         "" => json!({}),
         name => json!({"name": name}),
     };
-    json!({
-        "metadata": metadata,
-        "versions": group.versions.iter().map(version_discovery).collect::<Vec<_>>(),
-    })
+    let versions = group.versions.iter().map(|version| version_discovery(version).to_string());
+    format!(r#"{{"metadata":{metadata},"versions":[{}]}}"#, Vec::from_iter(versions).join(","))
 }
 
 fn version_discovery(version: &Version<'_>) -> Value {

@@ -135,6 +135,8 @@ fn listing<'a>(empty: &Value, elements: impl Iterator<Item = &'a str>) -> Docume
     let text = empty.to_string();
     let (head, tail) = text.split_once("[]").expect("it has an empty list");
     let elements: Vec<&str> = elements.collect();
+    // The callers keep the result while they hold a borrow, and so must not be interrupted.
+    mainstay_request::charge(2 * elements.iter().map(|element| element.len()).sum::<usize>());
     Document::new(Bytes::from(format!("{head}[{}]{tail}", elements.join(","))))
 }
 

@@ -65,7 +65,7 @@ impl Part {
 
     /// Its element in aggregated discovery.
     pub(super) fn discovered(&self) -> &str {
-        self.discovered.get_or_init(|| aggregated::group_discovery(&self.group()).to_string())
+        self.discovered.get_or_init(|| aggregated::group_discovery(&self.group()))
     }
 
     /// Its document at a path such as `/apis/apps/v1`.
