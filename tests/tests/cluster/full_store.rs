@@ -362,6 +362,48 @@ fn concurrent_reads_of_all_keys_are_served_or_refused() {
             assert!(served.into_iter().filter(|is_served| *is_served).count() >= least_served);
             store.check("48 reads");
         }
+        let compare = Compare { key: "a".into(), range_end: "b".into(), ..Default::default() };
+        let request = TxnRequest { compare: vec![compare], ..Default::default() };
+        let compare = async |_| {
+            let response =
+                Client::connect(leader).await.unary::<_, TxnResponse>(TXN, &request).await;
+            response.is_ok_and(|response| !response.succeeded)
+        };
+        assert!(block_on(join_all((0..48).map(compare))).contains(&true));
+        store.check("48 compares");
+    });
+}
+
+#[test]
+fn a_deletion_returns_its_values_or_changes_nothing_beside_readers() {
+    with_full_store(1, Shape { key_bytes: 100, value_bytes: 4000, lease: 0 }, |store| {
+        let leader = store.leader();
+        let page = RangeRequest {
+            key: "a".into(),
+            range_end: "b".into(),
+            limit: 1500,
+            ..Default::default()
+        };
+        let request = DeleteRangeRequest { key: "a".into(), range_end: "b".into(), prev_kv: true };
+        let read = async |_| {
+            let client = Client::connect(leader).await;
+            for _ in 0..100 {
+                let _served_or_refused =
+                    client.try_unary::<_, RangeResponse>("/etcdserverpb.KV/Range", &page).await;
+            }
+        };
+        let deleted = std::thread::scope(|threads| {
+            threads.spawn(|| block_on(join_all((0..4).map(read))));
+            wait_for("the deletion is not refused", || {
+                let result =
+                    store.call::<DeleteRangeResponse>("/etcdserverpb.KV/DeleteRange", &request);
+                let is_refused =
+                    result.as_ref().is_err_and(|failure| failure.code == RESOURCE_EXHAUSTED);
+                (!is_refused).then_some(result)
+            })
+        });
+        assert_eq!(deleted.unwrap().prev_kvs.len() as i64, store.keys);
+        store.check("a deletion with its values");
     });
 }
 

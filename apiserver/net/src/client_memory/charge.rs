@@ -94,9 +94,6 @@ pub fn charged_response(message: Bytes, may_be_refused: bool) -> Option<Bytes> {
     let (used_bytes, budget) = super::usage();
     // As for a request, the rest has to be free in the process's budget.
     let bytes = message.len().min(budget / 2);
-    if bytes < budget / limits::HEAVY_USER_SHARE {
-        return Some(charged(message));
-    }
     let free_bytes = Reservation::limit_bytes().saturating_sub(used_bytes);
     (bytes <= free_bytes || !may_be_refused).then(|| charged_as(message, bytes.min(free_bytes)))
 }

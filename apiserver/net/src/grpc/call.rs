@@ -11,6 +11,7 @@ use http::header::{ALLOW, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
 use http_body::{Body, Frame};
 use mainstay_request::Lazy;
+use mainstay_runtime::memory;
 use mainstay_runtime::timer;
 use mainstay_runtime::timing::{self, Stage};
 use prost::Message;
@@ -242,9 +243,7 @@ pub fn deferred_response(
     let reserved = reserve(bytes);
     let message = async move {
         drop(reserved);
-        check_sent(bytes).map_err(after_success)?;
-        let _reserved = reserve(bytes);
-        Ok(encoded.await)
+        encode_owed(bytes, encoded).await
     };
     stream(futures_util::stream::once(Box::pin(message))).map(BoxedBody::with_side_effects)
 }
@@ -255,8 +254,20 @@ fn reserve(bytes: usize) -> client_memory::ReservedBytes {
     reserved
 }
 
-fn after_success(status: Status) -> Status {
-    Status::new(status.code, format!("the request succeeded, but {}", status.message))
+/// Encodes the response to a write, which nothing can replace. Its reservation makes others give way.
+async fn encode_owed(bytes: usize, encoded: impl Future<Output = Bytes>) -> Result<Bytes, Status> {
+    let is_free = check_memory(bytes);
+    let _reserved = reserve(bytes);
+    let after_success = |status: Status| {
+        Status::new(Code::Unknown, format!("the request succeeded, but {}", status.message))
+    };
+    check_length(bytes).map_err(after_success)?;
+    if let Err(status) = is_free {
+        // The estimate counts twice what clients hold, so the memory may be there after all.
+        let is_there = || (memory::measure_room_bytes() > bytes + bytes / 16).then_some(());
+        client_memory::wait_for(u64::MAX, is_there).await.ok_or_else(|| after_success(status))?;
+    }
+    Ok(encoded.await)
 }
 
 /// Like [`read_response`] and [`write_response`], for a message of `bytes` that takes long to encode.
@@ -266,17 +277,22 @@ pub async fn large_response(
     is_read: bool,
     encoded: impl Future<Output = Bytes>,
 ) -> Response<BoxedBody> {
-    let response = match check_sent(bytes) {
-        _ if is_read && client_memory::pressure() == Pressure::Over => refuse(&too_busy()),
-        Err(status) if !is_read => refuse(&after_success(status)),
+    let response_to = |message: Result<Bytes, Status>| match message {
+        Ok(message) => respond(BoxedBody::with_trailers(message, Status::ok_trailers())),
         Err(status) => refuse(&status),
-        Ok(()) => {
-            // Other responses must not count on the same room meanwhile.
-            let _reserved = reserve(bytes);
-            respond(BoxedBody::with_trailers(encoded.await, Status::ok_trailers()))
-        }
     };
-    if is_read { response } else { response.map(BoxedBody::with_side_effects) }
+    if !is_read {
+        return response_to(encode_owed(bytes, encoded).await).map(BoxedBody::with_side_effects);
+    }
+    if client_memory::pressure() == Pressure::Over {
+        return refuse(&too_busy());
+    }
+    if let Err(status) = check_sent(bytes) {
+        return refuse(&status);
+    }
+    // Other responses must not count on the same room meanwhile.
+    let _reserved = reserve(bytes);
+    response_to(Ok(encoded.await))
 }
 
 fn whole<A: Message>(result: Result<A, Status>, pressure: Pressure) -> Response<BoxedBody> {
@@ -297,18 +313,23 @@ fn whole<A: Message>(result: Result<A, Status>, pressure: Pressure) -> Response<
     }
 }
 
-/// Checks the size of a response message against the free memory, and against grpc-go's limit with
-/// its error text.
 fn check_sent(bytes: usize) -> Result<(), Status> {
-    if (limits::PENDING_BYTES..=limits::SENT_MESSAGE_BYTES).contains(&bytes)
-        && !client_memory::fits(bytes)
-    {
+    check_length(bytes).and_then(|()| check_memory(bytes))
+}
+
+fn check_memory(bytes: usize) -> Result<(), Status> {
+    if bytes >= limits::PENDING_BYTES && !client_memory::fits(bytes) {
         let text = format!(
             "a response of {bytes} bytes does not fit into the server's memory budget \
              (--max-memory-bytes); read the keys in pages, with a limit"
         );
         return Err(Status::new(Code::ResourceExhausted, text));
     }
+    Ok(())
+}
+
+/// Checks grpc-go's limit on a response message, with its error text.
+fn check_length(bytes: usize) -> Result<(), Status> {
     let most = limits::SENT_MESSAGE_BYTES;
     if bytes <= most {
         return Ok(());

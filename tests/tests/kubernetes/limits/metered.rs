@@ -168,8 +168,9 @@ fn slow_downloads_at_the_gateway_leave_room_for_other_clients() {
         let body = format!(r#"{{"key": "{}", "value": "{value}"}}"#, base64(&format!("a{number}")));
         assert_eq!(http::post(address, "/v3/kv/put", &body).status, 200);
     }
-    let range = json!({"key": base64("a"), "range_end": base64("b")}).to_string();
-    let begin = |_| {
+    let begin = |limit: usize| {
+        let range =
+            json!({"key": base64("a"), "range_end": base64("b"), "limit": limit}).to_string();
         let mut stream = std::net::TcpStream::connect(address).unwrap();
         let head =
             format!("POST /v3/kv/range HTTP/1.1\r\nhost: a\r\ncontent-length: {}", range.len());
@@ -179,8 +180,10 @@ fn slow_downloads_at_the_gateway_leave_room_for_other_clients() {
         std::io::Read::read_exact(&mut stream, &mut status).unwrap();
         (String::from_utf8_lossy(&status[9..]).into_owned(), stream)
     };
-    let downloads = [0, 1, 2].map(begin);
-    assert_eq!(downloads.each_ref().map(|(status, _)| status), ["200", "429", "429"]);
+    let large = [30; 3].map(begin);
+    assert_eq!(large.each_ref().map(|(status, _)| status), ["200", "429", "429"]);
+    let small = [4; 30].map(begin);
+    assert!(small.iter().all(|(status, _)| status == "200" || status == "429"));
     assert_eq!(http::get(address, "/health").status, 200);
 }
 
