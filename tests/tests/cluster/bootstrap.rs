@@ -156,6 +156,8 @@ fn empty_members_detect_their_cluster_and_never_form_a_second_one() {
     wait_for_voters(&cluster, 0..3, 3);
     cluster.assert_replicas_equal(put(cluster.client(1), "later", "1"));
 
+    // A member that is killed in its first second would not yet trust its data.
+    wait_for("member 2 has caught up", || !cluster.data(2).join("member/catching-up").exists());
     // Two empty members are a majority, and the only one with data is down.
     (0..3).for_each(|member| cluster.kill(member));
     let logged = [0, 1].map(|member| restart_empty(&mut cluster, member));

@@ -159,13 +159,17 @@ impl FullStore {
 
     /// Compacts, after which writes are accepted and the memory returns.
     fn expect_recovery(&self) {
+        self.expect_recovery_below(BUDGET_BYTES / 3);
+    }
+
+    fn expect_recovery_below(&self, most_bytes: usize) {
         let request = CompactionRequest { revision: self.revision + 1, physical: false };
         let _: CompactionResponse = self.call("/etcdserverpb.KV/Compact", &request).unwrap();
         wait_for("a new key is accepted", || try_put(self.leader(), "c", "1").is_ok());
         for member in 0..self.cluster.size() {
             wait_for("the memory returns", || {
                 let bytes = anonymous_bytes(self.cluster.pid(member)).expect("it runs");
-                (bytes < BUDGET_BYTES / 3).then_some(()).ok_or(format!("{} MiB", bytes >> 20))
+                (bytes < most_bytes).then_some(()).ok_or(format!("{} MiB", bytes >> 20))
             });
         }
         self.check("the compaction");
@@ -266,8 +270,11 @@ fn restart_and_delete(members: usize, shape: Shape) {
 
 /// The tombstones of each round are still there in the next, which has partly the same keys.
 fn delete_repeatedly(members: usize, shape: Shape) {
-    if !is_long("the recovery of a full store") {
-        return;
+    if std::env::var_os("MAINSTAY_TEST_REFILLS").is_none() {
+        return mainstay_tests::skip(
+            "refills of a store in the long run",
+            "MAINSTAY_TEST_REFILLS is not set",
+        );
     }
     let _alone = one_at_a_time();
     let backups = Directory::new();
@@ -283,7 +290,8 @@ fn delete_repeatedly(members: usize, shape: Shape) {
     delete(store.leader(), store.keys);
     store.expect_empty();
     store.restart(Cluster::kill);
-    store.expect_recovery();
+    // The newest WAL segment can have five million of these changes, whose index is in memory.
+    store.expect_recovery_below(BUDGET_BYTES / 3 + (80 << 20));
 }
 
 fn revoke(members: usize) {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_channel::oneshot;
 use mainstay_request::allocation::{charge, credit};
-use mainstay_request::{Section, steps};
+use mainstay_request::{Section, reserve, steps};
 use mainstay_runtime::classes::{Class, Group};
 use mainstay_runtime::context::Context;
 use mainstay_runtime::pacer::pace;
@@ -19,6 +19,7 @@ const MIB: usize = 1 << 20;
 
 fn grow(request: &RequestScope, bytes: usize) -> Result<(), Stop> {
     request.enter(|| {
+        Section::LIMITED.call(|| reserve(bytes))?;
         charge(bytes);
         Section::LIMITED.call(|| steps(MIB)).inspect_err(|_| credit(bytes))
     })
