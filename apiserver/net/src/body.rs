@@ -36,6 +36,7 @@ pub struct GoAway;
 pub struct BoxedBody {
     inner: Inner,
     has_side_effects: bool,
+    is_deferred: bool,
     outlet: Option<Outlet>,
 }
 
@@ -58,7 +59,7 @@ impl fmt::Debug for BoxedBody {
 
 impl BoxedBody {
     fn of(inner: Inner) -> BoxedBody {
-        BoxedBody { inner, has_side_effects: false, outlet: None }
+        BoxedBody { inner, has_side_effects: false, is_deferred: false, outlet: None }
     }
 
     /// Marks the response to a request that may have changed state. If it cannot be buffered, the
@@ -69,6 +70,15 @@ impl BoxedBody {
 
     pub(super) fn has_side_effects(&self) -> bool {
         self.has_side_effects
+    }
+
+    /// Marks a streamed body that holds clients' memory before it is first polled.
+    pub(super) fn deferred(self) -> BoxedBody {
+        BoxedBody { is_deferred: true, ..self }
+    }
+
+    pub(super) fn is_deferred(&self) -> bool {
+        self.is_deferred
     }
 
     /// Lets other tasks add to a streamed body through `outlet` while the body is pending.

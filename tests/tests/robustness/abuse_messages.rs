@@ -116,10 +116,11 @@ fn all_leases_may_be_renewed_at_once() {
     assert!(server.stop().success());
 }
 
-/// Write transactions whose responses exceed what a client that does not read may hold.
+/// Write transactions whose responses exceed what a client that does not read may hold. Other clients are
+/// served again while its connection stays open.
 #[test]
 fn committed_writes_keep_their_responses() {
-    const WRITES: u32 = 40;
+    const WRITES: u32 = 100;
     let directory = Directory::new();
     let server = start(&directory, &["--max-held-bytes=33554432"]);
     block_on(async {
@@ -157,13 +158,15 @@ fn committed_writes_keep_their_responses() {
     }
     assert!(responded > 0 && failed == 0, "{responded} answered, {refused} refused: {messages}");
     block_on(async {
-        let client = Client::connect(&server.etcd).await;
         let all = RangeRequest {
             key: "written/".into(),
             range_end: "written0".into(),
             ..Default::default()
         };
-        let found: RangeResponse = client.unary(RANGE, &all).await.expect("read");
+        let found: RangeResponse = wait_for_async("another client is served", async || {
+            Client::try_connect(&server.etcd).await?.try_unary(RANGE, &all).await?.ok()
+        })
+        .await;
         assert_eq!(found.count, i64::from(WRITES - refused), "what was refused was not begun");
     });
     assert!(server.stop().success());

@@ -245,7 +245,8 @@ pub fn deferred_response(
         drop(reserved);
         encode_owed(bytes, encoded).await
     };
-    stream(futures_util::stream::once(Box::pin(message))).map(BoxedBody::with_side_effects)
+    stream(futures_util::stream::once(Box::pin(message)))
+        .map(|body| body.with_side_effects().deferred())
 }
 
 fn reserve(bytes: usize) -> client_memory::ReservedBytes {

@@ -17,6 +17,7 @@ use super::frame::FRAME_BYTES;
 use super::stream::StreamKey;
 use crate::limits;
 use crate::ready::Ready;
+use crate::request::Room;
 
 /// The client reset the stream, or the connection closed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -80,6 +81,8 @@ struct State {
     error: Option<BodyError>,
     /// The body was discarded, because there was no memory for it.
     is_refused: bool,
+    /// The reader has a [`Room`] for the whole body.
+    has_room: bool,
     reader: Option<Waker>,
 }
 
@@ -164,13 +167,13 @@ impl Sender {
         wake(state);
     }
 
-    /// Discards a large body that waits for its handler, which then gets an error that it can respond to.
-    /// Returns the discarded bytes.
+    /// Discards a large body that waits for its handler and has no room. The handler then gets an error that it
+    /// can respond to. Returns the discarded bytes.
     pub(super) fn refuse_if_large(&self) -> usize {
         let mut state = self.0.borrow_mut();
         let frames = state.next.iter().chain(&state.later);
         let bytes = frames.map(Bytes::len).sum::<usize>() + state.tail.len();
-        if bytes <= limits::CLIENT_MEMORY_BYTES_ALWAYS {
+        if state.has_room || bytes <= limits::CLIENT_MEMORY_BYTES_ALWAYS {
             return 0;
         }
         let reader = state.reader.take();
@@ -230,6 +233,7 @@ impl Body for ReceivedBody {
         if let Some(error) = state.error {
             return Poll::Ready(Some(Err(error)));
         }
+        state.has_room = Room::is_held();
         if !state.reader.as_ref().is_some_and(|reader| reader.will_wake(context.waker())) {
             state.reader = Some(context.waker().clone());
         }

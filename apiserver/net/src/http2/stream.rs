@@ -38,6 +38,8 @@ pub(super) struct Stream {
     pub(super) position: Position,
     pub(super) send_window: SendWindow,
     pub(super) has_sent_data: bool,
+    /// The response holds memory before it has produced any data.
+    pub(super) is_deferred: bool,
     /// Response data that waits for window credit.
     pub(super) pending: VecDeque<Waiting>,
     pub(super) ending: Option<Ending>,

@@ -156,6 +156,10 @@ impl Memory {
         Some(more)
     }
 
+    pub(super) fn has_floor(&self) -> bool {
+        self.large.get().is_some_and(|large| large.lock().floor_bytes > 0)
+    }
+
     pub(super) fn lower_floor(&self, bytes: usize) {
         let mut large = self.large();
         // What the work has allocated within the floor stays reserved.

@@ -42,6 +42,11 @@ impl Room {
         added.map(|bytes| Room { request, bytes }).ok_or(Stop::Busy { bytes })
     }
 
+    /// Whether the current request has a room.
+    pub(crate) fn is_held() -> bool {
+        super::with_current(|request| request.memory.has_floor()).unwrap_or(false)
+    }
+
     /// The room for a request with a body of this length. `None` if the body is so large that it is better
     /// tried than waited for.
     pub(crate) async fn for_body(length: usize) -> Result<Option<Room>, Stop> {

@@ -1,7 +1,8 @@
 //! Memory accounting and progress checks for a connection, run every [`limits::CHECK_INTERVAL`].
 
-use super::{Closed, Connection, ErrorCode, Fault, StreamKey, frame};
+use super::{Connection, ErrorCode, Fault, StreamKey, frame};
 use crate::client_memory::{Charge, Pressure};
+use crate::http2::stream::Room;
 use crate::{client_memory, limits};
 
 impl Connection {
@@ -27,6 +28,7 @@ impl Connection {
     /// Whether [`check`](Connection::check) has anything to examine.
     pub fn needs_checks(&self) -> bool {
         self.pending > 0
+            || self.has_deferred
             || !self.output.is_empty()
             || !self.partial.is_empty()
             || self.block.is_some()
@@ -46,7 +48,9 @@ impl Connection {
         }
         self.sent_before = std::mem::take(&mut self.sent);
         self.check_headers().inspect_err(|fault| self.fail(*fault))?;
-        Ok(self.drop_stalled())
+        let mut dropped = self.drop_deferred();
+        dropped.extend(self.drop_stalled());
+        Ok(dropped)
     }
 
     fn check_headers(&mut self) -> Result<(), Fault> {
@@ -74,6 +78,41 @@ impl Connection {
         frame::write_goaway(self.output.tail(), self.last_stream, fault.code, fault.reason);
     }
 
+    /// Notes that a response holds memory until the client has room for its first data.
+    pub(in crate::http2) fn defer(&mut self, key: StreamKey) {
+        if let Some(stream) = self.streams.get(key) {
+            stream.is_deferred = true;
+            self.has_deferred = true;
+        }
+    }
+
+    /// Resets the deferred responses that the client has made no room for, if the budget needs their memory.
+    fn drop_deferred(&mut self) -> Vec<StreamKey> {
+        if !std::mem::take(&mut self.has_deferred) {
+            return Vec::new();
+        }
+        let is_over = client_memory::pressure() == Pressure::Over;
+        let is_reading = self.sent_before >= limits::PROGRESS_BYTES;
+        let mut dropped = Vec::new();
+        for (key, stream) in self.streams.all() {
+            if !stream.is_deferred || stream.has_sent_data {
+                continue;
+            }
+            self.has_deferred = true;
+            let is_next = is_reading && stream.send_window.available() > 0;
+            if is_over && stream.room != Room::NotWanted && !is_next {
+                dropped.push(key);
+            }
+        }
+        dropped.iter().for_each(|key| self.shed_stream(*key));
+        dropped
+    }
+
+    fn shed_stream(&mut self, key: StreamKey) {
+        self.reset(key, ErrorCode::ENHANCE_YOUR_CALM);
+        client_memory::note_shed();
+    }
+
     fn drop_stalled(&mut self) -> Vec<StreamKey> {
         if self.pending == 0 {
             return Vec::new();
@@ -93,10 +132,8 @@ impl Connection {
             if self.pending <= limits::CLIENT_MEMORY_BYTES_ALWAYS {
                 break;
             }
-            frame::write_reset(self.output.tail(), key.id, ErrorCode::ENHANCE_YOUR_CALM);
-            self.close(key, Closed::ResetByUs);
+            self.shed_stream(key);
             dropped.push(key);
-            client_memory::note_shed();
         }
         dropped
     }
@@ -146,8 +183,7 @@ impl Connection {
             || self.pending + chunk.len() > limits::STREAM_SEND_BUFFER_BYTES;
         let is_shed = would_wait && Charge::of(chunk, chunk.len()).is_first();
         if is_shed {
-            self.reset(key, ErrorCode::ENHANCE_YOUR_CALM);
-            client_memory::note_shed();
+            self.shed_stream(key);
         }
         is_shed
     }

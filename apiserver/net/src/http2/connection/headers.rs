@@ -133,6 +133,7 @@ impl Connection {
             position: Position::default(),
             send_window: SendWindow::new(self.client.initial_window_size),
             has_sent_data: false,
+            is_deferred: false,
             pending: Default::default(),
             ending: None,
             queued: false,

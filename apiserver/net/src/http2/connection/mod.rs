@@ -81,6 +81,8 @@ pub struct Connection {
     pending: usize,
     /// Those of them that have a charge of their own.
     pending_charged: usize,
+    /// A deferred response may still wait to be produced.
+    has_deferred: bool,
     /// Response bytes sent since the last check, and in the interval before it.
     sent: usize,
     sent_before: usize,
@@ -144,6 +146,7 @@ impl Connection {
             scratch: BytesMut::new(),
             pending: 0,
             pending_charged: 0,
+            has_deferred: false,
             sent: 0,
             sent_before: 0,
             reserved: ReservedBytes::connection(),

@@ -198,6 +198,9 @@ where
             self.connection.send_whole(key, data, trailers);
             return self.forget(key, BodyError::Closed);
         }
+        if body.is_deferred() {
+            self.connection.defer(key);
+        }
         let slot = &mut self.slots[at as usize];
         slot.outlet = body.take_outlet();
         if let Some(outlet) = &slot.outlet {
