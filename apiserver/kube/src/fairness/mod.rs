@@ -31,6 +31,7 @@ use mainstay_fairness::config::{CATCH_ALL, EXEMPT, FlowSchemaSpec, LevelSpec};
 use mainstay_fairness::levels::bounds;
 use mainstay_fairness::limits::BORROWING_PERIOD_US;
 use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::request::query::Query;
 
 use self::in_flight::InFlight;
 use self::level::{Level, Pass, Schema};
@@ -156,7 +157,8 @@ impl Fairness {
         user: &User,
         deadline: Duration,
     ) -> Result<(), HttpResponse> {
-        self.admit_by(self.classify(&call.info, user).0, reader, call, user, deadline).await
+        self.admit_by(self.classify(&call.info, &call.query, user).0, reader, call, user, deadline)
+            .await
     }
 
     /// Like [`admit`](Self::admit), for a request that is [classified](Self::classify).
@@ -222,9 +224,15 @@ impl Fairness {
     }
 
     /// A request's flow schema, and its scheduling class.
-    pub(crate) fn classify(&self, info: &RequestInfo, user: &User) -> (Rc<Schema>, Class) {
+    pub(crate) fn classify(
+        &self,
+        info: &RequestInfo,
+        query: &Query,
+        user: &User,
+    ) -> (Rc<Schema>, Class) {
         let schema = self.schema_of(&attributes_of(info, user));
         let class = match info.verb {
+            "list" | "watch" if is_needed_to_start_pods(info, query) => Class::Ordinary,
             "list" | "watch" | "deletecollection" => Class::Bulk,
             _ if URGENT_LEVELS.contains(&schema.level.name.as_str()) => Class::Urgent,
             _ => Class::Ordinary,
@@ -384,6 +392,17 @@ impl Fairness {
             self.shared.reports.publish(self.core, sequence, report);
         }
     }
+}
+
+/// Whether a list or a watch is of a kind that a kubelet waits for before it starts a pod: the watch of its pods,
+/// or a new informer's first read of one object, such as a ConfigMap. These cost about as much as a get, and must
+/// not wait behind the watches that resume after an outage.
+pub(crate) fn is_needed_to_start_pods(info: &RequestInfo, query: &Query) -> bool {
+    if info.name.is_empty() {
+        return info.verb == "watch"
+            && estimate::watches_one_node(&info.resource, query.text("fieldSelector"));
+    }
+    matches!(query.text("resourceVersion"), "" | "0")
 }
 
 fn attributes_of<'a>(info: &'a RequestInfo, user: &'a User) -> RequestAttributes<'a> {

@@ -37,6 +37,37 @@ fn the_class_follows_the_priority_level_and_not_the_object() {
         let groups = vec![group.to_owned(), "system:authenticated".to_owned()];
         let user = User { name: name.to_owned(), groups, ..User::default() };
         let info = path::parse(&method, path, false, None);
-        assert_eq!(fairness.classify(&info, &user).1, expected, "{name}: {method} {path}");
+        assert_eq!(
+            fairness.classify(&info, &Query::default(), &user).1,
+            expected,
+            "{name}: {method} {path}"
+        );
+    }
+}
+
+#[test]
+fn what_a_new_pod_needs_is_not_bulk_work() {
+    let fairness = Fairness::new(Shared::new(Default::default()));
+    fairness.configure(configured(levels()), configured(schemas()));
+    let kubelet = User { name: "system:node:a".to_owned(), ..User::default() };
+    for (resource, name, query, expected) in [
+        ("configmaps", Some("a"), "resourceVersion=0", Class::Ordinary),
+        ("configmaps", Some("a"), "watch=true&sendInitialEvents=true", Class::Ordinary),
+        (
+            "pods",
+            None,
+            "watch=true&fieldSelector=spec.nodeName=a&resourceVersion=7",
+            Class::Ordinary,
+        ),
+        ("configmaps", Some("a"), "watch=true&resourceVersion=7", Class::Bulk),
+        ("configmaps", Some("a"), "resourceVersion=7", Class::Bulk),
+        ("configmaps", None, "watch=true&sendInitialEvents=true", Class::Bulk),
+        ("pods", None, "watch=true&fieldSelector=spec.nodeName=", Class::Bulk),
+        ("pods", None, "fieldSelector=spec.nodeName=a", Class::Bulk),
+    ] {
+        let is_watch = query.starts_with("watch");
+        let info = path::parse(&Method::GET, &format!("/api/v1/{resource}"), is_watch, name);
+        let class = fairness.classify(&info, &Query::parse(query), &kubelet).1;
+        assert_eq!(class, expected, "{resource} {name:?} {query}");
     }
 }

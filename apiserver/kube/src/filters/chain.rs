@@ -198,6 +198,7 @@ where
     // Before the large future below is allocated, because very many watches may wait.
     if call.info.verb == "watch"
         && let Some(group) = connection.remembered(WatchLevel::default).0.get()
+        && !crate::fairness::is_needed_to_start_pods(&call.info, &call.query)
     {
         memory::wait_to_begin(Class::Bulk, group, Held::Head, &call.head, parsed_bytes).await?;
         start = Start::Begun;
@@ -224,7 +225,8 @@ where
         (Some(seats), Some(limit)) if response.body().whole_bytes().is_none() => {
             response.map(|body| body.with_guard(deadline::hold_at_most(limit, seats)))
         }
-        (seats, _) => response.map(|body| body.with_guard(seats)),
+        (Some(seats), _) => response.map(|body| body.with_guard(seats)),
+        (None, _) => response,
     })
 }
 
@@ -291,9 +293,9 @@ where
     charge(call, &user.name);
     caught_up?;
     memory::admit(&call.info, &user)?;
-    let (schema, class) = kube.fairness.classify(&call.info, &user);
+    let (schema, class) = kube.fairness.classify(&call.info, &call.query, &user);
     let mut group = Group::of_level(&*schema.level);
-    if call.info.verb == "watch" {
+    if call.info.verb == "watch" && class == Class::Bulk {
         group = group.watch_starts();
         connection.remembered(WatchLevel::default).0.set(Some(group));
     }

@@ -30,8 +30,9 @@ impl Client {
     }
 }
 
-#[test]
-fn the_controller_manager_does_not_wait_for_the_watches_of_all_kubelets() {
+/// Lets all nodes and then `user` start watches at the same moment: the nodes resume theirs, and `user` sends the
+/// path that `path_of_user` makes of theirs. Returns how many watches started before the user's last.
+fn started_before(user: &str, path_of_user: impl Fn(&str) -> String) -> usize {
     let directory = Directory::new();
     let (policy, log) = (directory.path().join("policy"), directory.path().join("audit.log"));
     let rule = json!({"level": "Metadata", "verbs": ["watch"], "omitStages": ["RequestReceived"]});
@@ -46,17 +47,18 @@ fn the_controller_manager_does_not_wait_for_the_watches_of_all_kubelets() {
     let server = Server::start_in(directory, &flags);
     let map = server.api.connect().create(MAPS, &json!({"metadata": {"name": "m"}}));
     let version = map["metadata"]["resourceVersion"].as_str().unwrap();
-    let path = format!("{MAPS}?watch=1&resourceVersion={version}");
+    let resuming = format!("{MAPS}?watch=1&resourceVersion={version}");
 
     block_on(async {
         let (mut clients, mut watches) = (Vec::new(), Vec::new());
-        for user in (0..NODES).map(|node| format!("system:node:n{node}")).chain([MANAGER.into()]) {
+        for user in (0..NODES).map(|node| format!("system:node:n{node}")).chain([user.into()]) {
             let client = Client { user, sender: server.api.connect_http2().await };
             assert_eq!(client.get(MAPS).await.await.unwrap().status(), 200);
             clients.push(client);
         }
         server.process.signal("STOP");
         for client in &clients {
+            let path = if client.user == user { path_of_user(&resuming) } else { resuming.clone() };
             watches.extend(join_all((0..WATCHES_EACH).map(|_| client.get(&path))).await);
             tokio::task::yield_now().await;
         }
@@ -66,11 +68,23 @@ fn the_controller_manager_does_not_wait_for_the_watches_of_all_kubelets() {
         }
     });
 
-    let last = wait_for("the audit events of all watches", || {
+    wait_for("the audit events of all watches", || {
         let text = std::fs::read_to_string(&log).unwrap();
         let starts = Vec::from_iter(text.lines().filter(|line| line.contains("ResponseStarted")));
-        let last = starts.iter().rposition(|line| line.contains(MANAGER));
+        let last = starts.iter().rposition(|line| line.contains(user));
         last.filter(|_| starts.len() == (NODES + 1) * WATCHES_EACH)
-    });
-    assert!(last < NODES * WATCHES_EACH / 2, "{last} watches started before its last one");
+    })
+}
+
+#[test]
+fn the_controller_manager_does_not_wait_for_the_watches_of_all_kubelets() {
+    let before = started_before(MANAGER, str::to_owned);
+    assert!(before < NODES * WATCHES_EACH / 2, "{before} watches started before its last one");
+}
+
+#[test]
+fn the_config_map_of_a_new_pod_does_not_wait_for_the_watches_that_resume() {
+    let first_read = |_: &str| format!("{MAPS}?watch=1&fieldSelector=metadata.name=m");
+    let before = started_before("system:node:with-new-pods", first_read);
+    assert!(before < NODES * WATCHES_EACH / 2, "{before} watches started before its last one");
 }
