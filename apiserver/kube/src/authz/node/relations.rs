@@ -11,10 +11,15 @@ use memchr::memmem;
 
 use super::super::Attributes;
 use crate::authz::authorizers::Authorizers;
+use crate::catalog::Entry;
 use crate::limits::{LIST_CHUNK_RECORDS, SCAN_OBJECTS_MAX};
 use crate::lister::{Lister, Read};
 use crate::pod_references;
+use crate::projection::{Projection, WHOLE};
 use crate::storage::Stored;
+
+/// All that [`is_on`] reads.
+const NODE_NAME: Projection = Projection(&[("spec", Projection(&[("nodeName", WHOLE)]))]);
 
 /// The pod through which a node may read an object. The grant holds while that pod is unchanged.
 #[derive(Clone)]
@@ -51,12 +56,16 @@ pub(super) async fn is_related(
     let Attributes { namespace, resource, name, .. } = *attributes;
     match resource {
         "pods" | "volumeattachments" | "resourceslices" | "podcertificaterequests" => {
-            let object = find(lister, attributes).await?;
-            Ok(object.is_some_and(|object| is_on(node, &object)))
+            let Some((entry, stored)) = find(lister, attributes).await? else { return Ok(false) };
+            match NODE_NAME.decode(&stored.value) {
+                Some(object) => Ok(is_on(node, &object)),
+                None => Ok(is_on(node, &*lister.any_object(entry, &stored).await?)),
+            }
         }
         "persistentvolumes" => {
-            let volume = find(lister, attributes).await?;
-            match volume.as_deref().and_then(pod_references::claim_of_volume) {
+            let Some((entry, stored)) = find(lister, attributes).await? else { return Ok(false) };
+            let volume = lister.any_object(entry, &stored).await?;
+            match pod_references::claim_of_volume(&volume) {
                 Some((namespace, claim)) => {
                     has_pod(lister, authorizers, node, &namespace, "persistentvolumeclaims", &claim)
                         .await
@@ -74,16 +83,17 @@ fn is_on(node: &str, object: &Object) -> bool {
     object::text_at(object, &["spec", "nodeName"]) == node
 }
 
-async fn find(
-    lister: &dyn Lister,
+async fn find<'a>(
+    lister: &'a dyn Lister,
     attributes: &Attributes<'_>,
-) -> Result<Option<Rc<Object>>, ApiError> {
+) -> Result<Option<(&'a Entry, Stored)>, ApiError> {
     let Attributes { group, version, resource, namespace, name, .. } = *attributes;
     // An access review need not name a version.
     let entry =
         [version, "v1"].into_iter().find_map(|one| lister.catalog().entry(group, one, resource));
     let Some(entry) = entry else { return Ok(None) };
-    lister.read(entry, namespace, name, Read::Local).await
+    let stored = lister.record(entry, entry.key(namespace, name).as_bytes(), Read::Local).await?;
+    Ok(stored.map(|stored| (&**entry, stored)))
 }
 
 /// Whether a pod on the node mounts a persistent volume that needs the secret.

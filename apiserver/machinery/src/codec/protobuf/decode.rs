@@ -53,10 +53,9 @@ impl Decoder<'_> {
         let owner = type_def.name.rsplit('.').next().unwrap_or("");
         for field in fields(owner, message) {
             let (number, value) = field?;
-            let known = type_def
-                .fields
-                .iter()
-                .find(|field| field.protobuf == number && field.protobuf_outer == *outer);
+            // `==` would call memcmp, which is slow for the dangling pointer of an empty vector.
+            let known = (type_def.fields.iter())
+                .find(|field| field.protobuf == number && field.protobuf_outer.iter().eq(&*outer));
             if let Some(field) = known {
                 self.field(field, value, object)?;
                 continue;
