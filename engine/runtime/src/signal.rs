@@ -9,7 +9,7 @@ use std::os::fd::{FromRawFd, OwnedFd};
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
-use std::task::{Poll, Waker};
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
@@ -61,15 +61,33 @@ impl Drop for Work {
     }
 }
 
-/// Removes a waiter's waker on drop.
-struct Waiter<'a> {
-    state: &'a State,
+/// Waits for shutdown without a future of its own. Removes its waker on drop.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Waiter {
+    shutdown: Shutdown,
     id: u64,
 }
 
-impl Drop for Waiter<'_> {
+impl Waiter {
+    pub fn shutdown(&self) -> &Shutdown {
+        &self.shutdown
+    }
+
+    /// Takes a lock of the whole process, so a caller that polls often should do so only if its waker changes.
+    pub fn poll(&self, context: &mut Context<'_>) -> Poll<()> {
+        let mut waiting = self.shutdown.0.lock();
+        if self.shutdown.is_requested() {
+            return Poll::Ready(());
+        }
+        waiting.wakers.insert(self.id, context.waker().clone());
+        Poll::Pending
+    }
+}
+
+impl Drop for Waiter {
     fn drop(&mut self) {
-        self.state.lock().wakers.remove(&self.id);
+        self.shutdown.0.lock().wakers.remove(&self.id);
     }
 }
 
@@ -82,12 +100,7 @@ impl State {
 impl Shutdown {
     /// Resolves once a signal or a failing server requests shutdown.
     pub async fn requested(&self) {
-        let id = {
-            let mut waiting = self.0.lock();
-            waiting.next_id += 1;
-            waiting.next_id
-        };
-        let waiter = Waiter { state: &self.0, id };
+        let waiter = self.waiter();
         let mut known: Option<Waker> = None;
         poll_fn(|context| {
             // Streams poll this for every message, so avoid the process-wide lock.
@@ -96,14 +109,16 @@ impl Shutdown {
                 return Poll::Pending;
             }
             known = Some(context.waker().clone());
-            let mut waiting = waiter.state.lock();
-            if self.is_requested() {
-                return Poll::Ready(());
-            }
-            waiting.wakers.insert(waiter.id, context.waker().clone());
-            Poll::Pending
+            waiter.poll(context)
         })
         .await;
+    }
+
+    #[doc(hidden)]
+    pub fn waiter(&self) -> Waiter {
+        let mut waiting = self.0.lock();
+        waiting.next_id += 1;
+        Waiter { shutdown: self.clone(), id: waiting.next_id }
     }
 
     /// Runs `work` to its end, or drops it and returns `None` when shutdown is requested.
@@ -271,7 +286,6 @@ async fn watch_signals(shutdown: Shutdown) -> io::Result<()> {
 mod tests {
     use std::future::Future;
     use std::pin::pin;
-    use std::task::Context;
 
     use futures_util::FutureExt;
 

@@ -9,7 +9,8 @@ use futures_util::future::{Either, select};
 use rustix::time::{ClockId, clock_gettime};
 
 use super::simulated;
-use super::timer_queue::Timer;
+#[doc(hidden)]
+pub use super::timer_queue::Timer;
 
 /// Monotonic milliseconds since the first call.
 pub fn monotonic_ms() -> u64 {

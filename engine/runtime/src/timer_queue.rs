@@ -92,7 +92,8 @@ pub(crate) fn clear() {
 }
 
 /// A future that resolves at a deadline.
-pub(crate) struct Timer {
+#[derive(Debug)]
+pub struct Timer {
     due_us: u64,
     /// Set once the timer is registered.
     number: Option<u64>,
@@ -101,7 +102,7 @@ pub(crate) struct Timer {
 }
 
 impl Timer {
-    pub(crate) fn after(duration: Duration) -> Timer {
+    pub fn after(duration: Duration) -> Timer {
         // The clock truncates to microseconds, so add one to never fire early.
         let duration_us = u64::try_from(duration.as_micros() + 1).unwrap_or(u64::MAX);
         Timer { due_us: monotonic_us().saturating_add(duration_us), number: None, slot: None }

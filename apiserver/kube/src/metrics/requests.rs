@@ -156,8 +156,8 @@ pub struct Running(Work);
 enum Work {
     /// With its `request_kind`.
     Short(&'static str),
-    /// With its label values.
-    Watch(Box<[String; 8]>),
+    /// With a line for each label value, which takes less memory than a string for each.
+    Watch(Box<str>),
 }
 
 impl Running {
@@ -168,7 +168,7 @@ impl Running {
 
     /// A watch.
     pub fn watch(labels: &Labels<'_>) -> Running {
-        Running::begin(Work::Watch(Box::new(labels.values().map(str::to_owned))))
+        Running::begin(Work::Watch(labels.values().join("\n").into()))
     }
 
     fn begin(work: Work) -> Running {
@@ -180,7 +180,10 @@ impl Running {
     fn add(&self, amount: i64) {
         match &self.0 {
             Work::Short(kind) => IN_FLIGHT.add([kind], amount),
-            Work::Watch(values) => LONG_RUNNING.add(values.each_ref().map(String::as_str), amount),
+            Work::Watch(lines) => {
+                let mut values = lines.split('\n');
+                LONG_RUNNING.add(LABELS.map(|_| values.next().unwrap_or("")), amount);
+            }
         }
     }
 }

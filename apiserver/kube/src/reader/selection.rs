@@ -74,6 +74,20 @@ impl Selection {
         Ok(Selection { entry: target.entry.clone(), selector: Arc::new(selector) })
     }
 
+    /// Like [`new`](Self::new), without a field selector that only repeats the name. A watch keeps its selection
+    /// for long, and needs no index of a list.
+    pub(crate) fn of_watch(target: &Target, options: &ListOptions) -> Result<Selection, ApiError> {
+        let mut selection = Selection::new(target, options)?;
+        let selector = Arc::get_mut(&mut selection.selector).expect("it is new");
+        let repeats_name = |one: &FieldRequirement| {
+            one.equal && one.field == "metadata.name" && one.value == selector.name
+        };
+        if !selector.name.is_empty() && selector.fields.requirements().iter().all(repeats_name) {
+            selector.fields = FieldSelector::default();
+        }
+        Ok(selection)
+    }
+
     /// Whether every object is selected.
     pub fn selects_all(&self) -> bool {
         self.selector.selects_all()

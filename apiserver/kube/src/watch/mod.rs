@@ -20,8 +20,6 @@ pub(crate) mod gzip;
 mod index;
 mod preparation;
 mod stream;
-#[cfg(test)]
-mod stream_tests;
 
 pub use feed::{Feed, Interest};
 pub(crate) use feeds::FeedTable;

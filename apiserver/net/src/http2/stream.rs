@@ -22,7 +22,7 @@ pub struct StreamKey {
 #[derive(Debug)]
 pub(super) enum Ending {
     Data,
-    Trailers(HeaderMap),
+    Trailers(Box<HeaderMap>),
 }
 
 /// An open stream. It is removed when both sides have ended or one has reset it.
@@ -172,6 +172,15 @@ impl Stream {
     }
 }
 
+/// Extends a table with an entry for each stream. It grows by an eighth and not by doubling, because a large
+/// cluster has thousands of connections with dozens of watches each.
+pub(super) fn push_slot<T>(slots: &mut Vec<T>, slot: T) {
+    if slots.len() == slots.capacity() {
+        slots.reserve_exact(slots.len() / 8 + 1);
+    }
+    slots.push(slot);
+}
+
 /// The open streams.
 #[derive(Debug, Default)]
 pub(super) struct Streams {
@@ -194,7 +203,7 @@ impl Streams {
         let slot = match self.free.pop() {
             Some(slot) => slot,
             None => {
-                self.slots.push(None);
+                push_slot(&mut self.slots, None);
                 // At most the limit on concurrent streams.
                 (self.slots.len() - 1) as u32
             }

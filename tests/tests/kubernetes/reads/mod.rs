@@ -4,6 +4,7 @@ mod equal_lists;
 mod history;
 mod indexes;
 mod pages;
+mod quiet_watches;
 mod watch_cache;
 mod watch_gzip;
 mod watch_websocket;

@@ -122,7 +122,7 @@ impl Connection {
     pub fn send_trailers(&mut self, key: StreamKey, trailers: HeaderMap) {
         let Some(stream) = self.streams.get(key) else { return };
         debug_assert!(stream.ending.is_none(), "nothing follows the end");
-        stream.ending = Some(Ending::Trailers(trailers));
+        stream.ending = Some(Ending::Trailers(Box::new(trailers)));
         self.send_in_turn(key);
     }
 
@@ -274,6 +274,10 @@ impl Connection {
         self.pending_charged -= charge.as_ref().map_or(0, |_| length);
         if data.is_empty() {
             stream.pending.pop_front();
+            if stream.pending.is_empty() {
+                // A watch may now be quiet for hours.
+                stream.pending.shrink_to_fit();
+            }
         }
         let end = stream.pending.is_empty() && matches!(stream.ending, Some(Ending::Data));
         self.pending -= length;

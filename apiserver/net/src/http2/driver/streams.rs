@@ -19,7 +19,7 @@ use crate::http2::body::BodyError;
 use crate::http2::connection::{Connection, Event, Extra};
 use crate::http2::error::ErrorCode;
 use crate::http2::frame::HEAD_BYTES;
-use crate::http2::stream::StreamKey;
+use crate::http2::stream::{StreamKey, push_slot};
 use crate::outlet::{Handed, Outlet};
 use crate::{grpc, in_a_box, limits, ready};
 
@@ -103,16 +103,19 @@ where
         let handler = in_a_box(|| (self.handler)(request.map(|()| body)));
         while self.slots.len() <= key.slot as usize {
             let number = STREAMS + self.slots.len() as u32;
-            self.slots.push(Slot {
-                key,
-                work: Work::Nothing,
-                body: None,
-                is_producing: false,
-                outlet: None,
-                head_only: false,
-                is_response_owed: false,
-                waker: ready::waker(&self.ready, number),
-            });
+            push_slot(
+                &mut self.slots,
+                Slot {
+                    key,
+                    work: Work::Nothing,
+                    body: None,
+                    is_producing: false,
+                    outlet: None,
+                    head_only: false,
+                    is_response_owed: false,
+                    waker: ready::waker(&self.ready, number),
+                },
+            );
         }
         let slot = &mut self.slots[key.slot as usize];
         assert!(matches!(slot.work, Work::Nothing), "a slot serves one stream at a time");
