@@ -298,6 +298,10 @@ pub(crate) const DISMISSED_GRACE: Duration = Duration::from_secs(2);
 /// counter.
 pub const CLIENT_MEMORY_PIECE_BYTES: usize = 1 << 20;
 
+/// Large responses leave this fraction of the clients' memory to the buffers of their connections, which fill
+/// after a response has been admitted.
+pub(crate) const CONNECTION_BUFFERS_SHARE: usize = 16;
+
 /// The connect timeout for each address of a peer.
 pub const PEER_CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 

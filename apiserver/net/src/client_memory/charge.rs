@@ -87,14 +87,16 @@ pub fn charged(body: Bytes) -> Bytes {
     charged_as(body, bytes)
 }
 
-/// Charges a message that is converted as its client reads it. However slow that client is, the message leaves
-/// the last quarter of the clients' memory to others. `None` if it `may_be_refused`, and has no room.
+/// Charges a message that is converted as its client reads it. However slow that client is, the total stays below
+/// the share at which connections from its address are refused, such as those of probes. `None` if the message
+/// `may_be_refused`, and has no room.
 #[doc(hidden)]
 pub fn charged_response(message: Bytes, may_be_refused: bool) -> Option<Bytes> {
     let (used_bytes, budget) = super::usage();
     // As for a request, the rest has to be free in the process's budget.
     let bytes = message.len().min(budget / 2);
-    let free_bytes = Reservation::limit_bytes().saturating_sub(used_bytes);
+    let for_connections = budget / limits::CONNECTION_BUFFERS_SHARE;
+    let free_bytes = Reservation::limit_bytes().saturating_sub(used_bytes + for_connections);
     (bytes <= free_bytes || !may_be_refused).then(|| charged_as(message, bytes.min(free_bytes)))
 }
 

@@ -183,7 +183,9 @@ fn slow_downloads_at_the_gateway_leave_room_for_other_clients() {
     let large = [30; 3].map(begin);
     assert_eq!(large.each_ref().map(|(status, _)| status), ["200", "429", "429"]);
     let small = [4; 30].map(begin);
-    assert!(small.iter().all(|(status, _)| status == "200" || status == "429"));
+    for (status, _) in &small {
+        assert!(status == "200" || status == "429", "{status}");
+    }
     assert_eq!(http::get(address, "/health").status, 200);
 }
 
