@@ -139,6 +139,17 @@ pub fn pressure() -> Pressure {
     }
 }
 
+/// Whether a response that cannot be sent at once is ended, although its client may be reading. What the user's
+/// requests have reserved does not count, short of the reserve: its burst of writes must not end its own watches.
+pub(crate) fn ends_waiting_responses() -> bool {
+    if pressure() != Pressure::Over {
+        return false;
+    }
+    let (reserved, budget) = usage();
+    let without_own_work = reserved.saturating_sub(Requester::current().working_bytes());
+    without_own_work >= Standing::Largest.limit_bytes(budget, memory::level()) || is_in_reserve()
+}
+
 /// Whether large requests are refused. A privileged user may send them from the reserve, whatever its
 /// other connections hold.
 pub(crate) fn refuses_input() -> bool {

@@ -38,6 +38,8 @@ pub(crate) enum Name {
 pub(super) struct User {
     name: Name,
     pub(super) bytes: AtomicUsize,
+    /// The part of them that its requests have reserved for their work.
+    pub(super) working_bytes: AtomicUsize,
     /// The part of them that is in the [rooms](request::Room) of requests.
     pub(super) admitted_bytes: AtomicUsize,
 }
@@ -62,7 +64,8 @@ impl User {
             users.sweep_at = 2 * users.by_name.len() + 1;
         }
         let new = |name: &Name| {
-            Arc::new(User { name: name.clone(), bytes: 0.into(), admitted_bytes: 0.into() })
+            let [bytes, working_bytes, admitted_bytes] = Default::default();
+            Arc::new(User { name: name.clone(), bytes, working_bytes, admitted_bytes })
         };
         users.by_name.entry(name).or_insert_with_key(new).clone()
     }

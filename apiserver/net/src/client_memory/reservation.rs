@@ -39,7 +39,10 @@ impl Reservation {
         let less = self.bytes.saturating_sub(bytes);
         self.bytes -= less;
         self.ledger.reserved.fetch_sub(less, Relaxed);
-        self.user.iter().for_each(|user| _ = user.bytes.fetch_sub(less, Relaxed));
+        if let Some(user) = &self.user {
+            user.bytes.fetch_sub(less, Relaxed);
+            user.working_bytes.fetch_sub(less, Relaxed);
+        }
         if less >= UNRESERVED_REQUEST_BYTES {
             self.ledger.releases.fetch_add(1, Relaxed);
         }
@@ -54,6 +57,7 @@ impl Reservation {
             self.bytes += more;
             if let Some(user) = &self.user {
                 user.bytes.fetch_add(more, Relaxed);
+                user.working_bytes.fetch_add(more, Relaxed);
             }
         }
         has_room
@@ -140,6 +144,11 @@ impl Requester {
     /// What is in the [rooms](request::Room) of this user's requests.
     pub(crate) fn admitted_bytes(&self) -> usize {
         self.user.as_ref().map_or(0, |user| user.admitted_bytes.load(Relaxed))
+    }
+
+    /// What this user's requests have reserved.
+    pub(super) fn working_bytes(&self) -> usize {
+        self.user.as_ref().map_or(0, |user| user.working_bytes.load(Relaxed))
     }
 
     pub fn try_reserve(&self, bytes: usize) -> Option<Reservation> {

@@ -104,6 +104,50 @@ fn an_administrator_labels_many_large_objects() {
 }
 
 #[test]
+fn a_burst_of_patches_near_the_quota_does_not_end_the_watch_of_its_user() {
+    const OBJECTS: usize = 180;
+    if !is_long("a burst of updates") {
+        return;
+    }
+    let server = start_with_tenants();
+    let mut client = server.api.connect().patiently();
+    let mut create = |number| client.create(MAPS, &config_map(&format!("m{number}"), 1_000_000));
+    let last = (0..OBJECTS).map(&mut create).last().unwrap();
+    let version = last["metadata"]["resourceVersion"].as_str().unwrap();
+    within_budget(&server, async {
+        let mut watcher = server.api.connect_http2().await.ready().await.unwrap();
+        let url = format!("https://localhost{MAPS}?watch=1&resourceVersion={version}");
+        let request = http::Request::get(url).body(()).unwrap();
+        let mut events = watcher.send_request(request, true).unwrap().0.await.unwrap().into_body();
+        let client = server.api.connect_http2().await;
+        for round in 0..4 {
+            let label = async |number| {
+                let body = Bytes::from(
+                    json!({"metadata": {"labels": {"a": format!("b{round}")}}}).to_string(),
+                );
+                loop {
+                    let request =
+                        http::Request::patch(format!("https://localhost{MAPS}/m{number}"));
+                    match send(&client, request.header("content-type", MERGE), body.clone()).await {
+                        429 => {}
+                        status => break assert_eq!(status, 200),
+                    }
+                }
+            };
+            let read = async {
+                let mut lines = 0;
+                while lines < OBJECTS {
+                    let chunk = events.data().await.unwrap().expect("the watch goes on");
+                    lines += chunk.iter().filter(|byte| **byte == b'\n').count();
+                    events.flow_control().release_capacity(chunk.len()).unwrap();
+                }
+            };
+            futures_util::future::join(join_all((0..OBJECTS).map(label)), read).await;
+        }
+    });
+}
+
+#[test]
 fn a_burst_of_large_puts_is_served_with_the_previous_values() {
     let server = start_with_tenants();
     let value = Bytes::from(vec![7; 1_000_000]);

@@ -174,7 +174,7 @@ impl Connection {
     /// Returns whether it did.
     pub(crate) fn shed(&mut self, key: StreamKey, chunk: &[u8]) -> bool {
         if chunk.len() <= limits::CLIENT_MEMORY_BYTES_ALWAYS
-            || client_memory::pressure() != Pressure::Over
+            || !client_memory::ends_waiting_responses()
         {
             return false;
         }
