@@ -52,6 +52,10 @@ pub(crate) const UNREAD_COMMITS: u64 = 256;
 /// the core has not read, and again to a follower's entries that wait to be applied.
 pub(crate) const BACKLOG_BYTES_MIN: usize = PEER_WINDOW_BYTES;
 
+/// While memory is short, a follower takes only this fraction of that backlog from its leader. The whole would
+/// be most of what is left of the budget.
+pub(crate) const SHORT_MEMORY_BACKLOG_SHARE: usize = 8;
+
 /// What a commit or an entry in a backlog takes besides its records.
 pub(crate) const BACKLOG_OVERHEAD_BYTES: usize = 512;
 
@@ -115,6 +119,13 @@ pub const LEASE_TTL_MAX: i64 = 9_000_000_000;
 /// The minimum lease TTL in seconds, as in etcd with its default election timeout. Shorter TTLs are
 /// raised to it.
 pub const LEASE_TTL_MIN: i64 = 2;
+
+/// Replay measures the memory after so many bytes of the WAL. That takes a few microseconds.
+pub(crate) const REPLAY_CHECK_BYTES: usize = 1 << 20;
+
+/// While memory is short, replay frees it whenever the use has grown by this fraction of the budget. That may
+/// visit every key.
+pub(crate) const REPLAY_GROWTH_SHARE: u64 = 64;
 
 /// Milliseconds between a core's ticks, at which leases expire: etcd's interval.
 pub(crate) const TICK_MS: u64 = 500;

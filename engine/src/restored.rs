@@ -216,22 +216,21 @@ pub fn follow(
     (number, count): (usize, usize),
     portions: impl IntoIterator<Item = Portion>,
 ) {
-    follow_within(shard, (number, count), portions, || usize::MAX);
+    follow_within(shard, (number, count), portions, |_, _| {});
 }
 
-/// Like [`follow`]. `room_bytes` measures what is left of the memory budget.
+/// Like [`follow`]. `make_room` is called before each batch.
 pub(crate) fn follow_within(
     shard: &mut Shard,
     (number, count): (usize, usize),
     portions: impl IntoIterator<Item = Portion>,
-    room_bytes: fn() -> usize,
+    mut make_room: impl FnMut(&mut Restoring, &RawBatch),
 ) {
     let mut restoring = Restoring::new(std::mem::take(shard));
     let mine = |hash| placement::shard_of(hash, count) == number;
     for portion in portions {
         for batch in portion.iter() {
-            let is_large = batch.bytes() > crate::limits::LOG_STAGED_BYTES;
-            restoring.set_room_bytes(is_large.then(|| room_bytes() / count));
+            make_room(&mut restoring, batch);
             restoring.replay(batch, mine);
         }
     }

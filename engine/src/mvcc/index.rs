@@ -268,8 +268,13 @@ impl Mvcc {
 
     /// Removes a key with no versions left from the indexes.
     pub(super) fn forget(&mut self, handle: Handle, live: bool) {
-        self.hashes.remove(placement::hash(self.entries.get(handle).key()), handle);
         self.order.remove(&self.entries, handle, live);
+        self.forget_unordered(handle);
+    }
+
+    /// Like [`forget`](Self::forget), for a key that is not in the ordered index.
+    pub(super) fn forget_unordered(&mut self, handle: Handle) {
+        self.hashes.remove(placement::hash(self.entries.get(handle).key()), handle);
         self.entries.remove(handle);
     }
 

@@ -1,5 +1,6 @@
 //! Bulk restore from the WAL at start-up. There are no readers, so only each key's newest version
-//! is kept and new keys are sorted once at the end.
+//! is kept and new keys are sorted once at the end. Compacted keys are forgotten on the way, as they were
+//! in the running store, because later data may have taken their memory.
 
 use super::index::Mvcc;
 use super::sorting;
@@ -10,16 +11,16 @@ use crate::record::{Record, Revision};
 #[derive(Debug)]
 pub struct Restoring {
     mvcc: Mvcc,
-    /// Handles from this one on are not in the ordered index yet.
-    first_new: Handle,
+    /// By handle: whether it still belongs to a key of the snapshot. Only those are in the ordered index.
+    is_ordered: Vec<bool>,
 }
 
 impl Restoring {
     /// Continues from a loaded snapshot, which must be fully committed and have had no removals.
     pub fn new(mvcc: Mvcc) -> Restoring {
         assert!(mvcc.is_settled() && mvcc.entries.is_dense());
-        let first_new = mvcc.entries.len() as Handle;
-        Restoring { mvcc, first_new }
+        let is_ordered = vec![true; mvcc.entries.len()];
+        Restoring { mvcc, is_ordered }
     }
 
     /// Prefetches what [`install`](Restoring::install) will access for these hashes.
@@ -43,8 +44,8 @@ impl Restoring {
     }
 
     /// See [`Mvcc::room_bytes`].
-    pub(crate) fn set_room_bytes(&mut self, bytes: Option<usize>) {
-        self.mvcc.room_bytes = bytes;
+    pub(crate) fn set_room_bytes(&mut self, bytes: usize) {
+        self.mvcc.room_bytes = Some(bytes);
     }
 
     /// Whether the key already has this version or a later one, so that no record need be built. A
@@ -84,7 +85,8 @@ impl Restoring {
         if tombstone {
             mvcc.tombstones.insert((revision, handle));
         }
-        if before.is_tombstone() != tombstone && handle < self.first_new {
+        if before.is_tombstone() != tombstone && self.is_ordered.get(handle as usize) == Some(&true)
+        {
             mvcc.order.set_live(before.key(), !tombstone, revision);
         }
         Some((Some(before), mvcc.entries.get(handle).newest()))
@@ -112,14 +114,37 @@ impl Restoring {
         self.mvcc.compact(revision);
     }
 
+    /// Forgets the keys whose deletion is compacted, among those deleted up to `replayed`. A later tombstone
+    /// is from the snapshot, and must still hide the older versions in the WAL.
+    pub(crate) fn forget_compacted(&mut self, replayed: Revision) {
+        let mvcc = &mut self.mvcc;
+        while let Some(&(revision, handle)) = mvcc.tombstones.first()
+            && revision <= mvcc.compacted.min(replayed)
+        {
+            mvcc.tombstones.pop_first();
+            mvcc.usage.count_out(mvcc.entries.get(handle).newest());
+            if self.is_ordered.get_mut(handle as usize).is_some_and(std::mem::take) {
+                mvcc.forget(handle, false);
+            } else {
+                mvcc.forget_unordered(handle);
+            }
+        }
+    }
+
+    /// Copies the records out of sparse chunks, which frees those.
+    pub(crate) fn relocate(&mut self) {
+        while !self.mvcc.relocate_slice(u32::MAX) {}
+    }
+
     /// Adds the new keys to the ordered index.
     pub fn finish(self) -> Mvcc {
-        let Restoring { mut mvcc, first_new } = self;
-        let end = mvcc.entries.len() as Handle;
-        if end == first_new {
+        let Restoring { mut mvcc, is_ordered } = self;
+        let is_new = |handle: &Handle| is_ordered.get(*handle as usize) != Some(&true);
+        let new = Vec::from_iter(mvcc.entries.iter().map(|(handle, _)| handle).filter(is_new));
+        if new.is_empty() {
             return mvcc;
         }
-        let new = sorting::by_key(&mvcc.entries, first_new..end);
+        let new = sorting::by_key(&mvcc.entries, new.iter().copied());
         mvcc.order.merge(&mvcc.entries, new);
         mvcc
     }

@@ -1,5 +1,7 @@
 //! Restores the store from the newest usable snapshot and the WAL after it.
 
+mod replay_memory;
+
 use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 use std::sync::Arc;
@@ -9,6 +11,7 @@ use std::time::{Duration, Instant};
 use mainstay_raft::{EntryKind, Membership, Snapshot};
 use mainstay_runtime::thread::in_this_context;
 
+use self::replay_memory::ReplayMemory;
 use super::disk::lineage::{self, Lineage, Origin};
 use super::disk::{
     DataDirectory, DiskError, Identity, Incoming, Log, LogOptions, Partial, ReadWal, SnapshotFile,
@@ -366,7 +369,10 @@ fn replay_on_shards<E>(
             let number = placement.shard_of_core(core).unwrap_or(count);
             let (sender, portions) = sync_channel::<Portion>(PORTIONS_READY);
             let follow = move || {
-                follow_within(shard, (number, count), portions, super::memory::measure_room_bytes)
+                let mut memory = ReplayMemory::new(count);
+                follow_within(shard, (number, count), portions, |restoring, batch| {
+                    memory.make_room(restoring, batch);
+                });
             };
             scope.spawn(in_this_context(follow));
             shard_senders.push(sender);

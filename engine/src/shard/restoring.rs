@@ -33,8 +33,8 @@ impl Restoring {
         Restoring { mvcc: mvcc::Restoring::new(mvcc), attachments, packer: Packer::default() }
     }
 
-    /// Sets the memory that the tombstones of the next batches may take. `None` is no limit.
-    pub(crate) fn set_room_bytes(&mut self, bytes: Option<usize>) {
+    /// Sets the memory that the tombstones of the next batches may take. At first there is no limit.
+    pub(crate) fn set_room_bytes(&mut self, bytes: usize) {
         self.mvcc.set_room_bytes(bytes);
     }
 
@@ -53,6 +53,12 @@ impl Restoring {
             Step::Control(control) => self.apply_control(control),
         });
         self.mvcc.settle(batch.revision_after());
+        self.mvcc.forget_compacted(batch.revision_after());
+    }
+
+    /// See [`mvcc::Restoring::relocate`].
+    pub(crate) fn relocate(&mut self) {
+        self.mvcc.relocate();
     }
 
     fn install(&mut self, hash: u64, change: &RawChange<'_>) {

@@ -29,7 +29,9 @@ pub fn request() {
     RELEASE.with(|release| release.requests.fetch_add(1, Relaxed));
 }
 
-pub(crate) fn of_thread() {
+/// Releases the calling thread's empty pages.
+#[doc(hidden)]
+pub fn of_thread() {
     if let Some(release) = RELEASE.with(|release| release.of_thread.get().copied()) {
         release();
     }

@@ -112,6 +112,7 @@ impl History {
         for shard in &mut self.shards {
             shard.settle(revision_after);
             shard.evict(revision_after, usize::MAX);
+            while !shard.compact_slice(5) {}
         }
     }
 
