@@ -53,6 +53,9 @@ pub struct Shared {
     /// Only the reserve is left.
     disk_is_full: AtomicBool,
     memory_room_bytes: AtomicUsize,
+    memory_is_short: AtomicBool,
+    /// The cores that have yet to free what was deleted, evicted or compacted.
+    cores_with_garbage: AtomicUsize,
     gathered_bytes: Arc<AtomicUsize>,
     /// A WAL write has been pending for two election timeouts.
     disk_is_stalled: AtomicBool,
@@ -193,6 +196,8 @@ impl Shared {
             catch_up: CatchUp::default().into(),
             disk_is_full: AtomicBool::new(false),
             memory_room_bytes: AtomicUsize::new(usize::MAX),
+            memory_is_short: AtomicBool::new(false),
+            cores_with_garbage: AtomicUsize::new(0),
             gathered_bytes: Arc::default(),
             disk_is_stalled: AtomicBool::new(false),
             quota_bytes: AtomicU64::new(0),
@@ -455,6 +460,35 @@ impl Shared {
 
     pub(crate) fn set_memory_room_bytes(&self, bytes: usize) {
         self.memory_room_bytes.store(bytes, Ordering::Relaxed);
+    }
+
+    pub(crate) fn set_memory_is_short(&self, is_short: bool) {
+        if self.memory_is_short.load(Ordering::Relaxed) != is_short {
+            self.memory_is_short.store(is_short, Ordering::Relaxed);
+        }
+    }
+
+    /// A core has got garbage, or has freed all of it.
+    pub(crate) fn count_core_with_garbage(&self, has_garbage: bool) {
+        if has_garbage {
+            self.cores_with_garbage.fetch_add(1, Ordering::Relaxed);
+        } else {
+            self.cores_with_garbage.fetch_sub(1, Ordering::Relaxed);
+        }
+    }
+
+    /// Whether a follower must stop applying: a core is far behind, or memory is short and about to be freed.
+    /// The leader has accepted the later entries with the memory that it had freed by then.
+    pub(crate) fn holds_back_applying(&self) -> bool {
+        self.unread_commits_are_full()
+            || self.memory_is_short.load(Ordering::Relaxed)
+                && self.cores_with_garbage.load(Ordering::Relaxed) > 0
+    }
+
+    /// The limit on a follower's entries that wait to be applied.
+    pub(crate) fn unapplied_bytes_max(&self) -> usize {
+        let is_short = self.memory_is_short.load(Ordering::Relaxed);
+        self.backlog_bytes_max() / if is_short { limits::SHORT_MEMORY_BACKLOG_SHARE } else { 1 }
     }
 
     /// Whether a WAL write has been pending for two election timeouts.

@@ -7,6 +7,7 @@
 mod admission;
 mod controller;
 mod dispatch;
+mod garbage;
 mod handling;
 mod leadership;
 mod membership;
@@ -93,6 +94,7 @@ pub struct Replica {
     /// Bulk deletions that are no longer referenced, to be dropped in slices.
     dropping: Vec<Arc<Deleted>>,
     dropping_records: Vec<Record>,
+    garbage: garbage::Garbage,
     /// Index of the newest batch applied here.
     applied_index: u64,
     /// Reads in progress, by a number of their own, which changes when a read restarts.
@@ -159,6 +161,7 @@ impl Replica {
             collecting: VecDeque::new(),
             dropping: Vec::new(),
             dropping_records: Vec::new(),
+            garbage: garbage::Garbage::default(),
             applied_index,
             reads: ByRequestId::default(),
             next_read: 1,
@@ -484,6 +487,7 @@ impl Replica {
         let revision = self.shard.mvcc().compacted_revision();
         let done = self.shard.compact_slice(KEYS);
         if done {
+            self.garbage.set_compacted(false, &self.shared);
             self.send(0, Message::CompactionDone { revision }, out);
             self.resume(now_ms, out);
         }
@@ -561,13 +565,15 @@ impl Replica {
         self.shard.settle(batch.revision_after);
         out.watchers.extend(self.hub.publish_summarized(Arc::clone(batch), summary));
         self.dropping.extend(self.hub.take_gone());
-        out.work |= !self.dropping.is_empty();
         // Versions as recent as the ring's oldest batch stay in memory, since the ring holds the
         // same records anyway.
         let max_keys = EVICTIONS_MIN + 2 * summary.changes;
         let all = self.shard.evict(self.hub.ring_begins_after(), max_keys);
         // The deletion of very many keys leaves the ring in one piece.
-        out.work |= !all;
+        if !all || !self.dropping.is_empty() {
+            self.garbage.set_evicted(true, &self.shared);
+            out.work = true;
+        }
         self.release_committed(out);
         while let Some((index, ..)) = self.unknown_lease.front()
             && *index <= self.applied_index
@@ -582,6 +588,7 @@ impl Replica {
         match control {
             Control::Compact { revision } => {
                 self.shared.set_compacted(*revision);
+                self.garbage.set_compacted(true, &self.shared);
                 out.compact = true;
             }
             Control::LeaseRevoke { id } => {

@@ -32,6 +32,7 @@ struct Shape {
 const LONG_KEYS: Shape = Shape { key_bytes: 152, value_bytes: 20, lease: 0 };
 const TINY_KEYS: Shape = Shape { key_bytes: 9, value_bytes: 0, lease: 0 };
 const SMALL_VALUES: Shape = Shape { key_bytes: 50, value_bytes: 200, lease: 0 };
+const MEDIUM_VALUES: Shape = Shape { key_bytes: 40, value_bytes: 3000, lease: 0 };
 const LARGE_VALUES: Shape = Shape { key_bytes: 9, value_bytes: 1_000_000, lease: 0 };
 const LARGE_KEYS: Shape = Shape { key_bytes: 30_000, value_bytes: 0, lease: 0 };
 const LEASED_KEYS: Shape = Shape { lease: LEASE, ..LONG_KEYS };
@@ -173,6 +174,22 @@ impl FullStore {
             });
         }
         self.check("the compaction");
+    }
+
+    /// Deletes and compacts all keys, and gives their memory to others.
+    fn replace_keys(&mut self, shape: Shape) {
+        delete(self.leader(), self.keys);
+        let request = CompactionRequest { revision: self.revision + 1, physical: true };
+        let _: CompactionResponse = self.call("/etcdserverpb.KV/Compact", &request).unwrap();
+        wait_for("a new key is accepted", || try_put(self.leader(), "c", "1").is_ok());
+        self.fill(shape, 0);
+    }
+
+    /// Every member has the keys of the last fill.
+    fn expect_full(&self) {
+        for member in 0..self.cluster.size() {
+            wait_for("the keys are there", || self.count(member).0 == self.keys);
+        }
     }
 
     async fn watch(
@@ -445,6 +462,28 @@ fn a_member_that_was_down_catches_up_with_the_deletion() {
         store.start_member(absent);
         store.expect_empty();
         store.expect_recovery();
+    });
+}
+
+#[test]
+fn a_restart_replays_a_compaction_and_the_data_that_took_its_memory() {
+    with_full_store(1, LONG_KEYS, |mut store| {
+        store.replace_keys(MEDIUM_VALUES);
+        store.restart(Cluster::kill);
+        store.expect_full();
+    });
+}
+
+#[test]
+fn a_paused_member_applies_a_compaction_and_the_data_that_took_its_memory() {
+    with_full_store(3, LONG_KEYS, |mut store| {
+        let paused = store.cluster.roles().1[0];
+        wait_for("the member has all keys", || store.count(paused).0 == store.keys);
+        store.cluster.pause(paused);
+        store.replace_keys(MEDIUM_VALUES);
+        store.cluster.resume(paused);
+        store.expect_full();
+        store.check("the catch-up");
     });
 }
 

@@ -91,9 +91,9 @@ impl StoreController {
     /// Whether too many entries wait for this member's cores. Those that wait for a commit or a repair
     /// do not suffice, because they may need the next append.
     fn backlog_is_full(&self, shared: &Shared) -> bool {
-        self.sequencer.tail().waiting_bytes() > shared.backlog_bytes_max()
+        self.sequencer.tail().waiting_bytes() > shared.unapplied_bytes_max()
             && (!self.cluster.applying.is_empty()
-                || shared.unread_commits_are_full()
+                || shared.holds_back_applying()
                 || matches!(self.cluster.phase, Phase::SteppingDown { .. }))
     }
 

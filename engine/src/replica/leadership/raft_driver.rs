@@ -267,7 +267,7 @@ impl StoreController {
     fn begin_applying(&mut self, shared: &Shared, outbox: &mut Outbox<'_>) {
         let may_apply = match self.cluster.phase {
             // It continues with Raft's next message or tick. A leader refuses new writes instead.
-            Phase::Following => !shared.unread_commits_are_full(),
+            Phase::Following => !shared.holds_back_applying(),
             Phase::Leading { .. } => true,
             Phase::SingleNode | Phase::SteppingDown { .. } => false,
         };

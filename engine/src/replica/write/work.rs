@@ -59,8 +59,11 @@ impl Replica {
             self.dropping_records = last.map(Deleted::into_records).unwrap_or_default();
         }
         let evicted = self.shard.evict(self.hub.ring_begins_after(), EVICTIONS_AT_ONCE);
+        let is_dropping =
+            |own: &Replica| !own.dropping.is_empty() || !own.dropping_records.is_empty();
+        self.garbage.set_evicted(!evicted || is_dropping(self), &self.shared);
         self.resume(now_ms, out);
-        let dropping = !self.dropping.is_empty() || !self.dropping_records.is_empty();
+        let dropping = is_dropping(self);
         !self.collecting.is_empty() || self.shard.is_ending() || dropping || leading || !evicted
     }
 

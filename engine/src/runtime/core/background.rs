@@ -34,6 +34,7 @@ impl CoreState {
         loop {
             self.work.wait().await;
             while self.drive(|replica, out| replica.work_slice(monotonic_ms(), out)) {
+                self.check_memory_level();
                 yield_now().await;
             }
         }
@@ -59,6 +60,7 @@ impl CoreState {
             self.compact.wait().await;
             let _running = Kind::Compaction.begin();
             while self.drive(|replica, out| replica.compact_slice(monotonic_ms(), out)) {
+                self.check_memory_level();
                 pace().await;
             }
         }

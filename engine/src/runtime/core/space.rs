@@ -1,10 +1,17 @@
 //! Publishes how full the disk and the memory budget are.
 
 use super::CoreState;
+use crate::runtime::memory::{self, Level};
 
 impl CoreState {
     pub(super) fn check_memory(&self) {
-        self.shared.set_memory_room_bytes(crate::runtime::memory::room_bytes());
+        self.shared.set_memory_room_bytes(memory::room_bytes());
+        self.check_memory_level();
+    }
+
+    /// Also runs beside the slices that free memory, because a tick is too rare for a follower that catches up.
+    pub(super) fn check_memory_level(&self) {
+        self.shared.set_memory_is_short(memory::level() >= Level::Shed);
     }
 
     /// Runs at every tick of core 0, and after every WAL write while space is low.
