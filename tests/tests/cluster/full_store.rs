@@ -390,9 +390,12 @@ fn concurrent_reads_of_all_keys_are_served_or_refused() {
         let compare = Compare { key: "a".into(), range_end: "b".into(), ..Default::default() };
         let request = TxnRequest { compare: vec![compare], ..Default::default() };
         let compare = async |_| {
-            let response =
-                Client::connect(leader).await.unary::<_, TxnResponse>(TXN, &request).await;
-            response.is_ok_and(|response| !response.succeeded)
+            // They run two at a time, so the last waits for the scans of all others.
+            const LAST_TIMEOUT: Duration = Duration::from_secs(180);
+            let client = Client::connect(leader).await;
+            let comparing = client.try_unary::<_, TxnResponse>(TXN, &request);
+            let response = tokio::time::timeout(LAST_TIMEOUT, comparing).await.expect("in time");
+            response.expect("a response").is_ok_and(|response| !response.succeeded)
         };
         assert!(block_on(join_all((0..48).map(compare))).contains(&true));
         store.check("48 compares");
