@@ -94,6 +94,14 @@ pub fn enter_store() -> Entered {
     enter(false)
 }
 
+/// Marks what follows as a pass of the store over very many keys. It is certain to end, so it counts like a
+/// server's task.
+#[doc(hidden)]
+#[inline]
+pub fn enter_long_pass() -> Entered {
+    enter(true)
+}
+
 /// Runs a server: its polls, and the tasks that it spawns, are the server's.
 pub async fn serve<F: Future>(server: F) -> F::Output {
     let mut server = pin!(server);
@@ -159,6 +167,8 @@ mod tests {
                 Monitor::current().blocked_for()
             };
             assert_eq!(serve(in_store).await, None);
+            let _long = enter_long_pass();
+            assert!(Monitor::current().blocked_for().is_some());
         });
     }
 }

@@ -46,6 +46,8 @@ impl Replica {
                 }
             }
             Message::Install { job, changes } => {
+                // The keys of a revoked lease may be the whole store.
+                let _long = mainstay_runtime::standby::enter_long_pass();
                 for change in changes {
                     self.shard.install(change.record);
                 }

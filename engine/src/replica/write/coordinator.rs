@@ -395,6 +395,7 @@ impl Coordinator {
 
     /// Sends each shard its changes, possibly none, which unfreezes its keys.
     fn install(&mut self, job: u64, outbox: &mut Outbox<'_>) {
+        let _long = mainstay_runtime::standby::enter_long_pass();
         let current = self.jobs.get_mut(&job).expect("installs what was gathered");
         let mut by_shard: BTreeMap<usize, Vec<Change>> =
             current.shards.iter().map(|&shard| (shard, Vec::new())).collect();
@@ -475,6 +476,7 @@ fn lease_keys(
 /// The deletion of a lease's keys in key order: one effect, or several if the keys are too large
 /// for one.
 fn deletions(gathered: &[(usize, Gathered)], position: usize, shared: &Shared) -> Vec<Effect> {
+    let _long = mainstay_runtime::standby::enter_long_pass();
     let mut records: Vec<&Record> = attached(gathered, position).collect();
     records.sort_unstable_by(|left, right| left.key().cmp(right.key()));
     let mut effects: Vec<Effect> = Vec::new();
