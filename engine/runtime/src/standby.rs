@@ -1,7 +1,8 @@
 //! Tells other threads when a server's task holds a core, so that they can stand in for it.
 //!
 //! A task belongs to the server (a handler, a controller, a watch feed) or to the store, as its
-//! spawner does. Only the server's count: a store that hangs must look dead.
+//! spawner does. Only the server's count, and the store's long passes over keys: a store that hangs
+//! must look dead.
 
 use std::future::poll_fn;
 use std::io;
