@@ -125,7 +125,9 @@ impl Watch {
     ) -> Result<(), ApiError> {
         // No fan-out pays for a watch that has its own cursor.
         pace().await;
-        let (mut writer, mut changes, mut bytes) = (self.writer(), batch.changes.into_iter(), 0);
+        let mut writer = self.writer();
+        let mut changes = batch.changes.into_iter();
+        let mut bytes = 0;
         while bytes < 2 * WATCH_BATCH_BYTES
             && let Some(change) = changes.next()
         {
@@ -153,7 +155,8 @@ impl Watch {
 
     async fn write_shared(&mut self, out: &mut Vec<Bytes>) -> Result<(), ApiError> {
         let Source::Shared(subscription) = &self.source else { return Ok(()) };
-        let (mut writer, mut bytes) = (self.writer(), 0);
+        let mut writer = self.writer();
+        let mut bytes = 0;
         let of_group = self.group.as_ref().and_then(|(group, _)| group.position());
         let delivering = subscription.deliver(async |event| {
             event.read_field_of(writer.selector, writer.entry, writer.reader);

@@ -90,11 +90,14 @@ impl Watch {
     /// Takes the initial events from those of equal watches, if possible. Plain JSON is only copied anyway.
     pub(super) async fn share_initial_events(&mut self) -> Option<()> {
         let format = self.format().filter(|_| self.representation != Representation::default())?;
-        let (initial, reader) = (self.initial.as_mut()?, &self.reader);
-        let (entry, selector) = (&self.entry, &self.selection.selector);
+        let initial = self.initial.as_mut()?;
+        let reader = &self.reader;
+        let entry = &self.entry;
+        let selector = &self.selection.selector;
         let encode = async |objects: Vec<Stored>, _| {
             let mut writer = EventWriter::shared(selector, format, entry, reader);
-            let (mut objects, mut out) = (objects.into_iter(), Vec::new());
+            let mut objects = objects.into_iter();
+            let mut out = Vec::new();
             while objects.len() > 0 {
                 writer.initial(&mut objects, out.len() + LIST_CHUNK_BYTES, &mut out).await?;
                 pace().await;

@@ -80,7 +80,8 @@ impl Watch {
     /// Joins the feed without reading the store, if the feed has or can get the changes to resume
     /// with.
     pub(super) async fn resume(&mut self) {
-        let (reader, entry) = (&self.reader, &self.entry);
+        let reader = &self.reader;
+        let entry = &self.entry;
         if !self.feeds.can_backfill() {
             return;
         }
@@ -94,7 +95,8 @@ impl Watch {
     /// Switches to the shared feed once this watch has caught up with the store.
     pub(super) fn share(&mut self) {
         let Source::Own(changes) = &self.source else { return };
-        let (reader, entry) = (&self.reader, &self.entry);
+        let reader = &self.reader;
+        let entry = &self.entry;
         let Some(revision) = changes.synced_revision() else { return };
         // The client's resourceVersion may be ahead of this member.
         let known = revision.min(reader.storage.revision(entry.directory("").as_bytes()));
