@@ -11,9 +11,9 @@ use super::{ResourceRequest, unsafe_delete};
 use crate::encoding;
 use crate::journal;
 use crate::reader::list::ListReader;
-use crate::registry::delete::{Deleted, success_status};
+use crate::registry::delete::{Deleted, Outcome, success_status};
 use crate::response::shape::IncludeObject;
-use crate::response::{HttpResponse, lists};
+use crate::response::{self, HttpResponse, lists};
 use crate::write_context::Deletion;
 
 /// The options of a request, with those that the registry does not need.
@@ -36,26 +36,26 @@ impl ResourceRequest<'_> {
         let deletion =
             Deletion { user: &self.user, notes: &self.call.warnings, of_collection: false };
         let registry = &self.kube.generic_registry;
-        let deleted = registry
-            .delete_with_admission(
-                &self.target,
-                &options,
-                journal::time(self.now()),
-                Some(deletion),
-            )
+        let Outcome { deleted, record } = registry
+            .delete_with_record(&self.target, &options, journal::time(self.now()), Some(deletion))
             .await?;
-        match deleted {
+        let code = match &deleted {
             Deleted::Gone(object) if !self.target.entry.kind.delete.returns_object => {
-                self.plain(StatusCode::OK, success_status(&self.target, &object))
+                return self.plain(StatusCode::OK, success_status(&self.target, object));
             }
             // Only the deprecated way to ask for a cascade tells that the deletion is pending.
-            Deleted::Marked(object) if orphan_dependents == Some(false) => {
-                self.response(StatusCode::ACCEPTED, object).await
-            }
-            Deleted::Gone(object) | Deleted::Marked(object) => {
-                self.response(StatusCode::OK, object).await
-            }
-        }
+            Deleted::Marked(_) if orphan_dependents == Some(false) => StatusCode::ACCEPTED,
+            _ => StatusCode::OK,
+        };
+        let representation = self.call.representation(self.offer())?;
+        let encoded = record.and_then(|record| {
+            let reader = &self.kube.reader;
+            lists::encode_deleted(reader, &self.target.entry, &deleted, &record, representation)
+        });
+        let (Deleted::Gone(object) | Deleted::Marked(object)) = deleted;
+        let Some(bytes) = encoded else { return self.response(code, object).await };
+        self.call.audit().responding(&object, representation.shape);
+        Ok(response::encoded(code, bytes, representation.encoding))
     }
 
     pub(super) async fn delete_collection(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {

@@ -25,6 +25,28 @@ pub enum Deleted {
     Marked(Object),
 }
 
+/// What a deletion did.
+pub(crate) struct Outcome {
+    pub(crate) deleted: Deleted,
+    /// The object's last value at the revision of the deletion's last write, if it wrote anything. A response
+    /// is made from these bytes, which is cheaper than encoding the object.
+    pub(crate) record: Option<Stored>,
+}
+
+impl Outcome {
+    fn unwritten(deleted: Deleted) -> Outcome {
+        Outcome { deleted, record: None }
+    }
+}
+
+/// How far the writes of a [`Plan`] got.
+enum Progress {
+    Complete(Outcome),
+    /// The object was marked, and another write came before its removal.
+    OnlyMarked(Outcome),
+    Conflict,
+}
+
 /// The write that a deletion needs.
 pub(super) enum Plan {
     Remove(Object),
@@ -78,8 +100,20 @@ impl GenericRegistry {
         now: Now,
         deletion: Option<Deletion<'_>>,
     ) -> Result<Deleted, ApiError> {
+        Ok(self.delete_with_record(target, options, now, deletion).await?.deleted)
+    }
+
+    /// Like [`delete_with_admission`](Self::delete_with_admission), and also returns what was stored.
+    pub(crate) async fn delete_with_record(
+        &self,
+        target: &Target,
+        options: &DeleteOptions,
+        now: Now,
+        deletion: Option<Deletion<'_>>,
+    ) -> Result<Outcome, ApiError> {
         let mut attempts = Attempts::new(&*self.storage);
-        let (mut current, mut marked) = (Current::new(self, target, options.dry_run), None);
+        let mut current = Current::new(self, target, options.dry_run);
+        let mut marked = None;
         loop {
             attempts.next(|| target.key()).await?;
             let attempt = async {
@@ -93,25 +127,26 @@ impl GenericRegistry {
                     self.admission.admit_delete(target, &old, options, deletion).await?;
                 }
                 Ok(match plan(target, options, &old, now) {
-                    Plan::Nothing => current.confirm().await?.then_some(Deleted::Marked(old)),
-                    Plan::Store(new) if options.dry_run => Some(Deleted::Marked(new)),
+                    Plan::Nothing => {
+                        current.confirm().await?.then(|| Outcome::unwritten(Deleted::Marked(old)))
+                    }
+                    Plan::Store(new) if options.dry_run => {
+                        Some(Outcome::unwritten(Deleted::Marked(new)))
+                    }
                     Plan::Remove(object) | Plan::StoreAndRemove(object) if options.dry_run => {
-                        Some(Deleted::Gone(object))
+                        Some(Outcome::unwritten(Deleted::Gone(object)))
                     }
                     Plan::Remove(object) => {
-                        self.remove(&mut attempts, target, object, &stored).await?
+                        self.remove(&mut attempts, target, object, stored).await?
                     }
-                    // A kind with a grace period has no allocations to free.
                     plan => {
-                        let all = self.transactions_for(target, &stored, &plan.states()).await?;
-                        let outcomes = attempts.submit(&self.storage, all).await.into_iter();
-                        match outcomes.collect::<Result<Vec<_>, _>>().map_err(storage_error)?[..] {
-                            [.., Written::Done(revision)] => Some(plan.done(old, revision)),
-                            [Written::Done(revision), _] => {
-                                marked = Some(plan.done(old, revision));
+                        match self.store_marked(&mut attempts, target, plan, old, stored).await? {
+                            Progress::Complete(outcome) => Some(outcome),
+                            Progress::OnlyMarked(outcome) => {
+                                marked = Some(outcome);
                                 None
                             }
-                            _ => None,
+                            Progress::Conflict => None,
                         }
                     }
                 })
@@ -121,6 +156,31 @@ impl GenericRegistry {
                 return Ok(done);
             }
         }
+    }
+
+    /// Makes the writes of a plan that begins by storing the object. It frees no allocations, since a kind
+    /// with a grace period has none.
+    async fn store_marked(
+        &self,
+        attempts: &mut Attempts<'_>,
+        target: &Target,
+        plan: Plan,
+        old: Object,
+        stored: Stored,
+    ) -> Result<Progress, ApiError> {
+        let transactions = self.transactions_for(target, &stored, &plan.states()).await?;
+        let value = transactions[0].write.value.clone().expect("the plan stores the object first");
+        let written = attempts.submit(&self.storage, transactions).await;
+        let written = written.into_iter().collect::<Result<Vec<_>, _>>().map_err(storage_error)?;
+        let outcome_at = |revision| Outcome {
+            deleted: plan.done(old, revision),
+            record: Some(Stored { value, revision, stale: false, first: false, ..stored }),
+        };
+        Ok(match written[..] {
+            [.., Written::Done(revision)] => Progress::Complete(outcome_at(revision)),
+            [Written::Done(revision), _] => Progress::OnlyMarked(outcome_at(revision)),
+            _ => Progress::Conflict,
+        })
     }
 
     /// Removes an object only if it is corrupt, and returns whether it did.
@@ -167,8 +227,8 @@ impl GenericRegistry {
         attempts: &mut Attempts<'_>,
         target: &Target,
         mut object: Object,
-        stored: &Stored,
-    ) -> Result<Option<Deleted>, ApiError> {
+        stored: Stored,
+    ) -> Result<Option<Outcome>, ApiError> {
         let old = Some((&object, stored.revision));
         let commit = Commit {
             entry: &target.entry,
@@ -183,7 +243,8 @@ impl GenericRegistry {
             return Ok(None);
         };
         value::set_revision(&mut object, deleted.revision);
-        Ok(Some(Deleted::Gone(object)))
+        let record = Stored { revision: deleted.revision, ..stored };
+        Ok(Some(Outcome { deleted: Deleted::Gone(object), record: Some(record) }))
     }
 
     /// Replaces or deletes the revision that was read. Returns `None` on a conflict.

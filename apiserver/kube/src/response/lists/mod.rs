@@ -26,6 +26,7 @@ use crate::reader::ObjectReader;
 use crate::reader::encoding_cache::Version;
 use crate::reader::list::{ListHead, ListReader};
 use crate::reader::selectable::SelectableFields;
+use crate::registry::delete::Deleted;
 use crate::registry::update::Saved;
 use crate::response::HttpResponse;
 use crate::storage::Stored;
@@ -115,6 +116,24 @@ pub fn saved(
         }
     }
     one(entry, code, saved.object, representation, include, now)
+}
+
+/// Encodes the object of a deletion from the `record` that it left, if the representation allows it.
+pub(crate) fn encode_deleted(
+    reader: &ObjectReader,
+    entry: &Entry,
+    deleted: &Deleted,
+    record: &Stored,
+    representation: Representation,
+) -> Option<Bytes> {
+    let message = || match deleted {
+        // Watches send the same message.
+        Deleted::Marked(_) => reader.message_of_write(entry, Version::of(record)),
+        Deleted::Gone(_) => {
+            encoding::stored_message(entry, &record.value, record.revision).map(Bytes::from)
+        }
+    };
+    encode_without_decoding(entry, record, representation, message)
 }
 
 /// Encodes straight from the stored bytes, if the representation allows it.
