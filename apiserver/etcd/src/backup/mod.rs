@@ -1,7 +1,7 @@
 //! Scheduled backups: files like those of `mainstayctl backup`, written by the server itself.
 //!
-//! `history` says whose backups they are, `inventory` names, lists and deletes them, `rounds` decides
-//! when one is due, `identity` what makes one due at once, and `task` takes it. `retention` says how many
+//! `history` says whose backups they are, `inventory` names, lists and deletes them, `rounds` and `progress`
+//! decide when one is due, `identity` what makes one due at once, and `task` takes it. `retention` says how many
 //! stay, and `expiry` deletes the others. The location is used only from a thread of its own, so a
 //! slow or broken one delays nothing else.
 
@@ -10,6 +10,7 @@ mod expiry;
 mod history;
 mod identity;
 mod inventory;
+mod progress;
 mod retention;
 mod rounds;
 mod task;

@@ -1,4 +1,12 @@
 //! The task that takes a member's backups, and tells its archive the history.
+//!
+//! Each step reads the location and the store's history, lets [`Progress`] decide, and carries that out. The rules:
+//!
+//! * A step begins with a read barrier, so a member that is behind or cut off takes no backup.
+//! * The archive enters a new history before that history's first backup, so that the backup leads into it.
+//! * A store that refuses writes needs a backup most. If its history cannot be confirmed twice in a row, the backup
+//!   is taken without a record, and is never deleted.
+//! * A step that fails is repeated after a pause, which doubles up to a limit.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -17,7 +25,7 @@ use mainstay_location::Upload;
 use mainstay_net::serving::{Service, Serving};
 use time::OffsetDateTime;
 
-use super::rounds::{Rounds, Step};
+use super::progress::{Action, Decision, Observation, Progress};
 use super::{Backup, Backups, History, Inventory, Record, history, inventory};
 use crate::archive::{self, BackupLink};
 use crate::{EtcdServerOptions, limits, metrics, snapshot_file};
@@ -31,17 +39,11 @@ pub(super) struct Task<'a> {
     pub(super) shutdown: &'a Shutdown,
 }
 
-/// What the task knows about one history. Times are monotonic.
-struct Progress {
-    history: Option<u64>,
-    rounds: Rounds,
-    /// When the archive may next request a backup, and the pause before that.
-    request_from: Duration,
-    spacing: Duration,
+/// What lasts from one step to the next.
+struct State {
+    progress: Progress,
     /// Whether the last attempt to confirm the history has failed.
-    has_failed: bool,
-    /// Whether the archive's request has yet to be met, because its backup has failed.
-    is_request_open: bool,
+    is_unconfirmed: bool,
 }
 
 impl Task<'_> {
@@ -49,7 +51,7 @@ impl Task<'_> {
         if !self.serving.wait_for(Service::Background).await {
             return;
         }
-        let mut progress = self.begin(None).await;
+        let mut state = State { progress: self.begin(None).await, is_unconfirmed: false };
         let mut retry = limits::BACKUP_FIRST_RETRY;
         let mut has_folder = false;
         loop {
@@ -60,14 +62,14 @@ impl Task<'_> {
                     run_blocking(move || backups.create_folder()).await??;
                     has_folder = true;
                 }
-                self.step(&mut progress).await
+                self.step(&mut state).await
             };
             match step.await {
                 Ok(wait) => {
                     retry = limits::BACKUP_FIRST_RETRY;
-                    let requested = pin!(self.requested(&progress));
-                    timer::wait_timeout(wait, select(requested, pin!(self.changed(&progress))))
-                        .await;
+                    let requested = pin!(self.requested(&state.progress));
+                    let changed = pin!(self.changed(&state.progress));
+                    timer::wait_timeout(wait, select(requested, changed)).await;
                 }
                 Err(error) => {
                     tracing::error!(%error, "backup to {} failed", self.backups.location);
@@ -83,15 +85,7 @@ impl Task<'_> {
     }
 
     async fn begin(&self, history: Option<u64>) -> Progress {
-        let rounds = Rounds::new(self.backups.interval, self.flags().await);
-        Progress {
-            history,
-            rounds,
-            request_from: Duration::ZERO,
-            spacing: Duration::ZERO,
-            has_failed: false,
-            is_request_open: false,
-        }
+        Progress::new(history, self.backups.interval, self.flags().await)
     }
 
     /// The checksum by which a member knows whether another's backup can take the place of its own.
@@ -106,13 +100,9 @@ impl Task<'_> {
 
     /// Resolves when the last backup lacks the cluster's keys or members.
     async fn changed(&self, progress: &Progress) {
-        while self.flags().await == progress.rounds.flags() {
+        while self.flags().await == progress.flags() {
             timer::sleep(limits::BACKUP_IDENTITY_CHECK).await;
         }
-    }
-
-    fn is_requested(&self, progress: &Progress) -> bool {
-        self.link.is_some_and(BackupLink::needs_backup) && monotonic() >= progress.request_from
     }
 
     /// Resolves when the archive needs a backup or another history.
@@ -123,30 +113,26 @@ impl Task<'_> {
             let has_changed = progress.history.is_some_and(|id| {
                 id != metrics::of_server().history.get() || link.diverged_from().is_some()
             });
-            if has_changed || self.is_requested(progress) {
+            if has_changed || (link.needs_backup() && progress.accepts_request(monotonic())) {
                 return;
             }
         }
     }
 
     /// Lists the location, and takes a backup if one is due. Returns the time until the next step.
-    async fn step(&self, progress: &mut Progress) -> io::Result<Duration> {
+    async fn step(&self, state: &mut State) -> io::Result<Duration> {
         self.serving.admit(Service::Background).await.map_err(io::Error::other)?;
         if self.store.read_barrier().await.is_err() {
             return Err(io::Error::other("no quorum confirms that this member is up to date"));
         }
         let location = self.backups.location.clone();
         let inventory = run_blocking(move || Inventory::read(&location)).await??;
-        let history = match self.update_history(&inventory, false).await {
-            // An election must not lead to a backup that belongs to no history.
-            Err(error) if !std::mem::replace(&mut progress.has_failed, true) => return Err(error),
-            updated => updated.ok(),
-        };
-        progress.has_failed = history.is_none();
+        let history = self.confirm_history(state, &inventory).await?;
         let id = history.map(|history| history.id);
         if let Some(id) = id {
             self.announce(inventory.clone(), id).await?;
         }
+        let progress = &mut state.progress;
         if progress.history != id {
             *progress = self.begin(id).await;
             if let Some(history) = history {
@@ -157,70 +143,71 @@ impl Task<'_> {
             }
         }
         let flags = self.flags().await;
-        if flags != progress.rounds.flags() {
-            progress.rounds.set_flags(flags);
+        let Decision { action, last_success } = progress.decide(&Observation {
+            inventory: &inventory,
+            flags,
+            archive_needs_backup: self.link.is_some_and(BackupLink::needs_backup),
+            now: monotonic(),
+            unix_seconds: now(),
+        });
+        if let Some(time) = last_success {
+            record_success(time);
         }
-        let recorded = id.into_iter().flat_map(|id| inventory.of(id));
-        let verified: Vec<_> = recorded
-            .filter(|(_, record)| record.is_verified)
-            .map(|(one, record)| (one.time, record))
-            .collect();
-        let (seen, mut is_requested) =
-            (progress.rounds.current(), progress.is_request_open || self.is_requested(progress));
-        let age_of = |time| {
-            let age = now() - inventory.of(id?).find(|(one, _)| one.time == time)?.0.taken_at;
-            (age >= -limits::BACKUP_SKEW_SECONDS).then_some(age.max(0).unsigned_abs())
-        };
-        if let (None, Some((time, _))) = (seen, verified.last()) {
-            match age_of(*time) {
-                Some(age) => record_success(now().saturating_sub_unsigned(age)),
-                // A backup that is dated in the future may have any age.
-                None => is_requested = true,
-            }
-        }
-        match progress.rounds.next(&verified, is_requested, monotonic(), age_of) {
-            Step::Take { round } => {
-                progress.is_request_open = is_requested;
-                let recorded = self.take(inventory, id, (round, flags)).await;
+        match action {
+            Action::Take { round } => {
+                let recorded = self.take(inventory, id, round, flags).await;
                 // Expired backups may be what fills the disk.
                 if let (Err(_), Some(id)) = (&recorded, id) {
                     self.expire(id).await?;
                 }
                 let recorded = recorded?;
-                progress.is_request_open = false;
-                progress.spacing = match is_requested {
-                    true => (progress.spacing * limits::ARCHIVE_BACKUP_SPACING_FACTOR)
-                        .max(limits::ARCHIVE_BACKUP_SPACING),
-                    false => Duration::ZERO,
-                };
-                progress.request_from = monotonic() + progress.spacing;
-                let Some(time) = recorded else { return Ok(self.backups.interval) };
-                progress.rounds.taken(round, time, monotonic());
-                Ok(Duration::ZERO)
+                progress.taken(round, recorded, monotonic());
+                // The next step cannot tell the age of a backup without a record, and would take another.
+                Ok(if recorded.is_some() { Duration::ZERO } else { self.backups.interval })
             }
-            Step::Wait(wait) => {
-                if let Some(history) =
-                    history.filter(|_| seen.is_some() && seen != progress.rounds.current())
-                {
-                    record_success(now());
-                    progress.spacing = Duration::ZERO;
-                    self.link.into_iter().for_each(BackupLink::begin_segment);
-                    let prune = self.pruning().await?;
-                    run_blocking(move || {
-                        report_other_histories(&inventory, &history);
-                        prune(history.id);
-                    })
-                    .await?;
+            Action::Adopt(wait) => {
+                if let Some(history) = history {
+                    self.adopt(inventory, history).await?;
                 }
                 Ok(wait)
             }
+            Action::Wait(wait) => Ok(wait),
         }
+    }
+
+    /// The store's history, or `None` if it could not be confirmed in the last step either. A single failure is an
+    /// error, because an election must not lead to a backup that belongs to no history.
+    async fn confirm_history(
+        &self,
+        state: &mut State,
+        inventory: &Inventory,
+    ) -> io::Result<Option<History>> {
+        let updated = self.update_history(inventory, false).await;
+        let was_unconfirmed = std::mem::replace(&mut state.is_unconfirmed, updated.is_err());
+        match updated {
+            Err(error) if !was_unconfirmed => Err(error),
+            updated => Ok(updated.ok()),
+        }
+    }
+
+    /// Does what follows a backup, after another member has taken it.
+    async fn adopt(&self, inventory: Inventory, history: History) -> io::Result<()> {
+        record_success(now());
+        if let Some(link) = self.link {
+            link.begin_segment();
+        }
+        let prune = self.pruning().await?;
+        run_blocking(move || {
+            report_other_histories(&inventory, &history);
+            prune(history.id);
+        })
+        .await
     }
 
     /// Updates the files that inform other members and earlier releases. A failure prevents no backup.
     async fn announce(&self, inventory: Inventory, history: u64) -> io::Result<()> {
-        let (retention, ids) =
-            (self.retention(history), (self.store.cluster_id(), self.store.member_id()));
+        let retention = self.retention(history);
+        let ids = (self.store.cluster_id(), self.store.member_id());
         run_blocking(move || {
             if let Err(error) = inventory.announce(retention) {
                 tracing::warn!(%error, "this member's retention cannot be recorded beside the backups");
@@ -295,7 +282,8 @@ impl Task<'_> {
         &self,
         inventory: Inventory,
         id: Option<u64>,
-        (round, flags): (u64, u32),
+        round: u64,
+        flags: u32,
     ) -> io::Result<Option<i64>> {
         let store = self.store;
         let location = inventory.location.clone();
