@@ -26,7 +26,7 @@ pub struct Selection {
 }
 
 /// The part of a [`Selection`] that any core can evaluate.
-#[derive(Debug)]
+#[derive(Debug, Hash)]
 pub(crate) struct Selector {
     labels: LabelSelector,
     fields: FieldSelector,

@@ -4,10 +4,10 @@ use crate::limits::SELECTOR_BYTES;
 use crate::status::ApiError;
 
 /// Requirements that all must hold. Empty selects everything.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
 pub struct FieldSelector(Vec<FieldRequirement>);
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct FieldRequirement {
     pub field: String,
     pub equal: bool,

@@ -34,6 +34,12 @@ impl Version<'_> {
     pub(crate) fn of(stored: &Stored) -> Version<'_> {
         Version { key: &stored.key, value: &stored.value, revision: stored.revision }
     }
+
+    /// Stands for several objects, of which there must be one. It is found by the first key, and a change of any of
+    /// them makes it another version: a hash of their revisions takes the place of a revision.
+    pub(crate) fn of_run(id: EncodingId, objects: &[Stored]) -> Version<'_> {
+        Version { key: &objects[0].key, value: b"", revision: id.of_versions(objects) as i64 }
+    }
 }
 
 /// Identifies one encoding of the objects of one resource.

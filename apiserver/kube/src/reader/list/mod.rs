@@ -1,38 +1,36 @@
 //! Reading many objects at one revision, a chunk at a time.
+//!
+//! * The first read fixes the revision, and happens before the response starts, so that its failure has a status.
+//! * The candidates come from one [`Source`], in the order of their keys. Those of an index are still compared with
+//!   the selectors.
+//! * What was read but not yet returned is [`Buffered`]. A list holds at most one chunk of the store at a time.
+
+mod matching;
+mod start;
 
 use std::cell::RefCell;
 use std::hash::Hash;
 use std::ops::Range;
 use std::rc::Rc;
 
-use mainstay_engine::runtime::pacer::Pacer;
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::request::options::{ListOptions, VersionMatch};
+use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::client_memory::ReservedBytes;
-use mainstay_net::metrics::{Counter, REGISTRY};
 
+use self::start::Start;
 use super::ObjectReader;
-use super::encoding_cache::{EncodingId, Version};
+use super::encoding_cache::EncodingId;
 use super::index::{Freshness, Scope, Term, indexed_list};
 use super::read_time::ReadTime;
-use super::selectable::SelectableFields;
 use super::selection::Selection;
 use super::versions::count_within;
 use crate::catalog::Target;
 use crate::limits::{
     CONVERTED_CHUNK_BYTES, LIST_CHUNK_RECORDS, LIST_COPIED_BYTES, SCAN_OBJECTS_MAX,
-    SELECTED_AT_ONCE,
 };
 use crate::storage::continue_token::ContinueToken;
 use crate::storage::{StorageError, Stored, records_after, storage_error};
-
-static EXAMINED: Counter<2> = Counter::new(
-    &REGISTRY,
-    "mainstay_list_selector_evaluations_total",
-    "Objects that were compared with the selectors of a list.",
-    &["group", "resource"],
-);
 
 /// A list's metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,18 +48,12 @@ pub struct ListReader {
     directory: String,
     /// The key prefix: the resource's directory, or the key of the one requested object.
     prefix: String,
-    /// `prefix` is the key of the one requested object.
-    is_single: bool,
+    source: Source,
     next_key: Vec<u8>,
     /// The revision that all chunks are read at.
     revision: i64,
     limit: usize,
-    /// The first chunk, read when the list was opened.
-    first: Option<Chunk>,
-    /// The candidates that an index gave. Chunks then come from here, not from the store.
-    indexed: Option<Rc<[Stored]>>,
-    /// A page of at most a chunk, which [`head`](ListReader::head) has selected.
-    page: Vec<Stored>,
+    buffered: Buffered,
     /// How many more objects may be returned.
     left: usize,
     finished: bool,
@@ -72,6 +64,27 @@ pub struct ListReader {
     /// Charges the user for the values that were copied for the latest chunk, or for the page.
     copies: Rc<RefCell<ReservedBytes>>,
     read_time: Rc<ReadTime>,
+}
+
+/// Where the next chunk comes from.
+#[derive(Clone)]
+enum Source {
+    /// The store's keys with the list's prefix.
+    Range,
+    /// The store's one key that equals the prefix.
+    Single,
+    /// All candidates, which an index or an earlier pass has given.
+    Candidates(Rc<[Stored]>),
+}
+
+/// What is returned before the source is read again.
+#[derive(Clone)]
+enum Buffered {
+    Nothing,
+    /// The candidates that were read when the list was opened.
+    FirstChunk(Chunk),
+    /// The whole page, which [`head`](ListReader::head) has selected. It is not empty.
+    Page(Vec<Stored>),
 }
 
 #[derive(Clone)]
@@ -91,24 +104,23 @@ impl ListReader {
         let selection = Selection::new(&target, &options)?;
         let directory = target.entry.directory(&target.namespace);
         let start = Start::of(&reader, &options, &directory).await?;
-        let one = !target.name.is_empty()
+        let is_single = !target.name.is_empty()
             && (!target.namespace.is_empty() || !target.entry.resource.namespaced);
-        let prefix = match one {
-            true => target.entry.key(&target.namespace, &target.name),
-            false => directory.clone(),
+        let (source, prefix) = if is_single {
+            (Source::Single, target.entry.key(&target.namespace, &target.name))
+        } else {
+            (Source::Range, directory.clone())
         };
         let mut chunks = ListReader {
             reader,
             selection,
             directory,
             prefix,
-            is_single: one,
+            source,
             next_key: start.key.into_bytes(),
             revision: start.revision,
             limit: options.limit,
-            first: None,
-            indexed: None,
-            page: Vec::new(),
+            buffered: Buffered::Nothing,
             left: usize::MAX,
             finished: false,
             allows_stale: options.resource_version == Some(0),
@@ -122,7 +134,7 @@ impl ListReader {
             let checking = storage.check_history(chunks.directory.as_bytes(), start.revision);
             checking.await.map_err(|error| chunks.first_error(error, has_token))?;
         }
-        let terms = if one { Vec::new() } else { chunks.selection.index_terms() };
+        let terms = if is_single { Vec::new() } else { chunks.selection.index_terms() };
         let freshness = match start.revision {
             0 if chunks.allows_stale => Freshness::Local,
             0 => Freshness::Linearizable,
@@ -139,7 +151,7 @@ impl ListReader {
             && start.revision == 0
             && chunk.items.len() + chunk.remaining > SCAN_OBJECTS_MAX;
         if !(needs_index && chunks.read_index(&terms, freshness).await?) {
-            chunks.first = Some(chunks.in_version(chunk).await?);
+            chunks.buffered = Buffered::FirstChunk(chunks.in_version(chunk).await?);
         }
         Ok(chunks)
     }
@@ -160,13 +172,13 @@ impl ListReader {
         let Some(page) = selecting.await.map_err(storage_error)? else { return Ok(false) };
         indexed_list();
         self.revision = page.revision;
-        self.indexed = Some(page.items.into());
+        self.source = Source::Candidates(page.items.into());
         Ok(true)
     }
 
     /// Takes all further chunks from `selected`, which holds the whole list, instead of the store.
     pub(crate) fn continue_from(&mut self, selected: Vec<Stored>) {
-        self.indexed = Some(selected.into());
+        self.source = Source::Candidates(selected.into());
     }
 
     pub fn revision(&self) -> i64 {
@@ -182,7 +194,9 @@ impl ListReader {
         let start = self.next_key.clone();
         let (head, is_kept) = self.find_end().await?;
         if !is_kept {
-            (self.next_key, self.left, self.finished) = (start, self.limit, false);
+            self.next_key = start;
+            self.left = self.limit;
+            self.finished = false;
         }
         Ok(head)
     }
@@ -190,7 +204,10 @@ impl ListReader {
     /// Scans up to the limit. Keeps the matches if they fit into a chunk, and returns whether they do.
     async fn find_end(&mut self) -> Result<(ListHead, bool), ApiError> {
         let mut head = ListHead { revision: self.revision, continue_token: None, remaining: None };
-        let (mut count, mut copied_bytes, mut is_kept) = (0, 0, true);
+        let mut page = Vec::new();
+        let mut count = 0;
+        let mut copied_bytes = 0;
+        let mut is_kept = true;
         while let Some(chunk) = self.next().await? {
             let matches = self.matches(&chunk.items, self.limit - count).await?;
             let has_copies = self.copies.borrow().bytes() > 0;
@@ -208,9 +225,9 @@ impl ListReader {
                 is_kept &= count <= LIST_CHUNK_RECORDS && copied_bytes < LIST_COPIED_BYTES;
                 if is_kept {
                     copied_bytes += if has_copies { stored.value.len() } else { 0 };
-                    self.page.push(stored);
+                    page.push(stored);
                 } else {
-                    self.page.clear();
+                    page.clear();
                 }
                 if count == self.limit {
                     self.finished = true;
@@ -219,13 +236,17 @@ impl ListReader {
             }
         }
         self.copies.borrow_mut().set(copied_bytes);
+        if !page.is_empty() {
+            self.buffered = Buffered::Page(page);
+        }
         Ok((head, is_kept))
     }
 
     /// The next selected objects; `None` at the end. Never an empty chunk in between.
     pub async fn next_chunk(&mut self) -> Result<Option<Vec<Stored>>, ApiError> {
-        if !self.page.is_empty() {
-            return Ok(Some(std::mem::take(&mut self.page)));
+        match std::mem::replace(&mut self.buffered, Buffered::Nothing) {
+            Buffered::Page(page) => return Ok(Some(page)),
+            other => self.buffered = other,
         }
         while let Some(chunk) = self.next().await? {
             let is_whole = self.selection.selects_all() && chunk.items.len() <= self.left;
@@ -255,91 +276,37 @@ impl ListReader {
             && self.selection.entry.conversion().is_none()
     }
 
-    /// Names a `variant` of the objects, and this unread list in that variant. `None` unless it can be
-    /// shared, and its candidates are estimated to have so many `bytes`.
+    /// Returns the cache keys of the objects' encoding `variant`, and of this unread list in that encoding. `None` if
+    /// the list cannot be shared, or if the estimated size of its candidates is outside of `bytes`.
     pub(crate) fn identify(
         &self,
         variant: impl Hash,
         bytes: Range<usize>,
     ) -> Option<[EncodingId; 2]> {
-        let (known, remaining) = match (&self.first, &self.indexed) {
-            _ if !self.page.is_empty() => (&self.page[..], 0),
-            (Some(first), _) => (&first.items[..], first.remaining),
-            (None, indexed) => (indexed.as_deref()?, 0),
+        let (known, remaining) = match (&self.buffered, &self.source) {
+            (Buffered::Page(page), _) => (&page[..], 0),
+            (Buffered::FirstChunk(first), _) => (&first.items[..], first.remaining),
+            (Buffered::Nothing, Source::Candidates(all)) => (&all[..], 0),
+            (Buffered::Nothing, Source::Range | Source::Single) => return None,
         };
         let first = known.first().filter(|_| self.has_fixed_versions())?;
         let average = known.iter().map(|one| one.value.len()).sum::<usize>() / known.len();
         bytes.contains(&(average * (known.len() + remaining))).then(|| {
-            let (encodings, selector) =
-                (&self.reader.cache.encodings, format!("{:?}", self.selection.selector));
+            let encodings = &self.reader.cache.encodings;
+            let selector = &self.selection.selector;
             let variant = encodings.id(&self.selection.entry, variant);
             [variant, encodings.id_of((variant, selector, &self.prefix, &first.key, self.limit))]
         })
-    }
-
-    /// Whether the list includes each of `items`, at least up to the `needed` number that it does.
-    /// Equal selectors share their results for the runs of objects that have not changed.
-    async fn matches(&self, items: &[Stored], mut needed: usize) -> Result<Vec<bool>, ApiError> {
-        if self.selection.selects_all() {
-            return Ok(vec![true; items.len()]);
-        }
-        let (cache, Selection { entry, selector }) =
-            (&self.reader.cache.encodings, &self.selection);
-        let id = (items.len() >= SELECTED_AT_ONCE && self.has_fixed_versions())
-            .then(|| cache.id(entry, format!("{selector:?}")));
-        let is_last =
-            |one: &Stored| id.is_none_or(|id| id.of_key(&one.key).is_multiple_of(SELECTED_AT_ONCE));
-        let (mut pacer, mut matches, mut examined) = (Pacer::default(), Vec::new(), 0);
-        for run in items.split_inclusive(is_last) {
-            let (first, key) = (matches.len(), &run[0].key);
-            let slot = id
-                .map(|id| (id, Version { key, value: b"", revision: id.of_versions(run) as i64 }));
-            if let Some(known) = slot.and_then(|(id, version)| cache.get(id, version)) {
-                pacer.step(0).await;
-                matches.extend(known.iter().map(|flag| *flag != 0));
-            } else {
-                for stored in run {
-                    matches.push(self.selects(&mut pacer, stored).await?);
-                }
-                examined += run.len() as u64;
-                if let Some((id, version)) = slot {
-                    cache.put(
-                        id,
-                        version,
-                        matches[first..].iter().copied().map(u8::from).collect(),
-                    );
-                }
-            }
-            needed = needed.saturating_sub(matches[first..].iter().filter(|one| **one).count());
-            if needed == 0 {
-                break;
-            }
-        }
-        EXAMINED.add([&entry.resource.group, &entry.resource.plural], examined);
-        Ok(matches)
-    }
-
-    /// Whether the list includes an object. A large one is examined on another thread.
-    async fn selects(&self, pacer: &mut Pacer, stored: &Stored) -> Result<bool, ApiError> {
-        let here = || self.selection.matches_stored(&self.reader, stored);
-        if let Some(result) = pacer.attempt(stored.value.len(), here).await {
-            return result;
-        }
-        let (selector, stored) = (self.selection.selector.clone(), stored.clone());
-        let entry = &self.selection.entry;
-        Box::pin(self.reader.in_background(entry, move |reader, entry| {
-            selector.matches(reader, entry, &SelectableFields::of(&stored))
-        }))
-        .await
     }
 
     async fn next(&mut self) -> Result<Option<Chunk>, ApiError> {
         if self.finished || self.left == 0 {
             return Ok(None);
         }
-        let chunk = match self.first.take() {
-            Some(chunk) => chunk,
-            None => {
+        let chunk = match std::mem::replace(&mut self.buffered, Buffered::Nothing) {
+            Buffered::FirstChunk(chunk) => chunk,
+            Buffered::Page(_) => unreachable!("a list that has its page is finished"),
+            Buffered::Nothing => {
                 let chunk = self.read_chunk().await.map_err(storage_error)?;
                 self.in_version(chunk).await?
             }
@@ -372,26 +339,30 @@ impl ListReader {
             limit @ 1.. if self.selection.selects_all() => limit.min(self.chunk_records),
             _ => self.chunk_records,
         };
-        if let Some(all) = &self.indexed {
+        if let Source::Candidates(all) = &self.source {
             let rest = &all[all.partition_point(|stored| stored.key < self.next_key)..];
             let (items, after) = rest.split_at(limit.min(rest.len()));
             return Ok(Chunk { items: items.to_vec(), remaining: after.len() });
         }
         let storage = &self.reader.storage;
-        let (prefix, start, revision) = (self.prefix.as_bytes(), &self.next_key, self.revision);
-        if self.is_single && revision == 0 && start[..] <= *prefix {
-            let (found, revision) = match self.allows_stale {
-                true => storage.get_recent(prefix).await?,
-                false => storage.get(prefix).await?,
+        let prefix = self.prefix.as_bytes();
+        let start = &self.next_key;
+        let revision = self.revision;
+        if matches!(self.source, Source::Single) && revision == 0 && start[..] <= *prefix {
+            let (found, revision) = if self.allows_stale {
+                storage.get_recent(prefix).await?
+            } else {
+                storage.get(prefix).await?
             };
             self.revision = revision;
             return Ok(Chunk { items: Vec::from_iter(found), remaining: 0 });
         }
         let begun_us = timer::monotonic_us();
         // A given revision reads the same on every member that has reached it, so it needs no quorum.
-        let local = match self.allows_stale || revision > 0 {
-            true => Some(storage.range_part([prefix, start], limit, revision, true).await),
-            false => None,
+        let local = if self.allows_stale || revision > 0 {
+            Some(storage.range_part([prefix, start], limit, revision, true).await)
+        } else {
+            None
         };
         let (page, copied_bytes) = match local {
             None | Some(Err(StorageError::Future { .. })) => {
@@ -421,43 +392,5 @@ impl ListReader {
             "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.",
         )
         .with_continue(token)
-    }
-}
-
-/// Where a list starts, and at which revision.
-struct Start {
-    /// 0 for the newest.
-    revision: i64,
-    key: String,
-}
-
-impl Start {
-    async fn of(
-        reader: &ObjectReader,
-        options: &ListOptions,
-        directory: &str,
-    ) -> Result<Start, ApiError> {
-        let version = options.resource_version.unwrap_or(0);
-        if !options.continue_token.is_empty() {
-            let token = ContinueToken::decode(&options.continue_token, directory)?;
-            if version > 0 {
-                return Err(ApiError::bad_request(
-                    "specifying resource version is not allowed when using continue",
-                ));
-            }
-            return Ok(Start { revision: token.revision.max(0), key: token.start_key });
-        }
-        let key = directory.to_owned();
-        let exact = match options.version_match {
-            Some(VersionMatch::Exact) => true,
-            Some(VersionMatch::NotOlderThan) => false,
-            // A paginated request without resourceVersionMatch means the exact version.
-            None => options.limit > 0 && version > 0,
-        };
-        if exact {
-            return Ok(Start { revision: version, key });
-        }
-        reader.wait_for(directory, version).await?;
-        Ok(Start { revision: 0, key })
     }
 }
