@@ -134,7 +134,7 @@ impl Replica {
         self.send(0, Message::Forward { token: request_id, request }, out);
     }
 
-    /// The request gets its response.
+    /// Stops counting the request as in progress.
     pub(super) fn close_request(&mut self, request_id: RequestId, out: &mut Output) {
         if let Some(state) = self.open.states.remove(&request_id)
             && state.admitted_in.is_some()

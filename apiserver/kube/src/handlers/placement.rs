@@ -2,6 +2,14 @@
 //!
 //! Most writes begin on the core of their connection. One that outlasts its slice there is interrupted
 //! before it has stored anything, and is repeated on a background executor.
+//!
+//! ```text
+//!             +-> Here --------+-------------------------------------> response
+//! place() ----+-> OtherCore ---+-> interrupted -> repeat() --+
+//!             +-> Background --------------------------------+-> background executor -> response
+//! ```
+//!
+//! A repetition starts from the request's body. `registry/edit.rs` says up to which point a write can be interrupted.
 
 use bytes::Bytes;
 use mainstay_machinery::status::ApiError;

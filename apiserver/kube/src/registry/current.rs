@@ -21,12 +21,20 @@ pub(super) struct Current<'a> {
     registry: &'a GenericRegistry,
     target: &'a Target,
     next: Next,
-    /// The revision of the last read, or 0 for no object, if that read was local.
-    unconfirmed: Option<i64>,
-    /// The last object, if it was not committed.
-    pending: Option<Box<PendingRecord>>,
+    last: Last,
 }
 
+/// Where the last object came from, which decides what can confirm it.
+enum Last {
+    /// A quorum had it, or it has been checked since.
+    Confirmed,
+    /// It was in local memory at this revision, which is 0 for no object.
+    Local(i64),
+    /// An earlier transaction of the group was about to write it.
+    Pending(Box<PendingRecord>),
+}
+
+/// Where the next attempt gets its object.
 enum Next {
     Read(Read),
     /// What the quorum had in place of a stale object.
@@ -42,7 +50,7 @@ impl<'a> Current<'a> {
         // No transaction would notice that a cached conversion is outdated.
         let read =
             if dry_run || target.entry.conversion().is_some() { Read::Quorum } else { Read::Local };
-        Current { registry, target, next: Next::Read(read), unconfirmed: None, pending: None }
+        Current { registry, target, next: Next::Read(read), last: Last::Confirmed }
     }
 
     /// Whether the next attempt repeats the last one on an object that is already here.
@@ -60,10 +68,9 @@ impl<'a> Current<'a> {
         &mut self,
         group: Option<&Arc<Group>>,
     ) -> Result<Option<(Object, Stored)>, ApiError> {
-        self.unconfirmed = None;
-        self.pending =
-            group.and_then(|all| all.pending(self.target.key().as_bytes())).map(Box::new);
-        if let Some(pending) = &mut self.pending {
+        let pending = group.and_then(|all| all.pending(self.target.key().as_bytes()));
+        self.last = pending.map_or(Last::Confirmed, |pending| Last::Pending(Box::new(pending)));
+        if let Last::Pending(pending) = &mut self.last {
             if let Some(stored) = pending.record.take() {
                 let converting =
                     self.registry.reader.in_version(&self.target.entry, stored, Read::Quorum);
@@ -79,7 +86,9 @@ impl<'a> Current<'a> {
             Next::Known(found) => found,
             Next::Read(read) => {
                 let found = self.record(read).await?;
-                self.unconfirmed = (read == Read::Local).then(|| revision_of(found.as_ref()));
+                if read == Read::Local {
+                    self.last = Last::Local(revision_of(found.as_ref()));
+                }
                 found
             }
         };
@@ -89,17 +98,21 @@ impl<'a> Current<'a> {
 
     /// Whether the last object was current. If not, the attempt must be repeated.
     pub(super) async fn confirm(&mut self) -> Result<bool, ApiError> {
-        if let Some(pending) = self.pending.take() {
-            if let Some(found) = Box::pin(pending.committed()).await {
+        match std::mem::replace(&mut self.last, Last::Confirmed) {
+            Last::Confirmed => Ok(true),
+            Last::Local(revision) => {
+                let found = self.record(Read::Quorum).await?;
+                let was_current = revision_of(found.as_ref()) == revision;
                 self.next = Next::Known(found);
+                Ok(was_current)
             }
-            return Ok(false);
+            Last::Pending(pending) => {
+                if let Some(found) = Box::pin(pending.committed()).await {
+                    self.next = Next::Known(found);
+                }
+                Ok(false)
+            }
         }
-        let Some(revision) = self.unconfirmed.take() else { return Ok(true) };
-        let found = self.record(Read::Quorum).await?;
-        let was_current = revision_of(found.as_ref()) == revision;
-        self.next = Next::Known(found);
-        Ok(was_current)
     }
 
     /// Passes on the outcome of an attempt, in which `None` asks for another. That also replaces a

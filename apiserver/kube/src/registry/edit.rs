@@ -1,4 +1,20 @@
 //! The read-modify-write loop behind PUT, PATCH and apply, for objects and all their subresources.
+//!
+//! ```text
+//! read the object -> edit, admit, validate -> encode -> | submit -> stored: respond
+//!       ^                                               |    |
+//!       +------------------- conflict ------------------|----+
+//!                 may be interrupted, and run again     | point of no return
+//! ```
+//!
+//! * Each attempt starts from the [current](super::current) object, and its transaction compares that object's
+//!   revision. After a conflict, the edit is applied to the newer object.
+//! * Until the transaction is submitted, any `step()` may unwind the request, which is then
+//!   run again from its beginning on another executor (`handlers/placement.rs`). So the code before that point
+//!   must change nothing that outlives the request.
+//! * The storage calls `Section::commit()` when it is given the transaction. From there on the request is not
+//!   interrupted, unless the transaction conflicts, which proves that nothing was stored.
+//! * After a server error the write may have been applied, so no further attempt is made.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
@@ -73,12 +89,13 @@ impl GenericRegistry {
         let mut attempts = Attempts::new(&*self.storage);
         let needs_permit = !edit.has_resource_version() && !context.options.dry_run;
         let shares = !matches!(edit, Edit::Patch(patch) if patch.copies_values());
-        let (mut current, mut create_races) =
-            (Current::new(self, target, context.options.dry_run), 0);
+        let mut current = Current::new(self, target, context.options.dry_run);
+        let mut create_races = 0;
         loop {
-            match needs_permit && !current.is_known() {
-                true => attempts.next_sharing(shares, || target.key()).await?,
-                false => attempts.begin()?,
+            if needs_permit && !current.is_known() {
+                attempts.next_sharing(shares, || target.key()).await?;
+            } else {
+                attempts.begin()?;
             }
             let outcome = match current.read_after(attempts.group()).await? {
                 Some((old, stored)) => {
@@ -168,7 +185,8 @@ impl GenericRegistry {
     ) -> Result<Object, ApiError> {
         let new = match edit {
             Edit::Replace(object) => {
-                let (mut new, validation) = (object.clone(), context.options.field_validation);
+                let mut new = object.clone();
+                let validation = context.options.field_validation;
                 let unknown = target.entry.check_body(&mut new, Some(old), validation)?;
                 unknown.into_iter().for_each(|warning| context.warnings.add(warning));
                 return Ok(new);

@@ -1,5 +1,13 @@
 //! Where a watch gets its changes, and its moves between those sources.
 //!
+//! ```text
+//!             share, resume                 join_group
+//! Own cursor ---------------> Shared feed --------------> Group
+//!    ^  ^                        |   ^                     | |
+//!    |  +--- changes evicted ----+   +---- leave_group ----+ |
+//!    +------------------- leave_group, changes evicted ------+
+//! ```
+//!
 //! * A watch that is behind the resource's feed has its own cursor. It moves to the feed once that has all later
 //!   changes, and from there to its group once it has all that the group has sent.
 //! * A watch that misses a batch of its group moves back to the feed. One whose changes the feed has evicted
