@@ -13,7 +13,8 @@ use mainstay_machinery::status::ApiError;
 use mainstay_request::Section;
 
 use crate::catalog::{Catalog, Entry, Target};
-use crate::interruption::limited;
+use crate::interruption::{is_large, limited};
+use crate::projection::Projection;
 use crate::storage::contention::Group;
 use crate::storage::informer::Informer;
 use crate::storage::{Change, LocalFuture, Page, Stored};
@@ -194,6 +195,26 @@ impl dyn Lister + '_ {
     /// Like [`current`](Self::current), with a 404 for a missing object.
     pub(crate) async fn load(&self, target: &Target) -> Result<(Object, Stored), ApiError> {
         self.current(target).await?.ok_or_else(|| target.not_found())
+    }
+
+    /// At least the `wanted` members of an object, which is far cheaper than all of a pod or a node.
+    pub(crate) async fn part(
+        &self,
+        target: &Target,
+        read: Read,
+        wanted: &Projection,
+    ) -> Result<Option<Object>, ApiError> {
+        let entry = &target.entry;
+        let Some(stored) = self.record(entry, target.key().as_bytes(), read).await? else {
+            return Ok(None);
+        };
+        if entry.serves_as_stored(&stored.value)
+            && !is_large(&stored.value)
+            && let Some(part) = wanted.decode(&stored.value)
+        {
+            return Ok(Some(part));
+        }
+        self.decode_any(entry, &stored).await.map(Some)
     }
 
     /// An object whose absence is normal.

@@ -350,7 +350,7 @@ fn bound_user(claims: &Value) -> User {
 }
 
 /// The target of an object in the core group.
-pub(super) fn target(
+pub(crate) fn target(
     lister: &dyn Lister,
     plural: &str,
     namespace: &str,

@@ -10,8 +10,9 @@ use mainstay_machinery::{feature, object};
 use super::accounts::{self, KINDS};
 use super::{ExternalSigner, Settings};
 use crate::catalog::Target;
-use crate::lister::Lister;
+use crate::lister::{Lister, Read};
 use crate::metadata::managed;
+use crate::projection::{Projection, WHOLE};
 use crate::random::Random;
 use crate::write_context::WriteContext;
 
@@ -27,6 +28,14 @@ const EXPIRATION_MAX_SECONDS: i64 = 1 << 32;
 const INJECTED_SECONDS: i64 = 3607;
 /// The actual lifetime of an extended token.
 const EXTENDED_SECONDS: i64 = 365 * 24 * 3600;
+
+/// All that is read of the objects that a token is bound to.
+const NAME_AND_UID: Projection = Projection(&[("name", WHOLE), ("uid", WHOLE)]);
+const IDENTITY: Projection = Projection(&[("metadata", NAME_AND_UID)]);
+const POD: Projection = Projection(&[
+    ("metadata", NAME_AND_UID),
+    ("spec", Projection(&[("nodeName", WHOLE), ("serviceAccountName", WHOLE)])),
+]);
 
 /// Issues a token for the target's service account.
 pub(crate) async fn issue(
@@ -208,7 +217,9 @@ async fn bound_object(
     let namespace = if claim == "node" { "" } else { account.namespace.as_str() };
     let target = accounts::target(lister, plural, namespace, text("name"));
     let target = target.ok_or_else(ApiError::no_such_path)?;
-    let (found, _) = lister.load(&target).await?;
+    let wanted = if claim == "pod" { &POD } else { &IDENTITY };
+    let found = lister.part(&target, Read::Quorum, wanted).await?;
+    let found = found.ok_or_else(|| target.not_found())?;
     if claim == "pod" && object::text_at(&found, &["spec", "serviceAccountName"]) != account.name {
         return Err(ApiError::bad_request(format!(
             "cannot bind token for serviceaccount {:?} to pod running with different serviceaccount name.",
@@ -229,7 +240,7 @@ async fn bound_object(
         && let Some(target) = accounts::target(lister, "nodes", "", &node)
     {
         // The node may not be registered yet.
-        let found = lister.current(&target).await?.map(|(node, _)| node);
+        let found = lister.part(&target, Read::Quorum, &IDENTITY).await?;
         let named = || mainstay_machinery::object::into_object(json!({"metadata": {"name": node}}));
         bound.push(("node", found.unwrap_or_else(named)));
     }

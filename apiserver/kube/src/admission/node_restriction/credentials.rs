@@ -7,14 +7,17 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::release::Release;
-use mainstay_machinery::status::{ApiError, quoted};
+use mainstay_machinery::status::{ApiError, Named, quoted};
 use mainstay_machinery::{feature, object};
 use mainstay_net::pki::signing;
 
 use super::{Denial, WriteRequest, forbid};
+use crate::authn::accounts;
 use crate::authz::Attributes;
 use crate::authz::authorizers::all_of;
+use crate::lister::Read;
 use crate::pod_references;
+use crate::projection::{Projection, WHOLE};
 
 const NODE_SIGNERS: [&str; 2] =
     ["kubernetes.io/kubelet-serving", "kubernetes.io/kube-apiserver-client-kubelet"];
@@ -61,7 +64,7 @@ pub(super) async fn token(
     if uid.is_empty() {
         return forbid("node requested token with a pod binding without a uid");
     }
-    let pod = request.load("", "pods", &request.target.namespace, bound("name")).await?;
+    let pod = pod_of_token(request, bound("name")).await?;
     if uid != object::uid(&pod) {
         return forbid(format!(
             "the UID in the bound object reference ({uid}) does not match the UID in record. The object might have been deleted and then recreated"
@@ -83,6 +86,22 @@ pub(super) async fn token(
         Ok(false) => authorize_audience(request, audience).await,
         Err(error) => forbid(format!("error validating audience {}: {error}", quoted(audience))),
     }
+}
+
+/// The members of a pod that decide on its tokens. The quorum is asked for one that this member lacks.
+async fn pod_of_token(request: WriteRequest<'_>, name: &str) -> Result<Object, ApiError> {
+    const WANTED: Projection = Projection(&[
+        ("metadata", Projection(&[("name", WHOLE), ("namespace", WHOLE), ("uid", WHOLE)])),
+        ("spec", Projection(&[("nodeName", WHOLE), ("volumes", WHOLE)])),
+    ]);
+    if let Some(pod) = accounts::target(request.lister, "pods", &request.target.namespace, name) {
+        for read in [Read::Local, Read::Quorum] {
+            if let Some(part) = request.lister.part(&pod, read, &WANTED).await? {
+                return Ok(part);
+            }
+        }
+    }
+    Err(ApiError::not_found(Named { group: "", kind: "pods" }, name))
 }
 
 /// An administrator can grant further audiences, for image credential providers for example.
