@@ -14,13 +14,19 @@ use crate::{simulated, spawn_local, yield_now};
 
 /// Precedes each step of a long loop. Waits for a new slice if the task has none, or has used it up.
 pub async fn pace() {
+    pace_in(Class::Bulk).await;
+}
+
+/// Like [`pace`], for a loop that must not wait behind bulk work.
+#[doc(hidden)]
+pub async fn pace_in(class: Class) {
     if simulated::is_entered() {
         return yield_now().await;
     }
     let now_us = monotonic_us();
     let end_us = with_classes(|queues| queues.slice_end_us()).flatten();
     if end_us.is_none_or(|end_us| now_us >= end_us) {
-        Class::Bulk.begin(Group::current_loops(), now_us).await;
+        class.begin(Group::current_loops(), now_us).await;
     }
 }
 

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::select;
-use mainstay_engine::runtime::pacer::pace;
+use mainstay_engine::runtime::classes::Class;
+use mainstay_engine::runtime::pacer::pace_in;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
 
@@ -80,7 +81,8 @@ async fn read(feed: &Feed, reader: &ObjectReader, gap: &Gap) -> Option<Vec<Event
         if events.len() > gap.room.0 || bytes > gap.room.1 || !charge.resize(bytes) {
             return None;
         }
-        pace().await;
+        // As bulk work, each batch would wait for the starts of the watches that then wait for it.
+        pace_in(Class::Ordinary).await;
     }
     watch_cache::count(&CHANGES, &feed.entry, events.len());
     Some(events)

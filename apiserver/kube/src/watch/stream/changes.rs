@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::status::ApiError;
@@ -124,7 +123,7 @@ impl Watch {
         out: &mut Vec<Bytes>,
     ) -> Result<(), ApiError> {
         // No fan-out pays for a watch that has its own cursor.
-        pace().await;
+        self.pace().await;
         let mut writer = self.writer();
         let mut changes = batch.changes.into_iter();
         let mut bytes = 0;

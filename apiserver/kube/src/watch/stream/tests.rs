@@ -6,9 +6,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::stream::LocalBoxStream;
 use futures_util::{FutureExt as _, StreamExt as _};
+use mainstay_engine::runtime::classes::Class;
 use mainstay_engine::runtime::pacer::pace;
 use mainstay_engine::runtime::run_standalone;
 use mainstay_json::json;
+use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_net::BoxError;
 
@@ -21,9 +23,19 @@ async fn watch_after(
     feeds: &Rc<Feeds>,
     revision: i64,
 ) -> LocalBoxStream<'static, Result<Bytes, BoxError>> {
+    let options = ListOptions { resource_version: Some(revision), ..ListOptions::default() };
+    watch_of(world, feeds, "configmaps", options).await
+}
+
+async fn watch_of(
+    world: &World,
+    feeds: &Rc<Feeds>,
+    resource: &str,
+    options: ListOptions,
+) -> LocalBoxStream<'static, Result<Bytes, BoxError>> {
     let request = WatchRequest {
-        target: world.target("", "configmaps", ""),
-        options: ListOptions { resource_version: Some(revision), ..ListOptions::default() },
+        target: world.target("", resource, ""),
+        options,
         representation: Default::default(),
         include: Default::default(),
         seconds: 60,
@@ -61,6 +73,34 @@ fn a_backlog_in_the_feed_is_bulk_work() {
 #[test]
 fn a_backlog_in_the_store_is_bulk_work() {
     run_standalone(|| check_backlog(false)).unwrap();
+}
+
+#[test]
+fn the_backlog_of_a_kubelets_pods_is_no_bulk_work() {
+    let check = || async {
+        let (world, feeds) = (World::new(), Rc::<Feeds>::default());
+        let revision = world.stored_map("first").1.revision;
+        let spec = json!({"nodeName": "a", "containers": [{"name": "c", "image": "i"}]});
+        world.create("", "pods", json!({"metadata": {"name": "p"}, "spec": spec})).unwrap();
+        for (selector, bulk_waiters) in [("spec.nodeName=a", 0), ("spec.nodeName!=b", 1)] {
+            let options = ListOptions {
+                resource_version: Some(revision),
+                fields: FieldSelector::parse(selector).unwrap(),
+                ..ListOptions::default()
+            };
+            let mut resumed = watch_of(&world, &feeds, "pods", options).await;
+            pace().await;
+            std::thread::sleep(Duration::from_millis(50));
+            let first = resumed.next().now_or_never();
+            assert_eq!(Class::Bulk.waiting(), bulk_waiters, "{selector}");
+            let event = match first {
+                Some(event) => event,
+                None => resumed.next().await,
+            };
+            assert!(str::from_utf8(&event.unwrap().unwrap()).unwrap().contains("ADDED"));
+        }
+    };
+    run_standalone(check).unwrap();
 }
 
 #[test]

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
-use mainstay_engine::runtime::pacer::pace;
+use mainstay_engine::runtime::classes::Class;
+use mainstay_engine::runtime::pacer::pace_in;
 use mainstay_engine::runtime::signal::{Shutdown, Waiter};
 use mainstay_engine::runtime::timer::{self, Timer};
 
@@ -34,6 +35,8 @@ pub(super) struct Signals {
     outdated: Option<LocalBoxFuture<'static, ()>>,
     /// The waker that `alarm` and `stopping` have. They are polled again only if it changes.
     waker: Option<Waker>,
+    /// The alarm has not been polled yet, and so lacks that waker.
+    is_alarm_new: bool,
 }
 
 impl Signals {
@@ -41,7 +44,13 @@ impl Signals {
         shutdown: &Shutdown,
         outdated: Option<LocalBoxFuture<'static, ()>>,
     ) -> Signals {
-        Signals { alarm: None, stopping: shutdown.waiter(), outdated, waker: None }
+        Signals {
+            alarm: None,
+            stopping: shutdown.waiter(),
+            outdated,
+            waker: None,
+            is_alarm_new: false,
+        }
     }
 
     pub(super) fn shutdown(&self) -> &Shutdown {
@@ -52,7 +61,7 @@ impl Signals {
         if self.alarm.as_ref().is_none_or(|(known_ms, _)| *known_ms != due_ms) {
             let wait = Duration::from_millis(due_ms.saturating_sub(timer::monotonic_ms()).max(1));
             self.alarm = Some((due_ms, Timer::after(wait)));
-            self.waker = None;
+            self.is_alarm_new = true;
         }
     }
 
@@ -72,8 +81,9 @@ impl Signals {
         if self.outdated.as_mut().is_some_and(|outdated| outdated.poll_unpin(context).is_ready()) {
             return Poll::Ready(WakeReason::Stopping);
         }
+        let is_alarm_new = std::mem::take(&mut self.is_alarm_new);
         let is_due = |(due_ms, timer): &mut (u64, Timer)| {
-            if is_known {
+            if is_known && !is_alarm_new {
                 timer::monotonic_ms() >= *due_ms
             } else {
                 timer.poll_unpin(context).is_ready()
@@ -109,8 +119,17 @@ impl Watch {
             .await;
         }
         // The fan-out that wakes a watch pays for one delivery, and not for a backlog.
-        pace().await;
+        self.pace().await;
         poll_fn(|context| self.poll_shared(context)).await
+    }
+
+    /// Precedes each step through a backlog. A kubelet starts no pod until the watch of its pods has caught up, so
+    /// that watch keeps the class in which it started.
+    pub(super) async fn pace(&self) {
+        let is_of_kubelet = self.entry.resource.plural == "pods"
+            && self.entry.resource.group.is_empty()
+            && matches!(self.selection.exact_field(), Some(("spec.nodeName", node)) if !node.is_empty());
+        pace_in(if is_of_kubelet { Class::Ordinary } else { Class::Bulk }).await;
     }
 
     /// Polls a watch that has no cursor of its own.
