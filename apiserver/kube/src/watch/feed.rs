@@ -17,7 +17,7 @@ use std::task::{Context, Poll, Waker};
 use futures_channel::oneshot;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::ApiError;
-use mainstay_request::{Lock, LockGuard};
+use mainstay_request::{Lock, LockGuard, Unmetered};
 use slab::Slab;
 
 use super::backfill_state::{Charge, Window};
@@ -162,6 +162,8 @@ impl Feed {
         format: Option<Format>,
     ) -> Option<Subscription> {
         let transcoding = format.filter(|format| *format != Format::default());
+        // The tables are shared, so their growth is not charged to the watch that happens to cause it.
+        let _unmetered = Unmetered::begin();
         let state = &mut *self.shared.lock();
         if state.is_over || after < state.evicted_revision {
             return None;
