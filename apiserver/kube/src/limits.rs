@@ -314,8 +314,8 @@ pub(crate) const INDEX_RETRY: Duration = Duration::from_secs(60);
 
 // Caches
 
-/// Protobuf item lengths cached per core. They cover the pods of the largest supported cluster.
-pub(crate) const CACHED_LENGTH_BYTES: usize = 16 << 20;
+/// Protobuf item lengths cached per core. They cover the 300,000 pods of 10,000 nodes.
+pub(crate) const CACHED_LENGTH_BYTES: usize = 32 << 20;
 
 /// Bytes of the segments that equal lists share: the Services and EndpointSlices of the largest clusters.
 pub(crate) const SHARED_LIST_BYTES: usize = 64 << 20;
