@@ -145,3 +145,21 @@ fn a_watch_ends_with_its_client() {
     drop(stream);
     wait_for("the watcher is gone", || metric(&server, watchers) == "0");
 }
+
+/// The server aborts in tests if a request allocates much without a check of its limits.
+#[test]
+fn a_watch_of_very_large_values_checks_its_memory() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--max-request-bytes=12000000"]);
+    let value = "QUFB".repeat(2 << 20);
+    let put = format!(r#"{{"key":"YQ==","value":"{value}"}}"#);
+    for _ in 0..3 {
+        assert_eq!(exchange(&server, "POST /v3/kv/put", &put).0, 200);
+    }
+    let body = r#"{"create_request":{"key":"YQ==","start_revision":2,"prev_kv":true}}"#;
+    let headers = format!("Content-Length: {}\r\n", body.len());
+    let stream = send(&server, "POST /v3/watch", &headers, body);
+    let events = lines(&stream).filter_map(|line| line["result"]["events"].as_array().cloned());
+    let whole = events.flatten().take(3).filter(|event| event["kv"]["value"] == *value);
+    assert_eq!(whole.count(), 3);
+}

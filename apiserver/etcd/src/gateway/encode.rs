@@ -129,11 +129,14 @@ fn value<'a>(
         }
         Kind::String => {
             let text = std::str::from_utf8(delimited(bytes, wire_type)?).map_err(|_| Malformed)?;
+            mainstay_request::reserve(2 * text.len());
             write!(out, "{}", mainstay_json::Value::from(text))
         }
         Kind::Bytes => {
+            let data = delimited(bytes, wire_type)?;
+            mainstay_request::reserve(data.len().div_ceil(3) * 4);
             out.push('"');
-            STANDARD.encode_string(delimited(bytes, wire_type)?, out);
+            STANDARD.encode_string(data, out);
             out.push('"');
             Ok(())
         }
