@@ -231,7 +231,7 @@ async fn bound_object(
         let reason = format!(
             "the UID in the bound object reference ({uid}) does not match the UID in record. The object might have been deleted and then recreated"
         );
-        return Err(ApiError::conflict(target.resource(), &target.name, &reason));
+        return Err(ApiError::conflict(Named { group: "", kind }, &target.name, &reason));
     }
     let node = object::text_at(&found, &["spec", "nodeName"]).to_owned();
     let mut bound = vec![(claim, found)];

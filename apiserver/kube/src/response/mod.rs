@@ -120,7 +120,11 @@ pub fn accepts_gzip(headers: &HeaderMap) -> bool {
     accepted
         .filter_map(|value| value.to_str().ok())
         .flat_map(|value| value.split(','))
-        .any(|one| one.split(';').next().unwrap_or("").trim() == "gzip")
+        .any(|one| {
+            let (coding, weight) = one.split_once(';').unwrap_or((one, ""));
+            let weight = weight.trim().strip_prefix("q=").and_then(|q| q.parse::<f32>().ok());
+            coding.trim() == "gzip" && weight.is_none_or(|weight| weight > 0.0)
+        })
 }
 
 /// A gzip stream that is fed chunk by chunk.
@@ -192,7 +196,14 @@ mod tests {
 
     #[test]
     fn parses_accept_encoding() {
-        for (value, expected) in [("gzip", true), ("deflate, gzip;q=1.0", true), ("br", false)] {
+        let cases = [
+            ("gzip", true),
+            ("deflate, gzip;q=1.0", true),
+            ("br", false),
+            ("gzip;q=0", false),
+            ("br, gzip; q=0.000", false),
+        ];
+        for (value, expected) in cases {
             let mut headers = HeaderMap::new();
             headers.insert("accept-encoding", value.parse().unwrap());
             assert_eq!(accepts_gzip(&headers), expected);

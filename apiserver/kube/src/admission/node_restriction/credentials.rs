@@ -101,7 +101,7 @@ async fn pod_of_token(request: WriteRequest<'_>, name: &str) -> Result<Object, A
             }
         }
     }
-    Err(ApiError::not_found(Named { group: "", kind: "pods" }, name))
+    Err(ApiError::not_found(Named { group: "", kind: "pod" }, name))
 }
 
 /// An administrator can grant further audiences, for image credential providers for example.
