@@ -148,7 +148,7 @@ fn a_watch_ends_with_its_client() {
 
 /// The server aborts in tests if a request allocates much without a check of its limits.
 #[test]
-fn a_watch_of_very_large_values_checks_its_memory() {
+fn puts_and_watches_of_very_large_values_check_their_memory() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--max-request-bytes=12000000"]);
     let value = "QUFB".repeat(2 << 20);

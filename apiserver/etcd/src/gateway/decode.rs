@@ -113,6 +113,7 @@ fn element(reader: &mut Reader<'_>, field: &Field, out: &mut Vec<u8>) -> Result<
         return Ok(());
     }
     let token = reader.next();
+    mainstay_request::reserve(token.raw.len());
     match scalar(token, field.kind) {
         Some(Scalar::Varint(number)) => {
             encode_key(field.number, WireType::Varint, out);
@@ -130,6 +131,7 @@ fn element(reader: &mut Reader<'_>, field: &Field, out: &mut Vec<u8>) -> Result<
 }
 
 fn delimited(number: u32, bytes: &[u8], out: &mut Vec<u8>) {
+    mainstay_request::reserve(bytes.len());
     encode_key(number, WireType::LengthDelimited, out);
     encode_varint(bytes.len() as u64, out);
     out.extend_from_slice(bytes);

@@ -155,7 +155,14 @@ fn first_value(text: &[u8], shape: &Shape) -> Result<Bytes, Status> {
         Extent::Unfinished => text.trim_ascii_start(),
         Extent::Whole { start, end } => &text[start..end],
     };
-    Ok(grpc::frame(&decode::message(value, shape).map_err(decode_error)?))
+    request_frame(value, shape)
+}
+
+/// Converts one JSON value to a gRPC frame.
+fn request_frame(value: &[u8], shape: &Shape) -> Result<Bytes, Status> {
+    let message = decode::message(value, shape).map_err(decode_error)?;
+    mainstay_request::reserve(message.len());
+    Ok(grpc::frame(&message))
 }
 
 async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {

@@ -6,12 +6,12 @@ use std::task::{Context, Poll, ready};
 use bytes::{Bytes, BytesMut};
 use futures_util::future::LocalBoxFuture;
 use http_body::{Body, Frame};
-use mainstay_net::grpc::{Code, Status, frame};
+use mainstay_net::grpc::{Code, Status};
 use mainstay_net::{BoxError, RequestBody};
 
 use super::scan::{Extent, Scanner};
 use super::shape::Shape;
-use super::{decode, decode_error, too_large};
+use super::{request_frame, too_large};
 use crate::limits;
 use crate::placement::by_cost;
 
@@ -46,8 +46,7 @@ impl Requests {
         };
         self.scanner = Scanner::default();
         let (text, shape) = (self.received.split_to(whole.end), self.shape);
-        let convert =
-            move || Ok(frame(&decode::message(&text[whole.clone()], shape).map_err(decode_error)?));
+        let convert = move || request_frame(&text[whole.clone()], shape);
         self.converting = Some(Box::pin(async { by_cost(convert).await? }));
         Ok(())
     }
