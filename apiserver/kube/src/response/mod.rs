@@ -117,14 +117,11 @@ pub fn add_warnings(headers: &mut HeaderMap, warnings: &[String]) {
 /// Whether the client accepts gzip.
 pub fn accepts_gzip(headers: &HeaderMap) -> bool {
     let accepted = headers.get_all(http::header::ACCEPT_ENCODING).iter();
-    accepted
-        .filter_map(|value| value.to_str().ok())
-        .flat_map(|value| value.split(','))
-        .any(|one| {
-            let (coding, weight) = one.split_once(';').unwrap_or((one, ""));
-            let weight = weight.trim().strip_prefix("q=").and_then(|q| q.parse::<f32>().ok());
-            coding.trim() == "gzip" && weight.is_none_or(|weight| weight > 0.0)
-        })
+    accepted.filter_map(|value| value.to_str().ok()).flat_map(|value| value.split(',')).any(|one| {
+        let (coding, weight) = one.split_once(';').unwrap_or((one, ""));
+        let weight = weight.trim().strip_prefix("q=").and_then(|q| q.parse::<f32>().ok());
+        coding.trim() == "gzip" && weight.is_none_or(|weight| weight > 0.0)
+    })
 }
 
 /// A gzip stream that is fed chunk by chunk.

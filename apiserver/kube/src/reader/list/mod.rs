@@ -1,9 +1,9 @@
 //! Reading many objects at one revision, a chunk at a time.
 //!
 //! * The first read fixes the revision, and happens before the response starts, so that its failure has a status.
-//! * The candidates come from one [`Source`], in the order of their keys. Those of an index are still compared with
+//! * The candidates come from one `Source`, in the order of their keys. Those of an index are still compared with
 //!   the selectors.
-//! * What was read but not yet returned is [`Buffered`]. A list holds at most one chunk of the store at a time.
+//! * What was read but not yet returned is `Buffered`. A list holds at most one chunk of the store at a time.
 
 mod matching;
 mod start;
