@@ -71,9 +71,9 @@ impl<T> Slab<T> {
         slots.filter_map(|(value, number)| Some((number, value.as_mut()?)))
     }
 
-    /// Whether no slot is vacant, so that the next value gets the next number.
-    pub(crate) fn is_dense(&self) -> bool {
-        self.free.is_empty()
+    /// Whether each slot has a value, in the order of their numbers.
+    pub(crate) fn occupied(&self) -> impl Iterator<Item = bool> {
+        self.chunks.iter().flatten().map(Option::is_some)
     }
 
     pub(crate) fn len(&self) -> usize {

@@ -11,15 +11,15 @@ use crate::record::{Record, Revision};
 #[derive(Debug)]
 pub struct Restoring {
     mvcc: Mvcc,
-    /// By handle: whether it still belongs to a key of the snapshot. Only those are in the ordered index.
+    /// By handle: whether it still belongs to a key from before this replay. Only those are in the ordered index.
     is_ordered: Vec<bool>,
 }
 
 impl Restoring {
-    /// Continues from a loaded snapshot, which must be fully committed and have had no removals.
+    /// Continues from a loaded snapshot or an earlier replay, which must be fully committed.
     pub fn new(mvcc: Mvcc) -> Restoring {
-        assert!(mvcc.is_settled() && mvcc.entries.is_dense());
-        let is_ordered = vec![true; mvcc.entries.len()];
+        assert!(mvcc.is_settled());
+        let is_ordered = mvcc.entries.occupied().collect();
         Restoring { mvcc, is_ordered }
     }
 

@@ -192,18 +192,35 @@ fn compare(history: &History, got: &Shard, expected: &Shard, context: &str) {
     }
 }
 
-/// Restores from a snapshot that started after `begun` batches.
-fn restore(history: &History, snapshot: Vec<Shard>, begun: usize) -> Vec<Shard> {
-    let count = snapshot.len();
+/// Replays `batches` on all shards.
+fn restore(shards: Vec<Shard>, batches: &[Batch]) -> Vec<Shard> {
+    let count = shards.len();
     let follow = |(number, shard)| {
         let mut restoring = Restoring::new(shard);
-        for batch in &history.batches[begun..] {
+        for batch in batches {
             let mine = |hash| placement::shard_of(hash, count) == number;
             restoring.replay(&raw(batch), mine);
         }
         restoring.finish()
     };
-    snapshot.into_iter().enumerate().map(follow).collect()
+    shards.into_iter().enumerate().map(follow).collect()
+}
+
+/// After a crash while it installed a snapshot, a member replays that snapshot's entries, and then its WAL.
+#[test]
+fn a_second_replay_continues_after_keys_were_forgotten() {
+    for seed in 0..150 {
+        let mut history = History::new(seed);
+        for _ in 0..120 {
+            history.batch();
+        }
+        let empty = history.shards.iter().map(|_| Shard::default()).collect();
+        let (first, second) = history.batches.split_at(80);
+        let restored = restore(restore(empty, first), second);
+        for (got, expected) in restored.iter().zip(&history.shards) {
+            compare(&history, got, expected, &format!("seed {seed}"));
+        }
+    }
 }
 
 #[test]
@@ -232,7 +249,7 @@ fn what_is_restored_is_what_was_evaluated() {
             }
         }
         let begins = if begins > 0 { begins } else { 0 };
-        let mut restored = restore(&history, snapshot, begins);
+        let mut restored = restore(snapshot, &history.batches[begins..]);
         let context = format!("seed {seed}, {length} batches, snapshot {begins} to {ends}");
         for (got, expected) in restored.iter().zip(&history.shards) {
             if begins < length {
