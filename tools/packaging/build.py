@@ -19,6 +19,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[1]
+GUIDED = PROJECT / ".ci/guided"
 PROGRAMS = ["mainstay", "mainstayctl", "mainstay-bench"]
 UNITS = [
     "mainstay.service",
@@ -248,12 +249,33 @@ def build_chart(_programs: Path, version: str, _architecture: str, root: Path, o
     return chart
 
 
-def compile_programs() -> Path:
+def wants_guided(server: str | None) -> bool:
+    """Whether to build the guided server. Unless the user has chosen, that depends on the programs that it needs."""
+    if server == "plain":
+        return False
+    is_possible = subprocess.run([GUIDED, "--check"], check=False).returncode == 0
+    if server == "guided" and not is_possible:
+        sys.exit("the guided server cannot be built")
+    return is_possible
+
+
+def compile_programs(is_guided: bool) -> Path:
+    """Returns the directory of the programs."""
     targets = ["--package=mainstay", "--bins", "--example=manuals"]
     subprocess.run(["cargo", "build", "--release", "--locked", *targets], check=True, cwd=PROJECT)
     metadata = ["cargo", "metadata", "--no-deps", "--format-version=1"]
     found = subprocess.run(metadata, check=True, cwd=PROJECT, stdout=subprocess.PIPE)
-    return Path(json.loads(found.stdout)["target_directory"]) / "release"
+    target = Path(json.loads(found.stdout)["target_directory"])
+    if not is_guided:
+        return target / "release"
+    variables = {"CARGO_TARGET_DIR": str(target), "MAINSTAY_BENCH": str(target / "release/mainstay-bench")}
+    subprocess.run([GUIDED], check=True, env=os.environ | variables)
+    programs = target / "packaged-programs"
+    shutil.rmtree(programs, ignore_errors=True)
+    for name in [*PROGRAMS, "examples/manuals"]:
+        source = target / "mainstay-guided" if name == "mainstay" else target / "release" / name
+        put(programs / name, source.read_bytes(), 0o755)
+    return programs
 
 
 def main() -> None:
@@ -267,7 +289,13 @@ def main() -> None:
     }
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", choices=list(builders), help="build only this, and no checksums")
-    parser.add_argument("--programs", type=Path, help="use the programs in this directory")
+    source = parser.add_mutually_exclusive_group()
+    source.add_argument("--programs", type=Path, help="use the programs in this directory")
+    source.add_argument(
+        "--server",
+        choices=["guided", "plain"],
+        help="how to compile the server (default: guided by a profile, if the programs for that are installed)",
+    )
     parser.add_argument("--output", type=Path, default=PROJECT / "target/packages")
     arguments = parser.parse_args()
     kinds = [arguments.only] if arguments.only else list(builders)
@@ -277,7 +305,10 @@ def main() -> None:
             sys.exit(f"{tool} is not on PATH")
     if platform.machine() not in ARCHITECTURES:
         sys.exit(f"the architecture {platform.machine()} is not supported")
-    programs = (arguments.programs or compile_programs()).resolve()
+    is_guided = not arguments.programs and wants_guided(arguments.server)
+    if not (is_guided or arguments.programs or arguments.server):
+        print("warning: the packages will hold the plain server, which needs more CPU time", file=sys.stderr)
+    programs = (arguments.programs or compile_programs(is_guided)).resolve()
     for name in PROGRAMS + (["examples/manuals"] if "deb" in kinds else []):
         if not (programs / name).is_file():
             sys.exit(f"{programs / name} is missing")
