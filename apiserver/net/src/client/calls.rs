@@ -240,7 +240,7 @@ impl Calls {
             let mut slot = self.0.connection.borrow_mut();
             match &*slot {
                 Some(other) if other.peek().is_none() => other.clone(),
-                _ => slot.insert(connect(self.0.clone()).boxed_local().shared()).clone(),
+                _ => slot.insert(connection(self.0.clone())).clone(),
             }
         };
         connecting.await
@@ -266,6 +266,11 @@ pub(super) fn request(url: &str, body: BoxedBody) -> http::Result<Request<BoxedB
 }
 
 /// Connects to the first reachable server.
+/// Not an `async fn`, so that callers in other crates do not compile the connector again.
+fn connection(inner: Rc<Inner>) -> Connection {
+    connect(inner).boxed_local().shared()
+}
+
 async fn connect(inner: Rc<Inner>) -> Result<(usize, SendRequest<BoxedBody>), Failure> {
     let mut failure = None;
     for step in 0..inner.servers.len() {

@@ -5,6 +5,9 @@
 //!
 //! [`Client::fetch`] buffers the response, [`Client::send`] streams both bodies, and
 //! [`Client::upgrade`] switches protocols. [`Calls`] is the gRPC client.
+//!
+//! An `async fn` is compiled in each crate that polls it. So the public functions reach hyper and h2 only
+//! through plain functions that return a boxed future, and those libraries are compiled once, here.
 
 mod calls;
 mod connect;
@@ -34,7 +37,7 @@ pub use calls::Calls;
 use connect::{Connector, Destination, NewConnection};
 pub use error::{ClientError, Failure};
 pub use files::{TlsFiles, TlsPaths};
-use futures_util::future::{Either, select};
+use futures_util::future::{Either, LocalBoxFuture, select};
 use http::{HeaderValue, Request, Response, StatusCode, header};
 use mainstay_runtime::{spawn_local, timer};
 use pool::{Lease, Pool, Sharing};
@@ -138,7 +141,7 @@ impl Client {
         bounds: Bounds,
     ) -> Result<Response<Bytes>, ClientError> {
         let to_error = ClientError::about(request.method(), request.uri());
-        let fetching = Box::pin(self.fetch_all(request, route, bounds));
+        let fetching = self.fetch_boxed(request, route, bounds);
         let response = call_timeout(bounds.timeout, fetching).await;
         wait_to_resume().await;
         response.ok_or_else(|| to_error(Failure::Deadline))?
@@ -157,7 +160,7 @@ impl Client {
         let fetching = Box::pin(async {
             let mut retries = 0..limits::DELAYED_RETRIES;
             loop {
-                let response = self.fetch_all(request.clone(), route, bounds).await?;
+                let response = self.fetch_boxed(request.clone(), route, bounds).await?;
                 let status = response.status();
                 let is_busy = status == StatusCode::TOO_MANY_REQUESTS || status.as_u16() >= 500;
                 let Some(delay) =
@@ -172,6 +175,15 @@ impl Client {
         let response = call_timeout(bounds.timeout, fetching).await;
         wait_to_resume().await;
         response.ok_or_else(|| to_error(Failure::Deadline))?
+    }
+
+    fn fetch_boxed<'a>(
+        &'a self,
+        request: Request<Bytes>,
+        route: &'a Route,
+        bounds: Bounds,
+    ) -> LocalBoxFuture<'a, Result<Response<Bytes>, ClientError>> {
+        Box::pin(self.fetch_all(request, route, bounds))
     }
 
     async fn fetch_all(
@@ -229,8 +241,16 @@ impl Client {
         timeout: Duration,
     ) -> Result<Response<ResponseBody>, ClientError> {
         let to_error = ClientError::about(request.method(), request.uri());
-        let response = Box::pin(self.round_trip(request, route, Sharing::Exclusive));
+        let response = self.send_boxed(request, route);
         call_timeout(timeout, response).await.ok_or_else(|| to_error(Failure::Deadline))?
+    }
+
+    fn send_boxed<'a>(
+        &'a self,
+        request: Request<BoxedBody>,
+        route: &'a Route,
+    ) -> LocalBoxFuture<'a, Result<Response<ResponseBody>, ClientError>> {
+        Box::pin(self.round_trip(request, route, Sharing::Exclusive))
     }
 
     async fn round_trip(
@@ -284,9 +304,17 @@ impl Client {
         timeout: Duration,
     ) -> Result<Upgrade, ClientError> {
         let to_error = ClientError::about(request.method(), request.uri());
-        let upgrading = Box::pin(self.switch(request, route));
+        let upgrading = self.switch_boxed(request, route);
         let responded = call_timeout(timeout, upgrading).await;
         responded.unwrap_or(Err(Failure::Deadline)).map_err(to_error)
+    }
+
+    fn switch_boxed<'a>(
+        &'a self,
+        request: Request<BoxedBody>,
+        route: &'a Route,
+    ) -> LocalBoxFuture<'a, Result<Upgrade, Failure>> {
+        Box::pin(self.switch(request, route))
     }
 
     async fn switch(&self, request: Request<BoxedBody>, route: &Route) -> Result<Upgrade, Failure> {
