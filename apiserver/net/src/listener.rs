@@ -12,7 +12,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use futures_util::future::{Either, select};
+use futures_util::future::{Either, LocalBoxFuture, select};
 use http::{Request, Response};
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::net::{DescriptorClass, Listener, Stream};
@@ -108,6 +108,29 @@ pub async fn serve<H, F>(
     accept(server, listener, limiter, acceptor, handler, &open).await;
     shutdown.requested().await;
     drain(&open).await;
+}
+
+/// A handler of any type.
+#[doc(hidden)]
+pub type BoxedHandler = Rc<
+    dyn Fn(
+        Request<RequestBody>,
+        Rc<ConnectionInfo>,
+    ) -> LocalBoxFuture<'static, Response<BoxedBody>>,
+>;
+
+/// Like [`serve`], which is compiled with both HTTP versions and TLS for each type of handler. All
+/// listeners that call this function share one copy.
+#[doc(hidden)]
+pub fn serve_boxed(
+    server: Server,
+    listener: Listener,
+    limiter: Arc<ConnectionLimiter>,
+    acceptor: Option<Acceptor>,
+    handler: BoxedHandler,
+) -> LocalBoxFuture<'static, ()> {
+    let handler = move |request, connection| handler(request, connection);
+    serve(server, listener, limiter, acceptor, handler).boxed_local()
 }
 
 /// Accepts until shutdown, then closes the socket.

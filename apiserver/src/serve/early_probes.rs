@@ -3,6 +3,7 @@
 //! The Kubernetes API is built from the cluster's data, so it does not exist yet. During an ordinary start
 //! the port stays closed, which sends clients and load balancers elsewhere soonest.
 
+use std::rc::Rc;
 use std::sync::Arc;
 
 use futures_util::FutureExt as _;
@@ -27,12 +28,12 @@ pub(super) async fn serve(port: &KubePort, bounds: Bounds, serving: &Arc<Serving
     // The API reports a port that cannot be opened.
     let Ok(listener) = Endpoint::new(ListenAddress::Tcp(port.address), 0).listen() else { return };
     let (closing, member) = (Shutdown::default(), serving.clone());
-    let responding = listener::serve(
+    let responding = listener::serve_boxed(
         Server::new(closing.clone(), bounds),
         listener,
         port.limiter.clone(),
         Some(port.tls.clone()),
-        move |request, _| ready(respond(&request, &member)).boxed_local(),
+        Rc::new(move |request, _| ready(respond(&request, &member)).boxed_local()),
     );
     join(responding, serving.wait_for(Service::Clients).map(|_| closing.request())).await;
 }

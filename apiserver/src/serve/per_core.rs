@@ -10,7 +10,6 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::{Either, FutureExt as _, LocalBoxFuture, join, join_all, ready, select};
-use http::{Request, Response};
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core};
@@ -21,7 +20,7 @@ use mainstay_kube::storage::embedded::Embedded;
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::serving::{Event, Service, State};
 use mainstay_net::tls::Acceptor;
-use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody, Server, grpc, in_a_box, listener};
+use mainstay_net::{Server, grpc, listener};
 
 use super::banner::Banner;
 use super::core_config::CoreConfig;
@@ -157,7 +156,7 @@ async fn serve_when_started(
     }
     if let Some(port) = config.join_port.clone() {
         let listener = listen(&core.shutdown, &config.banner, &port.endpoint)?;
-        listeners.push(port.serve(core, listener, release, config.serving.clone()).boxed_local());
+        listeners.push(port.serve(core, listener, release, config.serving.clone()));
     }
     let archiver = background::start_backups(core, config);
     background::start_renewals(config, kube.clone());
@@ -263,12 +262,12 @@ fn kubernetes_listener(
     if core.number == core.cores - 1 {
         kube.start_controllers();
     }
-    let serve = listener::serve(
+    let serve = listener::serve_boxed(
         port.stop.server(&kube, config.kubernetes_bounds, core.cores),
         listener,
         port.limiter,
         Some(port.tls),
-        kubernetes_handler(kube.clone()),
+        kube.clone().handler(),
     );
     let api = kube.clone();
     let serve = async move {
@@ -286,14 +285,6 @@ pub(super) async fn wait_for_bootstrap(kube: &Kube) {
             "the system objects have not been created yet; /livez and /readyz fail until they are"
         );
     }
-}
-
-/// One type for `serve` and `apiserver`, so that the listener and its protocols are compiled once for both.
-pub(super) fn kubernetes_handler(
-    kube: Rc<Kube>,
-) -> impl Fn(Request<RequestBody>, Rc<ConnectionInfo>) -> LocalBoxFuture<'static, Response<BoxedBody>>
-+ Clone {
-    move |request, connection| in_a_box(|| kube.clone().handle(request, connection))
 }
 
 /// Listens on this core. A failure shuts down all cores.

@@ -26,7 +26,7 @@ use time::OffsetDateTime;
 use super::authority::startup;
 use super::banner::{Banner, banner_end};
 use super::kubernetes::{choose_api, kube_port};
-use super::per_core::{kubernetes_handler, listen, wait_for_bootstrap};
+use super::per_core::{listen, wait_for_bootstrap};
 use super::ports::{Endpoint, KubePort};
 use super::release::ReleaseChoice;
 use super::{ServeError, credentials, log_notices, ports};
@@ -258,12 +258,12 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
             Some(kube.clone()),
         ));
     }
-    let serving = listener::serve(
+    let serving = listener::serve_boxed(
         config.port.stop.server(&kube, config.bounds, post.cores),
         listener,
         config.port.limiter,
         Some(config.port.tls),
-        kubernetes_handler(kube.clone()),
+        kube.clone().handler(),
     );
     let serving = async {
         kube.wait_for_permissions().await;

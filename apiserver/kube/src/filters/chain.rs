@@ -21,6 +21,7 @@ use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::path::{RequestInfo, has_valid_escapes};
 use mainstay_machinery::status::{ApiError, Origin};
 use mainstay_net::body::{CollectError, receive};
+use mainstay_net::listener::BoxedHandler;
 use mainstay_net::request::latency::{self, Api};
 use mainstay_net::request::{self, Held, RequestState};
 use mainstay_net::serving::State;
@@ -73,6 +74,12 @@ impl Kube {
         B::Error: Into<BoxError>,
     {
         serve(self, request, connection)
+    }
+
+    /// The handler for a listener. The requests' code is compiled here, and not in the caller's crate.
+    #[doc(hidden)]
+    pub fn handler(self: Rc<Self>) -> BoxedHandler {
+        Rc::new(move |request, connection| in_a_box(|| serve(self.clone(), request, connection)))
     }
 }
 

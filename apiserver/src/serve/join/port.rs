@@ -8,6 +8,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use futures_util::FutureExt as _;
+use futures_util::future::LocalBoxFuture;
 use http::{Request, Response, StatusCode};
 use mainstay_engine::Store;
 use mainstay_engine::cluster::{MemberChange, MemberInfo};
@@ -94,21 +95,21 @@ impl JoinPort {
         listener: Listener,
         release: Option<Release>,
         serving: Arc<Serving>,
-    ) -> impl Future<Output = ()> + use<> {
+    ) -> LocalBoxFuture<'static, ()> {
         self.compared.extend(release.map(super::settings::of_release));
         self.serving = serving;
         let port = Rc::new(self);
         let (server, store) =
             (Server::new(core.shutdown.clone(), Bounds::default()), core.store.clone());
         let limiter = ConnectionLimiter::new(limits::CONNECTIONS);
-        listener::serve(
+        listener::serve_boxed(
             server,
             listener,
             limiter,
             Some(port.tls.clone()),
-            move |request, connection| {
+            Rc::new(move |request, connection| {
                 port.clone().handle(store.clone(), request, connection.peer_address).boxed_local()
-            },
+            }),
         )
     }
 
