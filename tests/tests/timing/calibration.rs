@@ -152,11 +152,9 @@ fn simulated_controllers_make_the_load_of_real_ones() {
     for name in ["controller-manager", "scheduler"] {
         real.push(format!("--{name}-bin={}", programs.join(format!("kube-{name}")).display()));
     }
-    let [real, simulated] = std::thread::scope(|scope| {
-        [&real, &simulated]
-            .map(|flags| scope.spawn(|| measure(flags)))
-            .map(|run| run.join().unwrap())
-    });
+    // One after the other: on two slow CPUs, the real controllers would starve the other server.
+    let real = measure(&real);
+    let simulated = measure(&simulated);
     let mut table =
         format!("{:<28}{:>12}{:>12}{:>8}\n", "for each pod", "real", "simulated", "ratio");
     let ratio = |name: &String| simulated.get(name).unwrap_or(&0.0) / real[name];
