@@ -1,9 +1,7 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
-pub(crate) mod flags;
-
 pub(crate) mod serve {
-    use super::flags::{ApiserverFlags, ServeFlags, StoreFlags};
+    use crate::cli::{ApiserverFlags, ServeFlags, StoreFlags};
     use crate::serve::{self, ServeError};
 
     /// `mainstay store`: the etcd API only.
@@ -1120,14 +1118,6 @@ pub(crate) mod root {
                 RequestError, RequestedIdentity as Asked, Signer, requested as asked,
             };
         }
-    }
-}
-
-impl crate::cli::ClusterFlags {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `is_clustered`")]
-    pub fn ask_for_company(&self) -> bool {
-        self.is_clustered()
     }
 }
 

@@ -1,13 +1,6 @@
-//! Limits of the command line, of startup and of the memory budget.
+//! Limits of startup and of the memory budget.
 
 use std::time::Duration;
-
-/// The largest `--config-file`.
-pub(crate) const CONFIG_FILE_BYTES: u64 = 1 << 20;
-
-/// The largest `--max-txn-ops`, which also bounds nested transactions. `--max-request-bytes` bounds
-/// the size of a transaction.
-pub(crate) const TRANSACTION_OPERATIONS: usize = 1 << 20;
 
 /// Audit events buffered for the webhook: a few minutes of a busy cluster.
 pub(crate) const AUDIT_WAITING_BYTES: usize = 128 << 20;
@@ -38,15 +31,8 @@ pub(crate) const RELEASE_RETRY: Duration = Duration::from_millis(250);
 pub(crate) const DETECTION_TIMEOUT: Duration = Duration::from_secs(600);
 pub(crate) const DETECTION_RETRY: Duration = Duration::from_millis(250);
 
-/// The default `--max-learners` where members join with a token: four can join the first at once,
-/// and an abandoned join does not keep others out.
-pub(crate) const JOINING_LEARNERS: usize = 4;
-
 /// How long a server that replaces a member tries to connect to it, to see whether it still runs.
 pub(crate) const PEER_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// The smallest `--max-memory-bytes`: twice what an idle server uses.
-pub(crate) const MEMORY_BUDGET_BYTES_MIN: u64 = 64 << 20;
 
 /// The part of the memory budget that is never data: the program's own, and the buffers and caches
 /// of a small server under load. With 160 MiB, one tenant brought a member of 512 MiB to 489.

@@ -157,7 +157,7 @@ fn run(
     let kubernetes = kubernetes.as_ref();
     open_files::raise_limit();
     memory::set_budget(flags);
-    flags.io.select(&flags.polling)?;
+    flags.io.select(&flags.polling).map_err(ServeError::Flag)?;
     let mut flags = flags.clone();
     let etcd_certificates = closed_listener::apply(&mut flags);
     let (etcd, mut reserved) = (&mut flags.etcd, Default::default());

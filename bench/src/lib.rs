@@ -2,26 +2,37 @@
 //!
 //! It uses only public protocols (gRPC and HTTP/2) and `/proc`, so the same measurement works on
 //! any compatible server.
+//!
+//! This crate has the commands and their reports, and is compiled without optimization in every profile.
+//! The load and its measurement are in `mainstay-generator`.
 
 pub mod catchup;
-mod claim;
 pub mod cli;
 mod cluster;
 pub mod compare;
 mod compat;
-mod conditions;
 pub mod data;
 pub mod failover;
 pub mod floor;
-pub mod interrupt;
-pub mod kube;
-pub mod limits;
 pub mod load;
-pub mod proc;
 mod replay;
 mod report;
-pub mod result;
 mod scaling;
 pub mod start;
-pub mod sys;
 mod tail;
+
+pub use mainstay_generator::{interrupt, limits, proc, sys};
+
+/// Load on an API server.
+pub mod kube {
+    pub use mainstay_generator::kube::{client, config, mix, nodes, objects, protobuf, watchers};
+    pub use mainstay_generator::servers::api_server;
+
+    #[doc(hidden)]
+    pub use crate::compat::kube::*;
+}
+
+/// The results of a run: as data, for a terminal, and in HdrHistogram's formats.
+pub mod result {
+    pub use mainstay_generator::result::{curve, figures, hdr_log, percentiles, summary};
+}

@@ -9,18 +9,17 @@ use serde_json::json;
 
 use crate::cli::{self, kube::KubeArgs, start::StartArgs};
 use crate::compare::command::api_server_info;
-use crate::compare::machine::MachineInfo;
-use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
-use crate::kube::api_server::ApiServer;
-use crate::kube::cleanup::SetupClient;
-use crate::kube::objects;
-use crate::load::run::{self, Observer, Plan};
-use crate::load::runtime::block_on;
-use crate::proc;
 use crate::report::{html, output};
-use crate::result::host::{HostMeter, HostRecord};
-use crate::result::metrics::FirstMetrics;
+use mainstay_generator::kube::cleanup::SetupClient;
+use mainstay_generator::kube::objects;
+use mainstay_generator::load::run::{self, Observer, Plan};
+use mainstay_generator::proc;
+use mainstay_generator::result::host::{HostMeter, HostRecord};
+use mainstay_generator::result::metrics::FirstMetrics;
+use mainstay_generator::servers::api_server::ApiServer;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::peer::{Peer, PeerKind};
 
 /// The pause before memory is sampled: controllers start once the server is ready.
 const SETTLING: Duration = Duration::from_secs(1);
@@ -121,9 +120,7 @@ fn check_count(plan: &Plan, server: &ApiServer, leases: &str) -> Result<(), Stri
     let target = server.target().clone();
     let plan =
         Plan { endpoints: vec![target.endpoint.clone()], target: Some(target), ..plan.clone() };
-    let read = Box::pin(async { SetupClient::of(&plan)?.get(&format!("{leases}?limit=1")).await });
-    let page =
-        block_on(async { read.await.map_err(|error| error.to_string()) })?.unwrap_or_default();
+    let page = SetupClient::get_once(&plan, &format!("{leases}?limit=1"))?.unwrap_or_default();
     let remaining = page["metadata"]["remainingItemCount"].as_u64().unwrap_or(0);
     match u64::from(page["items"][0].is_object()) + remaining {
         found if found == plan.key_space => Ok(()),

@@ -18,6 +18,8 @@ mod compat;
 pub mod disk_room;
 pub mod grpc;
 mod head_limit;
+#[doc(hidden)]
+pub mod host;
 pub mod http;
 mod http1;
 pub mod http2;

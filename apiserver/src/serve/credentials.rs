@@ -18,7 +18,7 @@ use super::banner::reachable;
 use super::{ServeError, all_urls};
 use crate::cli::certificates::parse_name;
 use crate::cli::{ListenUrl, ServeConfig, StoreConfig};
-use crate::host;
+use mainstay_net::host;
 
 /// How often certificates are checked. Generated ones are renewed a month before they expire.
 pub(super) const CHECK_INTERVAL: Duration = Duration::from_secs(3600);

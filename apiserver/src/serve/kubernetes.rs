@@ -118,7 +118,7 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
         signer: access::external_signer(flags, &mut authentication)?,
         issuer_selections,
         leaves_endpoints: leaves_endpoints(&flags.api.endpoint_reconciler_type),
-        machine_addresses: crate::host::addresses_without_services(),
+        machine_addresses: mainstay_net::host::addresses_without_services(),
         ignores_propagation: !flags.api.enable_garbage_collector,
         disabled_metrics: flags.api.disabled_metrics.clone(),
         flags: flags.values.clone(),

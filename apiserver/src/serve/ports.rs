@@ -176,7 +176,7 @@ fn access_policy(flags: &StoreConfig, url: &ListenUrl) -> AccessPolicy {
         _ => Exposure::Network,
     };
     policy.own_names = advertised.map(|authority| host_of(authority).to_owned()).collect();
-    policy.own_names.extend(crate::host::name());
+    policy.own_names.extend(mainstay_net::host::name());
     // As in etcd, an empty list allows every host.
     policy.host_whitelist =
         given.host_whitelist.clone().map(|hosts| match hosts.concat().is_empty() {

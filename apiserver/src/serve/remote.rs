@@ -70,7 +70,7 @@ pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
     log_notices(&serve.store);
     open_files::raise_limit();
     super::memory::set_budget(&serve.store);
-    serve.store.io.select(&serve.store.polling)?;
+    serve.store.io.select(&serve.store.polling).map_err(ServeError::Flag)?;
     // There is no etcd listener for the generated certificate to name.
     serve.store.etcd.listen_client_urls.clear();
     let serve = credentials::complete(&serve)?;

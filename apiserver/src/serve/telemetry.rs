@@ -12,7 +12,7 @@ use mainstay_net::trace::{Collector, Span, Tracer, headers_of_environment};
 use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody};
 
 use crate::cli::tracing::sampling_rate;
-use crate::host;
+use mainstay_net::host;
 
 const FILE: Shape = Shape::Struct(&[
     ("apiVersion", Shape::String),

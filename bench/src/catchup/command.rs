@@ -9,11 +9,11 @@ use super::measure;
 use super::report::{self, Report};
 use crate::cli::{self, catchup::CatchUpArgs, etcd::EtcdArgs};
 use crate::compare::command::{check_peers, locate_peers, peer_info};
-use crate::compare::machine::MachineInfo;
-use crate::compare::peer::Peer;
-use crate::compare::testbed::Testbed;
-use crate::limits;
-use crate::load::run::{End, Plan};
+use mainstay_generator::limits;
+use mainstay_generator::load::run::{End, Plan};
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::peer::Peer;
+use mainstay_generator::servers::testbed::Testbed;
 
 /// Runs the command.
 ///

@@ -6,23 +6,23 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use crate::cli::catchup::CatchUpArgs;
-use crate::compare::fleet::Fleet;
-use crate::compare::peer::Peer;
-use crate::compare::testbed::Testbed;
 #[doc(hidden)]
 pub use crate::compat::catchup_measure::*;
-use crate::load::etcd_client::check_key_count;
-use crate::load::grpc::Endpoint;
-use crate::load::job::Job;
-use crate::load::recorder::Metrics;
-use crate::load::run::{self, Finished, Observer, Plan};
-use crate::load::worker::key_shape;
 use crate::report::members::Members;
-use crate::result::endpoints::ByEndpoint;
-use crate::result::figures::Latencies;
-use crate::result::host::HostMeter;
-use crate::result::metrics::FirstMetrics;
-use crate::{interrupt, limits};
+use mainstay_generator::load::etcd_client::check_key_count;
+use mainstay_generator::load::grpc::Endpoint;
+use mainstay_generator::load::job::Job;
+use mainstay_generator::load::recorder::Metrics;
+use mainstay_generator::load::run::{self, Finished, Observer, Plan};
+use mainstay_generator::load::worker::key_shape;
+use mainstay_generator::result::endpoints::ByEndpoint;
+use mainstay_generator::result::figures::Latencies;
+use mainstay_generator::result::host::HostMeter;
+use mainstay_generator::result::metrics::FirstMetrics;
+use mainstay_generator::servers::fleet::Fleet;
+use mainstay_generator::servers::peer::Peer;
+use mainstay_generator::servers::testbed::Testbed;
+use mainstay_generator::{interrupt, limits};
 
 /// Client latency during one phase.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

@@ -3,13 +3,14 @@
 use serde::Serialize;
 
 use super::measure::{Outcome, PhaseLatency};
-use crate::compare::comparison::{PeerInfo, Unit};
-use crate::compare::machine::MachineInfo;
-use crate::conditions::Record;
 use crate::report::html::{self, Card, Cell};
 use crate::report::members::{self, Members};
 use crate::report::plot::{Axis, Plot, Series};
-use crate::result::summary::grouped;
+use mainstay_generator::conditions::Record;
+use mainstay_generator::result::summary::grouped;
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::peer::PeerInfo;
 
 /// The parameters and results of the command.
 #[derive(Clone, Debug, Serialize)]
@@ -166,7 +167,7 @@ fn chart(outcomes: &[Outcome]) -> Card {
 mod tests {
     use super::*;
     use crate::catchup::measure::Point;
-    use crate::result::figures::Latencies;
+    use mainstay_generator::result::figures::Latencies;
 
     fn example() -> Report {
         let phase = |p99_us| PhaseLatency {

@@ -1,9 +1,9 @@
 //! The options of `mainstay-bench catchup`.
 
-use super::parse_duration;
 use super::peers::PeerArgs;
-use crate::conditions::ConditionOptions;
 use clap::Args;
+use mainstay_generator::conditions::ConditionOptions;
+use mainstay_generator::duration::parse_duration;
 use std::path::PathBuf;
 use std::time::Duration;
 

@@ -1,11 +1,11 @@
 //! The options of `mainstay-bench compare`.
 
 use super::etcd::WorkloadName;
-use super::parse_duration;
 use super::peers::PeerArgs;
-use crate::conditions::ConditionOptions;
-use crate::tail::phase::Phase;
 use clap::{Args, ValueEnum};
+use mainstay_generator::conditions::ConditionOptions;
+use mainstay_generator::duration::parse_duration;
+use mainstay_generator::tail::phase::Phase;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub(crate) struct CompareArgs {
     pub(crate) phases: Vec<Phase>,
     /// The keys of 2 KiB with which --scenario fills the servers.
     #[arg(long, default_value_t = 100_000, requires = "scenario", value_name = "COUNT")]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..=crate::limits::KEY_SPACE_MAX))]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=mainstay_generator::limits::KEY_SPACE_MAX))]
     pub(crate) fill_keys: u64,
     /// Client counts.
     #[arg(long, value_delimiter = ',', default_value = "1,64,1000")]

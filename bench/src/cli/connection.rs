@@ -1,15 +1,15 @@
 //! How to reach a running server: etcdctl's TLS and login flags, and where its cost is read.
 
 use super::Given;
-use crate::limits;
-use crate::load::etcd_client::log_in;
-use crate::load::grpc::Endpoint;
-use crate::load::tls::TlsSettings;
-use crate::proc;
-use crate::result::cost::CostSource;
-use crate::result::identity::Settings;
 use clap::Args;
 use http::HeaderMap;
+use mainstay_generator::limits;
+use mainstay_generator::load::etcd_client::log_in;
+use mainstay_generator::load::grpc::Endpoint;
+use mainstay_generator::load::tls::TlsSettings;
+use mainstay_generator::proc;
+use mainstay_generator::result::cost::CostSource;
+use mainstay_generator::result::identity::Settings;
 use std::path::PathBuf;
 
 // The flags and environment variables of etcdctl.

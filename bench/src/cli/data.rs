@@ -1,8 +1,8 @@
 //! The options of `mainstay-bench data`.
 
-use super::parse_duration;
 use super::peers::PeerArgs;
 use clap::Args;
+use mainstay_generator::duration::parse_duration;
 use std::path::PathBuf;
 use std::time::Duration;
 

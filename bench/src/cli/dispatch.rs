@@ -104,11 +104,11 @@ pub fn run() -> Result<ExitCode, String> {
 }
 
 fn execute(command: Command, given: &Given) -> Result<ExitCode, String> {
-    crate::interrupt::watch();
-    crate::sys::raise_open_file_limit();
+    mainstay_generator::interrupt::watch();
+    mainstay_generator::sys::raise_open_file_limit();
     if let Some(parent) = command.scratch_parent() {
         let parent = std::path::absolute(parent).unwrap_or_else(|_| parent.to_owned());
-        crate::claim::announce(format_args!(
+        mainstay_generator::claim::announce(format_args!(
             "new directories in {}, and no running server",
             parent.display()
         ));
@@ -120,7 +120,7 @@ fn execute(command: Command, given: &Given) -> Result<ExitCode, String> {
             args.run_args(),
             given.has("prefix"),
         ),
-        Command::Replay(args) => crate::replay::command::execute(&args),
+        Command::Replay(args) => crate::replay::execute(&args),
         Command::Compare(args) => {
             check_peer_flags(&args.peers.peer, given)?;
             given.refuse(args.scenario.is_some(), &["idle"], "with --scenario")?;

@@ -3,16 +3,17 @@
 use super::connection::EtcdConnection;
 use super::loads::Ignored;
 use super::run::RunArgs;
-use super::{check_prefix, check_times, parse_duration, within};
-use crate::limits;
-use crate::load::grpc::Endpoint;
-use crate::load::job::{Driver, Job, Variation};
-use crate::load::lease_object::lease_value;
-use crate::load::mixed::{EtcdMix, RequestKind};
-use crate::load::run::{End, Kind, Plan};
-use crate::load::worker::key_shape;
-use crate::load::workload::lease_shape;
+use super::{check_prefix, check_times, within};
 use clap::{Args, ValueEnum};
+use mainstay_generator::duration::parse_duration;
+use mainstay_generator::limits;
+use mainstay_generator::load::grpc::Endpoint;
+use mainstay_generator::load::job::{Driver, Job, Variation};
+use mainstay_generator::load::lease_object::lease_value;
+use mainstay_generator::load::mixed::{EtcdMix, RequestKind};
+use mainstay_generator::load::run::{End, Kind, Plan};
+use mainstay_generator::load::worker::key_shape;
+use mainstay_generator::load::workload::lease_shape;
 use std::time::Duration;
 
 /// The workloads by name.

@@ -1,9 +1,9 @@
 //! The options of `mainstay-bench failover`.
 
-use super::parse_duration;
 use super::peers::PeerArgs;
-use crate::conditions::ConditionOptions;
 use clap::{Args, ValueEnum};
+use mainstay_generator::conditions::ConditionOptions;
+use mainstay_generator::duration::parse_duration;
 use serde::Serialize;
 use std::path::PathBuf;
 use std::time::Duration;

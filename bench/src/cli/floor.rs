@@ -1,7 +1,7 @@
 //! The options of `mainstay-bench floor`.
 
-use crate::conditions::DelayOptions;
 use clap::Args;
+use mainstay_generator::conditions::DelayOptions;
 use std::path::PathBuf;
 
 /// Options of `mainstay-bench floor`.

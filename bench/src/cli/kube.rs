@@ -1,15 +1,16 @@
 //! The options of `mainstay-bench kube`.
 
+use super::Given;
 use super::loads::Ignored;
 use super::run::RunArgs;
-use super::{Given, parse_duration};
-use crate::kube::mix::Mix;
-use crate::kube::resource_load::{ResourceLoad, WRITE_THROUGHPUT};
-use crate::kube::scope::Scope;
-use crate::limits;
-use crate::load::job::{Driver, Job};
-use crate::load::run::{End, Kind, Plan};
 use clap::Args;
+use mainstay_generator::duration::parse_duration;
+use mainstay_generator::kube::mix::Mix;
+use mainstay_generator::kube::resource_load::{ResourceLoad, WRITE_THROUGHPUT};
+use mainstay_generator::kube::scope::Scope;
+use mainstay_generator::limits;
+use mainstay_generator::load::job::{Driver, Job};
+use mainstay_generator::load::run::{End, Kind, Plan};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;

@@ -5,9 +5,9 @@ use super::Given;
 use super::etcd::EtcdArgs;
 use super::kube::KubeArgs;
 use super::run::RunArgs;
-use crate::kube::config;
-use crate::load::job::Job;
 use clap::Subcommand;
+use mainstay_generator::kube::config;
+use mainstay_generator::load::job::Job;
 
 // The commands that put load on a running server.
 #[derive(Subcommand)]

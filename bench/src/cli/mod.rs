@@ -24,11 +24,12 @@ pub(crate) use dispatch::parse_load;
 pub use dispatch::{definition, run};
 pub use etcd::WorkloadName;
 pub(crate) use given::Given;
+pub use mainstay_generator::duration::parse_duration;
 pub(crate) use peers::check_peer_flags;
 
 #[doc(hidden)]
 pub use crate::compat::cli::*;
-use crate::limits;
+use mainstay_generator::limits;
 
 /// Parses the options of one command from `words` alone, without the environment.
 pub(crate) fn parse<'a, T: Args>(words: impl IntoIterator<Item = &'a str>) -> Result<T, String> {
@@ -75,16 +76,6 @@ fn check_times(
         return Err("--interval and --request-timeout must be over 0".to_owned());
     }
     Ok(())
-}
-
-/// Parses a duration in Go's syntax: `1h2m3s`, `1.5s`, `200ms`, `50us`.
-///
-/// # Errors
-/// States the expected syntax.
-pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    mainstay_duration::parse(text).map_err(|_| {
-        format!("{text:?} is not a duration, expected for example 10s, 500ms or 1m30s")
-    })
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
 //! The options of `mainstay-bench replay`.
 
-use super::parse_duration;
 use super::run::RunArgs;
-use crate::limits;
 use clap::{Args, ValueEnum};
+use mainstay_generator::duration::parse_duration;
+use mainstay_generator::limits;
 use std::path::PathBuf;
 use std::time::Duration;
 

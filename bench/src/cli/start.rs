@@ -1,7 +1,7 @@
 //! The options of `mainstay-bench start`.
 
-use crate::limits;
 use clap::Args;
+use mainstay_generator::limits;
 use std::path::PathBuf;
 
 /// Options of `mainstay-bench start`.

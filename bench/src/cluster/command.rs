@@ -1,43 +1,35 @@
 //! The `mainstay-bench cluster` command: one measurement, or a search, for each server.
 
-use super::backend::Backend;
-use super::controllers::{Program, RunningControllers};
-use super::etcd::EtcdBackend;
-use super::kube::{KubeBackend, KubeSettings};
-use super::layout::Layout;
-use super::objects::Objects;
 use super::perfdash::perfdash;
-use super::recorder::Recorder;
-use super::result::{Aborted, ClusterReport, Measurement, Outcome, SearchResult, ServerResult};
 use super::search::Search;
-use super::servers::{Address, FaultInjector};
-use super::simulation::Simulation;
-use super::window::{WindowPlan, sleep_until};
 use super::{page, text};
-use crate::claim::{self, Claim, Intent};
 use crate::cli::connection::cost_source;
-use crate::cli::simulation::{Api, ClusterOptions, Scenario};
+use crate::cli::simulation::ClusterOptions;
 use crate::cli::{Given, check_peer_flags, peers::PeerArgs};
 use crate::compare::command::{api_server_info, check_peers, locate_peers, peer_info};
-use crate::compare::comparison::PeerInfo;
-use crate::compare::machine::MachineInfo;
-use crate::compare::peer::Peer;
-use crate::compare::subject::Subject;
-use crate::compare::testbed::Testbed;
-use crate::conditions::tuning::add_defaults;
-use crate::kube::config;
-use crate::kube::encoder::Format;
-use crate::load::runtime::block_on;
 use crate::report::output;
-use crate::result::cost::CostSource;
-use crate::result::identity::{Origin, Settings};
-use crate::result::metrics::FirstMetrics;
-use crate::result::summary::printable;
-use crate::{interrupt, limits, sys};
+use mainstay_generator::claim;
+use mainstay_generator::cluster::controllers::{Program, RunningControllers};
+use mainstay_generator::cluster::options::{Api, Scenario};
+use mainstay_generator::cluster::result::{
+    Aborted, ClusterReport, Measurement, Outcome, SearchResult, ServerResult,
+};
+use mainstay_generator::cluster::run::{Measured, RunOptions, Size, simulate};
+use mainstay_generator::cluster::servers::{Address, FaultInjector};
+use mainstay_generator::conditions::tuning::add_defaults;
+use mainstay_generator::interrupt;
+use mainstay_generator::kube::config;
+use mainstay_generator::result::identity::{Origin, Settings};
+use mainstay_generator::result::metrics::FirstMetrics;
+use mainstay_generator::result::summary::printable;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::peer::Peer;
+use mainstay_generator::servers::peer::PeerInfo;
+use mainstay_generator::servers::subject::Subject;
+use mainstay_generator::servers::testbed::Testbed;
 use serde_json::json;
 use std::process::ExitCode;
-use std::rc::Rc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::Instant;
 
 pub(crate) fn run(options: &ClusterOptions, given: &Given) -> Result<ExitCode, String> {
     options.check(given)?;
@@ -150,25 +142,26 @@ fn on_running_server(
         Api::Kubernetes => {
             let mut target = config::read_context(&running.kubeconfig, running.context.as_deref())?;
             if let Some(directory) = &running.cert_dir {
-                crate::kube::nodes::Authority::read(directory)?;
+                mainstay_generator::kube::nodes::Authority::read(directory)?;
                 target.certificates = directory.clone();
             }
             (vec![target.at(&target.endpoint)], Some(target))
         }
     };
     if options.compaction().is_some_and(|period| !period.is_zero()) {
-        let prefix = super::etcd::own_prefix(&running.prefix);
+        let prefix = mainstay_generator::cluster::etcd::own_prefix(&running.prefix);
         claim::keys::claim_history(&members, Some(&prefix), options.compact_all)?;
     }
     let costs = cost_source(&running.server_pids, &running.metrics_urls, &members)?;
     let name = members.iter().map(|member| member.authority()).collect::<Vec<_>>().join(", ");
-    let version = crate::load::scrape::version(&members).unwrap_or_default();
+    let version = mainstay_generator::load::scrape::version(&members).unwrap_or_default();
     let peer = PeerInfo { name, version, command: String::new() };
     let address = Address { members, target, costs };
     search(options, peer, save, |size| {
         let first_metrics = FirstMetrics::of(&address.costs, &address.members);
         let injector = FaultInjector::new(address.costs.clone(), Vec::new()).0;
-        let (measurement, notes) = simulate(options, size, address.clone(), injector)?;
+        let (measurement, notes) =
+            simulate(&run_options(options), size, address.clone(), injector)?;
         Ok((Measurement { metrics: first_metrics.changes(), ..measurement }, notes))
     })
 }
@@ -211,7 +204,8 @@ fn on_started_servers(
             let (injector, supervisor) =
                 FaultInjector::new(address.costs.clone(), controllers.processes());
             let (measurement, notes) = std::thread::scope(|scope| {
-                let simulation = scope.spawn(|| simulate(options, size, address, injector));
+                let simulation =
+                    scope.spawn(|| simulate(&run_options(options), size, address, injector));
                 supervisor.run(&mut servers, &controllers, options.scenario);
                 simulation.join().unwrap_or_else(|_| Err("the simulation panicked".to_owned()))
             })?;
@@ -240,17 +234,6 @@ fn with_cluster_flags(mut peer: Peer, options: &ClusterOptions) -> Peer {
     }
     peer
 }
-
-/// One size to set up and measure.
-#[derive(Clone, Copy)]
-struct Size {
-    nodes: u64,
-    /// When to abandon the setup.
-    deadline: Instant,
-}
-
-/// A measurement, and notes on the server.
-type Measured = Result<(Measurement, Vec<String>), String>;
 
 /// Measures `--nodes` and, with `--find-max`, the sizes that follow from it.
 fn search(
@@ -323,191 +306,25 @@ fn why_no_limit(failing: Option<&Measurement>) -> Option<&'static str> {
     })
 }
 
-fn simulate(
-    options: &ClusterOptions,
-    size: Size,
-    address: Address,
-    injector: FaultInjector,
-) -> Measured {
-    let recorder = Rc::new(Recorder::new(options.seed));
-    let window = if options.running.prepare_only { Duration::ZERO } else { options.duration() };
-    let layout = Layout::new(options.shape(), options.running.shard, size.nodes, window);
-    let format = if address.target.is_some() { Format::Protobuf } else { Format::Json };
-    let objects = Rc::new(Objects::new(format, layout, options.seed));
-    // Well past the limits, so that a violation shows its size.
-    let objectives = options.objectives();
-    let timeouts = [objectives.request_seconds * 10.0, objectives.list_seconds + 5.0];
-    let timeouts = timeouts.map(|seconds| Duration::from_secs_f64(seconds.max(10.0)));
-    let Some(target) = address.target else {
-        let backend =
-            EtcdBackend::new(&address.members, &options.running.prefix, objects.clone(), &recorder);
-        let simulation = Simulation::new(backend, recorder, objects, timeouts);
-        return block_on(Box::pin(measure_and_clean_up(options, simulation, size, injector)));
-    };
-    let settings = KubeSettings {
-        target,
-        members: address.members,
-        identity: options.identity,
-        // Each takes two descriptors. The last third is for shared connections.
-        connected_nodes_max: (sys::raise_open_file_limit() / 3).min(limits::NODE_CONNECTIONS_MAX),
-        has_quotas: options.conditions.production,
-    };
-    let backend = KubeBackend::new(settings, objects.clone(), &recorder)?;
-    let simulation = Simulation::new(backend, recorder, objects, timeouts);
-    block_on(Box::pin(measure_and_clean_up(options, simulation, size, injector)))
-}
-
-async fn measure_and_clean_up<B: Backend>(
-    options: &ClusterOptions,
-    simulation: Rc<Simulation<B>>,
-    size: Size,
-    injector: FaultInjector,
-) -> Measured {
+fn run_options(options: &ClusterOptions) -> RunOptions {
     let running = &options.running;
-    // Nothing is removed after these fail: the server may hold a cluster that took long to set up.
-    if running.no_prepare {
-        simulation.check_prepared().await?;
+    RunOptions {
+        shape: options.shape(),
+        objectives: options.objectives(),
+        scenario: options.scenario,
+        identity: options.identity,
+        shard: running.shard,
+        seed: options.seed,
+        prefix: running.prefix.clone(),
+        warm_up: options.warmup,
+        duration: options.duration(),
+        // An API server compacts by itself.
+        compaction: options.compaction().filter(|_| options.api == Api::Etcd).unwrap_or_default(),
+        start_at: running.start_at,
+        prepare_only: running.prepare_only,
+        no_prepare: running.no_prepare,
+        keep_data: running.keep_data,
+        has_started_server: !options.peer.is_empty(),
+        has_quotas: options.conditions.production,
     }
-    Box::pin(simulation.backend.probe())
-        .await
-        .map_err(|error| format!("cannot prepare: {error}"))?;
-    let claim = match Box::pin(claim_scope(options, &simulation.backend)).await {
-        Ok(claim) => claim,
-        Err(error) => {
-            drop(simulation.finish(false).await);
-            return Err(error);
-        }
-    };
-    let measured = tokio::select! {
-        measured = Box::pin(measure(options, &simulation, size, &injector)) => measured,
-        // With real controllers, the measurement notices that itself, and keeps its finished phases.
-        Some(reason) = injector.exit(), if !simulation.layout().shape.has_real_controllers() => {
-            let aborted = Some(Aborted { reason, by_server: true });
-            Ok(Measurement { nodes: size.nodes, aborted, ..Measurement::default() })
-        }
-    };
-    // The data directories of started servers are removed as a whole.
-    let keep_data = running.keep_data || running.prepare_only || !options.peer.is_empty();
-    if !keep_data {
-        eprintln!("removing the simulated cluster");
-    }
-    let mut notes = simulation.backend.notes();
-    let mut finished = simulation.finish(keep_data).await;
-    if let Some(claim) = claim {
-        finished = finished.and(Box::pin(claim.finish(keep_data)).await);
-    }
-    if let Err(error) = finished {
-        let note = format!("simulated objects may be left on the server: {error}");
-        eprintln!("mainstay-bench: {note}");
-        notes.push(note);
-    }
-    Ok((measured?, notes))
-}
-
-/// Claims the shard's part of a running server, and empties it unless the cluster is prepared.
-async fn claim_scope<B: Backend>(
-    options: &ClusterOptions,
-    backend: &B,
-) -> Result<Option<Claim<B::Scope>>, String> {
-    if !options.peer.is_empty() {
-        return Ok(None);
-    }
-    let (running, (scope, areas)) = (&options.running, backend.scope());
-    let failed = |error| format!("cannot prepare: {error}");
-    let keeps = running.keep_data || running.prepare_only || running.no_prepare;
-    let intent = Intent {
-        areas,
-        shards: running.shard.count,
-        keeps,
-        // No run can measure a cluster whose setup was interrupted.
-        takes_kept: keeps || backend.marker().await.map_err(failed)?.is_none(),
-        is_recognized: running.no_prepare,
-    };
-    let claim =
-        Box::pin(Claim::acquire(&scope, &intent)).await.map_err(|refusal| refusal.of(&scope))?;
-    if !running.no_prepare {
-        Box::pin(claim.clear()).await.map_err(failed)?;
-    }
-    Ok(Some(claim))
-}
-
-async fn measure<B: Backend>(
-    options: &ClusterOptions,
-    simulation: &Rc<Simulation<B>>,
-    size: Size,
-    injector: &FaultInjector,
-) -> Result<Measurement, String> {
-    let (layout, running) = (simulation.layout(), &options.running);
-    if !running.no_prepare {
-        let prepared = Box::pin(simulation.backend.prepare()).await;
-        prepared.map_err(|error| format!("cannot prepare: {error}"))?;
-    }
-    let started = Instant::now();
-    // A running server may have other clients, and never be idle.
-    let to_settle = match injector.cost_source() {
-        CostSource::Processes(processes, _) if !options.peer.is_empty() => processes,
-        _ => Vec::new(),
-    };
-    // Real controllers settle later, when they get heartbeats.
-    let is_real = layout.shape.has_real_controllers();
-    let after_setup = if is_real { &[][..] } else { &to_settle };
-    let set_up = Box::pin(simulation.set_up(running.no_prepare, after_setup, size.deadline)).await;
-    let mut measurement = Measurement {
-        nodes: layout.nodes,
-        pods: layout.pods(),
-        watches: simulation.watch_count(),
-        namespaces: layout.namespaces().into(),
-        deployments: layout.deployments().count() as u64,
-        services: layout.services(),
-        setup_from_nodes: if running.no_prepare { layout.nodes } else { 0 },
-        setup_seconds: started.elapsed().as_secs_f64(),
-        unsettled: set_up.clone().unwrap_or_default(),
-        aborted: set_up.err(),
-        ..Measurement::default()
-    };
-    for node in simulation.nodes.borrow().iter() {
-        let identity = simulation.backend.identity(&node.session);
-        *measurement.identities.entry(identity.to_owned()).or_default() += 1;
-    }
-    if measurement.aborted.is_none() {
-        measurement.aborted = wait_for_start(running.start_at).await.err();
-    }
-    if measurement.aborted.is_none() && !running.prepare_only {
-        let watch_limit = Duration::from_secs_f64(options.objectives().watch_seconds);
-        let plan = WindowPlan {
-            warm_up: options.warmup,
-            duration: options.duration(),
-            scenario: options.scenario,
-            drain: match options.scenario {
-                Scenario::Steady => watch_limit * 2,
-                // A watch that backs off for the longest time gets one more attempt.
-                _ => limits::BACKOFF_MAX * 2,
-            },
-            linger: watch_limit,
-            compaction: options
-                .compaction()
-                .filter(|_| options.api == Api::Etcd)
-                .unwrap_or_default(),
-        };
-        if is_real {
-            let (all, until) = ([&to_settle[..], &injector.controllers].concat(), size.deadline);
-            Box::pin(simulation.measure_phases(plan, injector, &all, until, &mut measurement))
-                .await?;
-        } else {
-            Box::pin(simulation.measure(plan, injector, &mut measurement)).await?;
-        }
-    }
-    Ok(measurement)
-}
-
-async fn wait_for_start(unix_seconds: Option<u64>) -> Result<(), Aborted> {
-    let Some(at) = unix_seconds else { return Ok(()) };
-    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-    let reason = match Duration::from_secs(at).checked_sub(now) {
-        None => "--start-at had passed when the setup ended",
-        Some(wait) if wait > limits::DURATION_MAX => "--start-at is more than 30 days away",
-        Some(wait) if sleep_until(Instant::now() + wait).await => return Ok(()),
-        Some(_) => "stopped by a signal",
-    };
-    Err(Aborted { reason: reason.to_owned(), by_server: false })
 }

@@ -1,14 +1,16 @@
 //! The page of cluster simulations.
 
-use super::result::{Class, ClusterReport, Measurement, Outcome, ServerResult};
 use super::text::{self, count};
-use super::verdict::{Objectives, p99_us};
-use crate::cli::simulation::Scenario;
-use crate::compare::comparison::Unit;
 use crate::report::bars::ratio_text;
 use crate::report::html::{self, Cell, escape};
 use crate::report::latency;
 use crate::report::plot::{Axis, Plot, Series};
+use mainstay_generator::cluster::options::Scenario;
+use mainstay_generator::cluster::result::{
+    Class, ClusterReport, Measurement, Outcome, ServerResult,
+};
+use mainstay_generator::cluster::verdict::{Objectives, p99_us};
+use mainstay_generator::result::unit::Unit;
 use std::fmt::Write;
 
 const WINDOW_METHOD: &str = "Requests are sent on a fixed schedule, and latency counts from the time \

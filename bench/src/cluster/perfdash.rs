@@ -1,9 +1,9 @@
 //! The results of cluster simulations for perfdash.
 
-use super::result::{Class, ClusterReport, Measurement, Outcome, RowResult};
 use super::text;
-use super::verdict::Objectives;
-use crate::result::perfdash::{Labels, PerfData};
+use mainstay_generator::cluster::result::{Class, ClusterReport, Measurement, Outcome, RowResult};
+use mainstay_generator::cluster::verdict::Objectives;
+use mainstay_generator::result::perfdash::{Labels, PerfData};
 
 /// Every size that was measured, and the result of each search.
 pub(crate) fn perfdash(report: &ClusterReport) -> PerfData {

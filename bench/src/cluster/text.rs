@@ -1,14 +1,14 @@
 //! The results of cluster simulations in words and tables, which the terminal and the page both show.
 
-use super::result::{
+use crate::report::html::{self, Cell};
+use mainstay_generator::cluster::options::{Api, Scenario};
+use mainstay_generator::cluster::result::{
     Class, ClusterReport, Fault, Measurement, Outcome, PhaseResult, RowResult, ServerResult,
 };
-use super::shape::{Shape, ShapeName};
-use super::verdict::{Objectives, loader_lag, p99_us};
-use crate::cli::simulation::{Api, Scenario};
-use crate::compare::comparison::Unit;
-use crate::report::html::{self, Cell};
-use crate::result::summary::{grouped, microseconds, printable};
+use mainstay_generator::cluster::shape::{Shape, ShapeName};
+use mainstay_generator::cluster::verdict::{Objectives, loader_lag, p99_us};
+use mainstay_generator::result::summary::{grouped, microseconds, printable};
+use mainstay_generator::result::unit::Unit;
 use std::fmt::Write;
 use std::time::Duration;
 

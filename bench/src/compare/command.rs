@@ -7,23 +7,25 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use clap::ValueEnum;
 
-use super::comparison::{Comparison, PeerInfo, Run, Unit};
-use super::machine::{self, MachineInfo};
+use super::comparison::{Comparison, Run};
 use super::measure::{self, Measured, Request};
-use super::peer::{MemberConfig, Peer, PeerKind};
 use super::results::Results;
-use super::testbed::Testbed;
 use crate::cli::connection::EtcdConnection;
 use crate::cli::{self, compare::CompareArgs, peers::PeerArgs};
-use crate::conditions::floor;
-use crate::kube::resource_load::EVERYDAY;
-use crate::load::job::Job;
-use crate::load::run::End;
 use crate::report::{self, output};
-use crate::result::saved::{RunResult, SavedRun};
-use crate::result::summary::{grouped, microseconds, printable};
 use crate::tail;
-use crate::{interrupt, limits};
+use mainstay_generator::conditions::floor;
+use mainstay_generator::kube::resource_load::EVERYDAY;
+use mainstay_generator::load::job::Job;
+use mainstay_generator::load::run::End;
+use mainstay_generator::result::saved::{RunResult, SavedRun};
+use mainstay_generator::result::summary::{grouped, microseconds, printable};
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::servers::machine::{self, MachineInfo};
+use mainstay_generator::servers::peer::PeerInfo;
+use mainstay_generator::servers::peer::{MemberConfig, Peer, PeerKind};
+use mainstay_generator::servers::testbed::Testbed;
+use mainstay_generator::{interrupt, limits};
 
 /// Rough time for starting, preparing and stopping a server, for the estimate only.
 const OVERHEAD: Duration = Duration::from_secs(2);
@@ -373,7 +375,7 @@ mod tests {
         let actual: Vec<_> = plans.iter().map(|plan| (plan.kind.name(), plan.clients)).collect();
         assert_eq!(actual, [("put", 1), ("put", 64), ("lease-flood", 1), ("lease-flood", 64)]);
         assert_eq!(plans[0].value_size_bytes, 99);
-        assert_eq!(plans[0].end, crate::load::run::End::After(Duration::from_secs(3)));
+        assert_eq!(plans[0].end, mainstay_generator::load::run::End::After(Duration::from_secs(3)));
     }
 
     #[test]

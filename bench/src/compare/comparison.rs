@@ -1,13 +1,15 @@
 //! A comparison as data: the runs, the metrics that are read from them, and their spreads.
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
-use super::machine::MachineInfo;
 use super::statistics::Spread;
 #[doc(hidden)]
 pub use crate::compat::compare_comparison::*;
-use crate::result::figures::Figures;
-use crate::result::summary::{grouped, microseconds};
+use mainstay_generator::result::figures::Figures;
+use mainstay_generator::result::identity::distinct;
+pub use mainstay_generator::result::unit::Unit;
+use mainstay_generator::servers::machine::MachineInfo;
+pub use mainstay_generator::servers::peer::PeerInfo;
 
 /// One measurement of one server.
 #[derive(Clone, Debug, Serialize)]
@@ -42,17 +44,6 @@ pub struct Run {
     pub figures: Figures,
 }
 
-/// A server under test.
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct PeerInfo {
-    /// Its name.
-    pub name: String,
-    /// The output of `--version`.
-    pub version: String,
-    /// How it was started (with placeholders for directory and ports).
-    pub command: String,
-}
-
 /// A whole comparison.
 #[derive(Clone, Debug, Serialize)]
 pub struct Comparison {
@@ -68,54 +59,6 @@ pub struct Comparison {
     pub rounds: usize,
     /// All measurements.
     pub runs: Vec<Run>,
-}
-
-/// The unit in which a number is formatted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unit {
-    /// A number per second.
-    PerSecond,
-    /// Microseconds.
-    Microseconds,
-    /// Milliseconds.
-    Milliseconds,
-    /// Bytes.
-    Bytes,
-    /// Percent.
-    Percent,
-    /// A plain small number.
-    Plain,
-}
-
-impl Unit {
-    /// The value with its unit.
-    #[must_use]
-    pub fn format(self, value: f64) -> String {
-        match self {
-            Self::PerSecond => format!("{}/s", grouped(value, 0)),
-            Self::Microseconds if value < 100.0 => format!("{value:.1} µs"),
-            Self::Microseconds => microseconds(value).replace("us", "µs"),
-            Self::Milliseconds if value < 100.0 => format!("{value:.1} ms"),
-            Self::Milliseconds if value < 1000.0 => format!("{value:.0} ms"),
-            Self::Milliseconds => microseconds(value * 1000.0),
-            Self::Bytes => bytes(value),
-            Self::Percent => format!("{value:.1} %"),
-            Self::Plain => format!("{value:.2}"),
-        }
-    }
-}
-
-fn bytes(value: f64) -> String {
-    const KIB: f64 = 1024.0;
-    if value < 10.0 * KIB {
-        format!("{} B", grouped(value, 0))
-    } else if value < KIB * KIB {
-        format!("{:.1} KiB", value / KIB)
-    } else if value < KIB * KIB * KIB {
-        format!("{:.1} MiB", value / KIB / KIB)
-    } else {
-        format!("{:.2} GiB", value / KIB / KIB / KIB)
-    }
 }
 
 /// A value extracted from each run.
@@ -268,24 +211,14 @@ impl Comparison {
     }
 }
 
-pub(crate) fn distinct<T: PartialEq>(values: impl Iterator<Item = T>) -> Vec<T> {
-    let mut found = Vec::new();
-    for value in values {
-        if !found.contains(&value) {
-            found.push(value);
-        }
-    }
-    found
-}
-
 #[cfg(test)]
 pub mod tests {
     use std::time::{Duration, SystemTime};
 
     use super::*;
     use crate::cli::{self, etcd::EtcdArgs};
-    use crate::load::recorder::Metrics;
-    use crate::load::run::Finished;
+    use mainstay_generator::load::recorder::Metrics;
+    use mainstay_generator::load::run::Finished;
 
     /// A run with `operations` in a second, latencies growing evenly up to `slowest_us`.
     fn run(peer: &str, clients: usize, round: usize, operations: u64, slowest_us: u64) -> Run {
@@ -366,24 +299,5 @@ pub mod tests {
         assert!(curve.iter().all(|point| point.percentile != 50.0));
         assert_eq!(curve.last().map(|point| point.percentile), Some(100.0));
         assert_eq!(example.curve("nobody", "put", 1), []);
-    }
-
-    #[test]
-    fn units() {
-        for (unit, value, expected) in [
-            (Unit::PerSecond, 12_345.6, "12,346/s"),
-            (Unit::Microseconds, 12.34, "12.3 µs"),
-            (Unit::Microseconds, 850.0, "850 µs"),
-            (Unit::Microseconds, 8500.0, "8.50 ms"),
-            (Unit::Milliseconds, 3.21, "3.2 ms"),
-            (Unit::Milliseconds, 321.4, "321 ms"),
-            (Unit::Milliseconds, 3210.0, "3.21 s"),
-            (Unit::Bytes, 1500.0, "1,500 B"),
-            (Unit::Bytes, 20.0 * 1024.0, "20.0 KiB"),
-            (Unit::Bytes, 3.5 * 1024.0 * 1024.0, "3.5 MiB"),
-            (Unit::Percent, 1.26, "1.3 %"),
-        ] {
-            assert_eq!(unit.format(value), expected);
-        }
     }
 }

@@ -5,22 +5,22 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::comparison::Run;
-use super::peer::{Peer, PeerKind};
-use super::settle::settle;
-use super::subject::Subject;
-use super::testbed::Testbed;
+use mainstay_generator::servers::peer::{Peer, PeerKind};
+use mainstay_generator::servers::settle::settle;
+use mainstay_generator::servers::subject::Subject;
+use mainstay_generator::servers::testbed::Testbed;
 
-use crate::load::grpc::Endpoint;
-use crate::load::job::Job;
-use crate::load::recorder::{KEYS_MISSING, Metrics};
-use crate::load::run::{self, Kind, Observer, Plan};
-use crate::load::runtime::block_on;
-use crate::proc::{self, Sample};
-use crate::result::figures::Figures;
-use crate::result::metrics::FirstMetrics;
-use crate::result::roles::ByRole;
-use crate::result::saved::{Collector, RunResult};
-use crate::result::warnings::LEADER_CHANGED;
+use mainstay_generator::load::grpc::Endpoint;
+use mainstay_generator::load::job::Job;
+use mainstay_generator::load::recorder::{KEYS_MISSING, Metrics};
+use mainstay_generator::load::run::{self, Kind, Observer, Plan};
+use mainstay_generator::load::runtime::block_on;
+use mainstay_generator::proc::{self, Sample};
+use mainstay_generator::result::figures::Figures;
+use mainstay_generator::result::metrics::FirstMetrics;
+use mainstay_generator::result::roles::ByRole;
+use mainstay_generator::result::saved::{Collector, RunResult};
+use mainstay_generator::result::warnings::LEADER_CHANGED;
 
 /// What to measure.
 #[derive(Clone, Debug)]

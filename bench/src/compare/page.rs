@@ -3,18 +3,20 @@
 use time::OffsetDateTime;
 use time::macros::format_description;
 
-use super::comparison::{self, Comparison, Metric, PeerInfo, Run, Unit};
+use super::comparison::{self, Comparison, Metric, Run};
 use super::statistics::{Ratio, Spread};
-use crate::conditions::{Record, floor};
-use crate::limits::OTHER_CORES_MAX;
 use crate::report::bars::{BarGroup, bars};
 use crate::report::html::{self, Card, Cell};
 use crate::report::latency::{self, Subject};
 use crate::report::page::{breakdown_table, warnings};
 use crate::report::{differences, rates};
-use crate::result::saved::{Details, SavedRun};
-use crate::result::summary::grouped;
-use crate::result::warnings;
+use mainstay_generator::conditions::{Record, floor};
+use mainstay_generator::limits::OTHER_CORES_MAX;
+use mainstay_generator::result::saved::{Details, SavedRun};
+use mainstay_generator::result::summary::grouped;
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::result::warnings;
+use mainstay_generator::servers::peer::PeerInfo;
 
 const SERVER_AND_LOAD: &str = "Server and load";
 
@@ -252,7 +254,12 @@ fn workload_section(
         html::subheading(out, &clients_label(clients));
         for (colour, name) in names.iter().enumerate() {
             let rounds = rounds(comparison, saved, name, (workload, clients));
-            html::alarms(out, &comparison::distinct(rounds.iter().flat_map(|run| warnings(run))));
+            html::alarms(
+                out,
+                &mainstay_generator::result::identity::distinct(
+                    rounds.iter().flat_map(|run| warnings(run)),
+                ),
+            );
             subjects.push(Subject::of_rounds(name, colour, &rounds));
         }
         let [over_time, throughput] = latency::timelines(&subjects, &[]);

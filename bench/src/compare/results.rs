@@ -3,12 +3,12 @@
 use super::comparison::{Comparison, Run};
 use super::page;
 use crate::cli::compare::CompareArgs;
-use crate::conditions::Record;
 use crate::report::{differences, output, rates};
-use crate::result::perfdash;
-use crate::result::saved::{RunResult, SavedRun};
-use crate::result::summary::printable;
 use crate::tail;
+use mainstay_generator::conditions::Record;
+use mainstay_generator::result::perfdash;
+use mainstay_generator::result::saved::{RunResult, SavedRun};
+use mainstay_generator::result::summary::printable;
 use serde_json::{Value, json};
 
 pub(super) struct Results {

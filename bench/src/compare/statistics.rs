@@ -145,7 +145,7 @@ mod tests {
     #[test]
     fn equal_servers_are_rarely_called_different_and_a_doubling_is_found() {
         const SEED: u64 = 1;
-        let mut random = crate::load::random::Random::new(SEED);
+        let mut random = mainstay_generator::load::random::Random::new(SEED);
         // Rounds vary by about 6 %. With `outliers`, one in ten takes five times as long.
         for (factor, outliers, expected) in
             [(1.0, false, 0..=120), (1.0, true, 0..=120), (2.0, false, 9500..=10_000)]

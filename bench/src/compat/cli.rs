@@ -1,6 +1,7 @@
 //! The released types of the command line. Their fields are public, so they cannot gain options.
 //! The program parses into the structures of [`crate::cli`], and these are converted to those.
 
+use crate::cli::WorkloadName;
 use crate::cli::catchup::CatchUpArgs;
 use crate::cli::compare::CompareArgs;
 use crate::cli::data::DataArgs;
@@ -11,10 +12,10 @@ use crate::cli::kube::KubeArgs;
 use crate::cli::peers::PeerArgs;
 use crate::cli::run::RunArgs;
 use crate::cli::start::StartArgs;
-use crate::cli::{WorkloadName, parse_duration};
-use crate::limits;
-use crate::load::run::Plan;
 use clap::{Args, Parser, Subcommand};
+use mainstay_generator::duration::parse_duration;
+use mainstay_generator::limits;
+use mainstay_generator::load::run::Plan;
 use std::path::PathBuf;
 use std::time::Duration;
 

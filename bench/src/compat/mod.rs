@@ -1,15 +1,14 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
 pub(crate) mod cli;
-pub(crate) mod kube_objects;
 pub(crate) mod pages;
 pub(crate) mod results;
 
 pub(crate) mod catchup_measure {
     use crate::catchup::measure::{Outcome, measure_cluster};
-    use crate::compare::peer::Peer;
-    use crate::compare::testbed::Testbed;
-    use crate::load::run::Plan;
+    use mainstay_generator::load::run::Plan;
+    use mainstay_generator::servers::peer::Peer;
+    use mainstay_generator::servers::testbed::Testbed;
 
     #[doc(hidden)]
     pub fn measure(
@@ -30,32 +29,20 @@ pub(crate) mod catchup_measure {
 pub(crate) mod compare_comparison {
     #[doc(hidden)]
     #[deprecated(note = "renamed or moved")]
-    pub use crate::compare::comparison::PeerInfo as PeerFacts;
-    #[doc(hidden)]
-    #[deprecated(note = "renamed or moved")]
     pub use crate::compare::comparison::{CLIENT_METRICS as SEEN, COST_METRICS as SPENT};
-}
-
-pub(crate) mod compare_peer {
     #[doc(hidden)]
     #[deprecated(note = "renamed or moved")]
-    pub use crate::compare::peer::MemberConfig as MemberPlace;
-}
-
-pub(crate) mod failover_prober {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed or moved")]
-    pub use crate::failover::prober::{Ack as Answer, ProbeResults as Seen};
+    pub use mainstay_generator::servers::peer::PeerInfo as PeerFacts;
 }
 
 pub(crate) mod kube {
     #[doc(hidden)]
     pub mod clients {
-        use crate::kube::mix::Mix;
-        use crate::kube::resource_load::{ResourceLoad, generator};
-        use crate::kube::scope::Scope;
-        use crate::load::run::Event;
-        use crate::load::worker::{Shared, Start};
+        use mainstay_generator::kube::mix::Mix;
+        use mainstay_generator::kube::resource_load::{ResourceLoad, generator};
+        use mainstay_generator::kube::scope::Scope;
+        use mainstay_generator::load::run::Event;
+        use mainstay_generator::load::worker::{Shared, Start};
         use std::sync::Arc;
         use std::sync::mpsc::Sender;
         use tokio::sync::oneshot;
@@ -72,7 +59,9 @@ pub(crate) mod kube {
                 number,
                 shared,
                 (&load, &scope),
-                &crate::load::worker::Team::alone(&crate::load::job::Job::of(&shared.plan)),
+                &mainstay_generator::load::worker::Team::alone(
+                    &mainstay_generator::load::job::Job::of(&shared.plan),
+                ),
                 start,
                 events,
             )
@@ -88,50 +77,7 @@ pub(crate) mod kube {
     #[doc(hidden)]
     #[deprecated(note = "renamed or moved")]
     pub mod door {
-        pub use crate::kube::api_server::ApiServer as Door;
-    }
-}
-
-pub(crate) mod kube_client {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed or moved")]
-    pub use crate::kube::client::ApiRequest as Ask;
-}
-
-pub(crate) mod load_recorder {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed or moved")]
-    pub use crate::load::recorder::Metrics as Measures;
-}
-
-pub(crate) mod load_wire {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed or moved")]
-    pub use crate::load::wire::{WriteResponse as WriteAnswer, write_response as write_answer};
-}
-
-pub(crate) mod result_figures {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed or moved")]
-    pub use crate::result::figures::Parameters as Asked;
-}
-
-impl crate::kube::watchers::Watch {
-    #[doc(hidden)]
-    pub async fn config_maps(
-        client: &crate::kube::client::Client,
-        timeout: std::time::Duration,
-    ) -> Result<Self, crate::load::grpc::CallError> {
-        let (collection, accept) = (kube_objects::CONFIG_MAPS, crate::kube::client::JSON);
-        Self::from_now(client, collection, "", accept, timeout).await
-    }
-}
-
-impl crate::failover::prober::Prober {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `acknowledged_since`")]
-    pub fn answered_since(&self, moment: std::time::Instant) -> Option<std::time::Instant> {
-        self.acknowledged_since(moment)
+        pub use mainstay_generator::servers::api_server::ApiServer as Door;
     }
 }
 
@@ -149,7 +95,7 @@ pub(crate) mod compare_command {
     #[doc(hidden)]
     pub fn peers_of(
         options: &super::cli::PeerOptions,
-    ) -> Result<Vec<crate::compare::peer::Peer>, String> {
+    ) -> Result<Vec<mainstay_generator::servers::peer::Peer>, String> {
         crate::compare::command::locate_peers(&options.into())
     }
 
@@ -192,9 +138,9 @@ pub(crate) mod start {
 }
 
 pub(crate) mod failover_measure {
-    use crate::compare::peer::Peer;
-    use crate::compare::testbed::Testbed;
     use crate::failover::measure::{Outcome, measure_cluster};
+    use mainstay_generator::servers::peer::Peer;
+    use mainstay_generator::servers::testbed::Testbed;
 
     #[doc(hidden)]
     pub fn measure(peer: &Peer, options: &super::cli::FailoverOptions) -> Result<Outcome, String> {
@@ -207,7 +153,7 @@ pub(crate) mod kube_command {
     #[doc(hidden)]
     pub fn run(options: &super::cli::KubeOptions) -> Result<std::process::ExitCode, String> {
         let mut plan = options.plan()?;
-        let mut target = crate::kube::config::read(&options.kubeconfig)?;
+        let mut target = mainstay_generator::kube::config::read(&options.kubeconfig)?;
         target.certificates = options.cert_dir.clone().unwrap_or(target.certificates);
         plan.endpoints = vec![target.at(&target.endpoint)];
         plan.target = Some(target);
@@ -218,8 +164,8 @@ pub(crate) mod kube_command {
 pub(crate) mod load_command {
     use super::cli::{EtcdOptions, OutputOptions};
     use crate::cli::run::RunArgs;
-    use crate::load::job::Job;
-    use crate::load::run::Plan;
+    use mainstay_generator::load::job::Job;
+    use mainstay_generator::load::run::Plan;
     use std::process::ExitCode;
 
     #[doc(hidden)]
@@ -238,26 +184,8 @@ pub(crate) mod load_command {
     }
 }
 
-pub(crate) mod compare_machine {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed or moved")]
-    pub use crate::compare::machine::MachineInfo as Facts;
-}
-
 pub(crate) mod compare {
     #[doc(hidden)]
     #[deprecated(note = "renamed or moved")]
-    pub use crate::compare::machine as facts;
-}
-
-impl crate::kube::client::Client {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `exchange`")]
-    pub async fn ask(
-        &self,
-        request: crate::kube::client::ApiRequest<'_>,
-        timeout: std::time::Duration,
-    ) -> Result<(http::StatusCode, bytes::Bytes), crate::load::grpc::CallError> {
-        self.exchange(request, timeout).await
-    }
+    pub use mainstay_generator::servers::machine as facts;
 }

@@ -28,9 +28,9 @@ pub mod scale {
 
 #[doc(hidden)]
 pub mod sheet {
-    use crate::compare::comparison::PeerInfo;
     use crate::report::html;
     pub use crate::report::html::{foot, head};
+    use mainstay_generator::servers::peer::PeerInfo;
 
     pub fn table<'a>(
         out: &mut String,

@@ -1,9 +1,9 @@
 //! Results of earlier releases. Where those saved no `settings`, their command lines stand in.
 
-use crate::cluster::shape::{Shape, ShapeName};
-use crate::load::job::Variation;
-use crate::result::identity::{Settings, differing, fields, of_run};
-use crate::result::saved::SavedRun;
+use mainstay_generator::cluster::shape::{Shape, ShapeName};
+use mainstay_generator::load::job::Variation;
+use mainstay_generator::result::identity::{Settings, differing, fields, of_run};
+use mainstay_generator::result::saved::SavedRun;
 use serde_json::{Value, json};
 
 /// The only setting of such a run, until a newer run of the same load supplies the real ones.

@@ -9,9 +9,9 @@ use super::measure::{self, Observations};
 use super::report::{self, Report};
 use crate::cli::{self, data::DataArgs, etcd::EtcdArgs};
 use crate::compare::command::{check_peers, locate_peers, peer_info};
-use crate::compare::machine::MachineInfo;
-use crate::interrupt;
-use crate::load::run::{End, Plan};
+use mainstay_generator::interrupt;
+use mainstay_generator::load::run::{End, Plan};
+use mainstay_generator::servers::machine::MachineInfo;
 
 /// Runs the command.
 ///
@@ -104,7 +104,7 @@ pub use crate::compat::data_command::*;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::load::run::Kind;
+    use mainstay_generator::load::run::Kind;
 
     fn options(arguments: &str) -> DataArgs {
         crate::cli::parse(arguments.split_whitespace()).unwrap()

@@ -5,17 +5,17 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use crate::compare::peer::Peer;
-use crate::compare::server::{ScratchDirectory, Server};
-use crate::limits;
-use crate::load::etcd_client::check_key_count;
-use crate::load::job::Job;
-use crate::load::recorder::Metrics;
-use crate::load::run::{self, Observer, Plan};
-use crate::proc::{self, Sample};
-use crate::result::host::{HostMeter, HostRecord};
-use crate::result::metrics::{FirstMetrics, ServerMetrics};
-use crate::result::written::WrittenMeter;
+use mainstay_generator::limits;
+use mainstay_generator::load::etcd_client::check_key_count;
+use mainstay_generator::load::job::Job;
+use mainstay_generator::load::recorder::Metrics;
+use mainstay_generator::load::run::{self, Observer, Plan};
+use mainstay_generator::proc::{self, Sample};
+use mainstay_generator::result::host::{HostMeter, HostRecord};
+use mainstay_generator::result::metrics::{FirstMetrics, ServerMetrics};
+use mainstay_generator::result::written::WrittenMeter;
+use mainstay_generator::servers::peer::Peer;
+use mainstay_generator::servers::server::{ScratchDirectory, Server};
 
 /// A server's memory and disk use at one moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
@@ -129,7 +129,7 @@ pub(super) fn observed_fill(
     let observations = Observations { host: host.end(), log: server.log(), metrics };
     server.stop();
     let keys = plan.key_space as f64;
-    let key_bytes = crate::load::worker::key_shape(&plan).length();
+    let key_bytes = mainstay_generator::load::worker::key_shape(&plan).length();
     let filled = Filled {
         peer: peer.name.clone(),
         live_bytes: keys * (key_bytes + plan.value_size_bytes) as f64,
@@ -235,8 +235,6 @@ impl Observer for Memory {
         });
     }
 }
-
-impl Observer for () {}
 
 fn sample(server: &Server) -> Result<Sample, String> {
     proc::sample(server.process()).map_err(|error| format!("the server ended: {error}"))

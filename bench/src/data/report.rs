@@ -3,11 +3,12 @@
 use serde::Serialize;
 
 use super::measure::{Filled, Rewritten};
-use crate::compare::comparison::{PeerInfo, Unit};
-use crate::compare::machine::MachineInfo;
 use crate::report::html::{self, Card, Cell};
 use crate::report::plot::{Axis, Plot, Series};
-use crate::result::summary::grouped;
+use mainstay_generator::result::summary::grouped;
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::peer::PeerInfo;
 
 /// The parameters and results of the command.
 #[derive(Clone, Debug, Serialize)]

@@ -8,9 +8,9 @@ use super::measure;
 use super::report::{self, Report};
 use crate::cli::{self, failover::FailoverArgs};
 use crate::compare::command::{check_peers, locate_peers, peer_info};
-use crate::compare::machine::MachineInfo;
-use crate::compare::testbed::Testbed;
-use crate::limits;
+use mainstay_generator::limits;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::testbed::Testbed;
 
 /// Runs the command.
 ///

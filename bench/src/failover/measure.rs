@@ -5,15 +5,15 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use super::prober::{self, ProbeResults, Prober};
 use crate::cli::failover::{FailoverArgs, Victim};
-use crate::compare::fleet::Fleet;
-use crate::compare::peer::Peer;
-use crate::compare::testbed::Testbed;
 use crate::report::members::Members;
-use crate::result::host::HostMeter;
-use crate::result::metrics::FirstMetrics;
-use crate::{interrupt, limits};
+use mainstay_generator::load::prober::{self, ProbeResults, Prober};
+use mainstay_generator::result::host::HostMeter;
+use mainstay_generator::result::metrics::FirstMetrics;
+use mainstay_generator::servers::fleet::Fleet;
+use mainstay_generator::servers::peer::Peer;
+use mainstay_generator::servers::testbed::Testbed;
+use mainstay_generator::{interrupt, limits};
 
 /// The effect of one kill.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -170,7 +170,7 @@ fn kill(
 
 fn wait_for_ack(fleet: &Fleet, prober: &Prober, since: Instant) -> Result<Instant, String> {
     while since.elapsed() < limits::GAP_MAX {
-        crate::proc::check_running(&fleet.processes())?;
+        mainstay_generator::proc::check_running(&fleet.processes())?;
         if let Some(responded) = prober.acknowledged_since(since) {
             return Ok(responded);
         }

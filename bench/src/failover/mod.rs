@@ -3,5 +3,6 @@
 
 pub mod command;
 pub mod measure;
-pub mod prober;
 pub mod report;
+
+pub use mainstay_generator::load::prober;

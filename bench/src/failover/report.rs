@@ -4,13 +4,14 @@ use serde::Serialize;
 
 use super::measure::{Kill, Outcome};
 use crate::cli::failover::Victim;
-use crate::compare::comparison::{PeerInfo, Unit};
-use crate::compare::machine::MachineInfo;
-use crate::conditions::Record;
 use crate::report::html::{self, Cell};
 use crate::report::members::{self, Members};
 use crate::report::plot::{Axis, Plot, Series};
-use crate::result::summary::grouped;
+use mainstay_generator::conditions::Record;
+use mainstay_generator::result::summary::grouped;
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::peer::PeerInfo;
 
 /// The parameters and results of the command.
 #[derive(Clone, Debug, Serialize)]

@@ -1,27 +1,26 @@
 //! The `mainstay-bench etcd` and `kube` commands: run a load on a running server with a progress
 //! bar, print the summary, write the output files, and remove what the load wrote.
 
-use super::etcd_client::find_leader;
-use super::grpc::Endpoint;
-use super::job::{Held, Job};
-use super::recorder::Metrics;
-use super::run::{self, End, Observer, Plan};
-use super::runtime::block_on;
 use crate::cli::connection::cost_source;
 use crate::cli::run::RunArgs;
-use crate::compare::machine::MachineInfo;
 use crate::report::{self, output};
-use crate::result::cost::CostSource;
-use crate::result::figures::Parameters;
-use crate::result::hdr_log::HdrLog;
-use crate::result::metrics::FirstMetrics;
-use crate::result::percentiles::distribution;
-use crate::result::perfdash;
-use crate::result::saved::{Collector, RunResult};
-use crate::result::summary::{grouped, summary_with};
-use crate::result::warnings::LEADER_CHANGED;
-use crate::{claim, interrupt, proc};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use mainstay_generator::load::etcd_client::find_leader;
+use mainstay_generator::load::grpc::Endpoint;
+use mainstay_generator::load::job::{Held, Job};
+use mainstay_generator::load::recorder::Metrics;
+use mainstay_generator::load::run::{self, End, Observer, Plan};
+use mainstay_generator::result::cost::CostSource;
+use mainstay_generator::result::figures::Parameters;
+use mainstay_generator::result::hdr_log::HdrLog;
+use mainstay_generator::result::metrics::FirstMetrics;
+use mainstay_generator::result::percentiles::distribution;
+use mainstay_generator::result::perfdash;
+use mainstay_generator::result::saved::{Collector, RunResult};
+use mainstay_generator::result::summary::{grouped, summary_with};
+use mainstay_generator::result::warnings::LEADER_CHANGED;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::{claim, interrupt, proc};
 use std::fs::File;
 use std::io::{BufWriter, IsTerminal};
 use std::path::Path;
@@ -42,7 +41,7 @@ pub(crate) fn run_jobs(
     }
     jobs[0].start_at = options.start_at;
     let (first, others) = jobs.split_first_mut().expect("there is a job");
-    let held = block_on(Box::pin(first.claim(options.keep_data, has_fixed_prefix)))?;
+    let held = first.claim(options.keep_data, has_fixed_prefix)?;
     for job in others {
         (job.driver, job.plan.prefix) = (first.driver.clone(), first.plan.prefix.clone());
     }
@@ -51,8 +50,7 @@ pub(crate) fn run_jobs(
         claim::keys::claim_history(&first.plan.endpoints, prefix, first.compact_all)
     });
     let outcome = history.and_then(|()| run_all(&jobs, options, &costs));
-    let clean_up = Box::pin(jobs[0].clean_up(held, options.keep_data));
-    if let Err(error) = block_on(async { clean_up.await.map_err(|error| error.to_string()) }) {
+    if let Err(error) = jobs[0].clean_up(held, options.keep_data) {
         eprintln!("mainstay-bench: the load's data may be left on the server: {error}");
     }
     outcome
@@ -119,7 +117,7 @@ pub(crate) fn run_job(
     }
     result.details.metrics = first_metrics.changes();
     print!("{}", summary_with(&result.figures, &result.details));
-    result.details.server_version = super::scrape::version(&plan.endpoints);
+    result.details.server_version = mainstay_generator::load::scrape::version(&plan.endpoints);
     let comments: String =
         result.details.by_endpoint.lines().map(|line| format!("#[Endpoint {line}]\n")).collect();
     if let Some((mut log, path)) = observer.log.zip(options.hdr_log.as_ref()) {

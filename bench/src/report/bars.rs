@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use super::html::{COLOURS, escape};
 use super::plot::WIDTH;
-use crate::compare::comparison::Unit;
 use crate::compare::statistics::Spread;
+use mainstay_generator::result::unit::Unit;
 
 /// Bars of several peers for one label, for example one client count.
 pub struct BarGroup {

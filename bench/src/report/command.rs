@@ -4,9 +4,9 @@ use super::files::{self, Saved};
 use super::thresholds::Thresholds;
 use super::{output, page};
 use crate::cluster;
-use crate::result::perfdash;
-use crate::result::summary::printable;
 use clap::Args;
+use mainstay_generator::result::perfdash;
+use mainstay_generator::result::summary::printable;
 use std::path::PathBuf;
 use std::process::ExitCode;
 

@@ -4,10 +4,11 @@ use super::bars::ratio_text;
 use super::html::{self, Cell, Judgement};
 use super::page::by_load;
 use super::reading::{Difference, Reading};
-use crate::compare::comparison::{Unit, distinct};
 use crate::compare::statistics::{ROUNDS_TO_JUDGE, Ratio};
-use crate::result::identity;
-use crate::result::saved::SavedRun;
+use mainstay_generator::result::identity;
+use mainstay_generator::result::identity::distinct;
+use mainstay_generator::result::saved::SavedRun;
+use mainstay_generator::result::unit::Unit;
 
 /// A value of each run.
 pub(crate) struct Figure {

@@ -1,18 +1,18 @@
 //! Reads the JSON files of `etcd`, `kube`, `compare` and `cluster`, and merges concurrent runs.
 
 use super::page::{distinct_labels, load_title};
-use crate::cluster::result::ClusterReport;
 use crate::compat::results::{
     connection_settings, correct_shape_name, infer_settings, mark_unrecorded,
 };
-use crate::conditions::Record;
-use crate::limits;
-use crate::result::cost::ServerCost;
-use crate::result::curve::curve;
-use crate::result::endpoints::ByEndpoint;
-use crate::result::identity::{self, Origin};
-use crate::result::saved::{SavedRun, TimePoint};
-use crate::result::warnings::failure_warning;
+use mainstay_generator::cluster::result::ClusterReport;
+use mainstay_generator::conditions::Record;
+use mainstay_generator::limits;
+use mainstay_generator::result::cost::ServerCost;
+use mainstay_generator::result::curve::curve;
+use mainstay_generator::result::endpoints::ByEndpoint;
+use mainstay_generator::result::identity::{self, Origin};
+use mainstay_generator::result::saved::{SavedRun, TimePoint};
+use mainstay_generator::result::warnings::failure_warning;
 use serde::Deserialize;
 use serde_json::Value;
 use std::io::Read;
@@ -151,7 +151,7 @@ fn runs_of(document: &Value, name: &str) -> Result<Vec<SavedRun>, String> {
         }
         // Older versions did not count unsent requests as errors.
         if run.unsent > run.failed() {
-            run.errors.insert(crate::load::recorder::UNSENT.to_owned(), run.unsent);
+            run.errors.insert(mainstay_generator::load::recorder::UNSENT.to_owned(), run.unsent);
         }
         Ok(run.or_labelled(name))
     };

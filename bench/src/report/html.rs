@@ -1,8 +1,9 @@
 //! The building blocks of pages. Every function escapes the text that it is given.
 
-use crate::compare::comparison::{PeerInfo, Unit};
-use crate::compare::machine::MachineInfo;
-use crate::conditions::Record;
+use mainstay_generator::conditions::Record;
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::peer::PeerInfo;
 use std::fmt::Write;
 
 /// The number of series colours in the style sheet.
@@ -207,7 +208,9 @@ pub(crate) fn alarms(out: &mut String, texts: &[String]) {
 
 /// The same as [`alarms`], as lines for a terminal.
 pub(crate) fn text_alarms(texts: &[String]) -> impl Iterator<Item = String> {
-    texts.iter().map(|text| format!("warning: {}", crate::result::summary::printable(text)))
+    texts
+        .iter()
+        .map(|text| format!("warning: {}", mainstay_generator::result::summary::printable(text)))
 }
 
 pub(crate) fn cards(out: &mut String, cards: &[Card]) {

@@ -4,9 +4,9 @@ use super::html::Card;
 use super::plot::{Axis, Plot, Series};
 use crate::compare::comparison::CurvePoint;
 use crate::compare::statistics::Spread;
-use crate::result::curve::{self, Point};
-use crate::result::histogram::SavedHistogram;
-use crate::result::saved::{SavedRun, TimePoint};
+use mainstay_generator::result::curve::{self, Point};
+use mainstay_generator::result::histogram::SavedHistogram;
+use mainstay_generator::result::saved::{SavedRun, TimePoint};
 
 /// One server's part of a chart.
 pub(crate) struct Subject<'a> {

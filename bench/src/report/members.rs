@@ -1,10 +1,10 @@
 //! What `failover` and `catchup` report about each member of a cluster.
 
-use crate::compare::comparison::PeerInfo;
-use crate::compare::server::Logs;
-use crate::result::endpoints::ByEndpoint;
-use crate::result::host::HostRecord;
-use crate::result::metrics::ServerMetrics;
+use mainstay_generator::result::endpoints::ByEndpoint;
+use mainstay_generator::result::host::HostRecord;
+use mainstay_generator::result::metrics::ServerMetrics;
+use mainstay_generator::servers::peer::PeerInfo;
+use mainstay_generator::servers::server::Logs;
 use serde_json::{Value, json};
 
 /// The members of one cluster.

@@ -58,7 +58,7 @@ pub(crate) fn conclude(
     results: &impl Serialize,
     outcome: &Result<(), String>,
 ) -> Result<(), String> {
-    let unfinished = outcome.clone().and(crate::interrupt::check()).err();
+    let unfinished = outcome.clone().and(mainstay_generator::interrupt::check()).err();
     write_json(path, &Marked { results, unfinished })
 }
 

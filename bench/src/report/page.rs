@@ -3,15 +3,17 @@
 use super::html::{self, Cell};
 use super::latency::{self, Subject};
 use super::{differences, rates};
-use crate::compare::comparison::{PeerInfo, Unit, distinct};
-use crate::conditions::{Record, floor};
-use crate::result::curve::curve;
-use crate::result::figures::Latencies;
-use crate::result::identity::{self, Settings};
-use crate::result::saved::SavedRun;
-use crate::result::summary::{grouped, printable};
-use crate::result::warnings::failure_warning;
 use crate::tail;
+use mainstay_generator::conditions::{Record, floor};
+use mainstay_generator::result::curve::curve;
+use mainstay_generator::result::figures::Latencies;
+use mainstay_generator::result::identity::distinct;
+use mainstay_generator::result::identity::{self, Settings};
+use mainstay_generator::result::saved::SavedRun;
+use mainstay_generator::result::summary::{grouped, printable};
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::result::warnings::failure_warning;
+use mainstay_generator::servers::peer::PeerInfo;
 
 const COLUMNS: [&str; 11] = [
     "Run",

@@ -3,7 +3,7 @@
 
 use super::html::{COLOURS, Card, escape};
 use super::scale::{LogScale, halvings, percentile_ticks};
-use crate::result::summary::grouped;
+use mainstay_generator::result::summary::grouped;
 use std::fmt::Write;
 
 pub(super) const WIDTH: f64 = 440.0;

@@ -3,11 +3,11 @@
 use super::html;
 use super::page::{distinct_labels, grouped_by};
 use super::plot::{Axis, Plot, Series};
-use crate::compare::comparison::distinct;
 use crate::compare::statistics::Spread;
-use crate::result::identity;
-use crate::result::saved::SavedRun;
-use crate::result::summary::{grouped, printable};
+use mainstay_generator::result::identity;
+use mainstay_generator::result::identity::distinct;
+use mainstay_generator::result::saved::SavedRun;
+use mainstay_generator::result::summary::{grouped, printable};
 
 /// Beyond the knee, the p99 is more than this many times the best one at a lower rate.
 const KNEE_FACTOR: f64 = 5.0;

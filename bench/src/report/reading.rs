@@ -1,9 +1,9 @@
 //! A figure of one round with its uncertainty, and how the rounds of two servers compare.
 
 use crate::compare::statistics::{Ratio, Spread};
-use crate::result::cost::Costs;
-use crate::result::figures::Latencies;
-use crate::result::histogram::SavedHistogram;
+use mainstay_generator::result::cost::Costs;
+use mainstay_generator::result::figures::Latencies;
+use mainstay_generator::result::histogram::SavedHistogram;
 
 /// The factor by which another run is assumed to differ either way, if nothing better is known.
 const ASSUMED_NOISE: f64 = 1.3;

@@ -3,15 +3,15 @@
 use super::differences::{self, CPU, Figure, P99, Pair, THROUGHPUT};
 use super::page::by_load;
 use super::reading::{Difference, Reading};
-use crate::cli::parse_duration;
-use crate::cluster::result::{
+use clap::Args;
+use mainstay_generator::cluster::result::{
     ClusterReport, Measurement, Outcome, RowResult, SearchResult, ServerResult,
 };
-use crate::compare::comparison::distinct;
-use crate::result::endpoints::{ByEndpoint, EndpointResult};
-use crate::result::identity;
-use crate::result::saved::SavedRun;
-use clap::Args;
+use mainstay_generator::duration::parse_duration;
+use mainstay_generator::result::endpoints::{ByEndpoint, EndpointResult};
+use mainstay_generator::result::identity;
+use mainstay_generator::result::identity::distinct;
+use mainstay_generator::result::saved::SavedRun;
 use std::time::Duration;
 
 // A missed threshold makes the exit code 3.
@@ -301,7 +301,7 @@ fn worst_p99_us(run: &SavedRun) -> Option<f64> {
 
 /// Whether a part of a run is a kind of request that its load consists of.
 fn is_load(part: &str) -> bool {
-    !["compact", crate::load::recorder::KEYS_MISSING].contains(&part)
+    !["compact", mainstay_generator::load::recorder::KEYS_MISSING].contains(&part)
 }
 
 fn shortfall(server: &str, nodes: u64, least: f64) -> Option<String> {

@@ -2,18 +2,19 @@
 
 use super::report::{self, Control, LoadResult, Report, Step};
 use super::{control, instructions};
-use crate::cli::{Given, parse_duration};
+use crate::cli::Given;
 use crate::compare::command::{jobs, mainstay_path, peer_info};
-use crate::compare::machine::MachineInfo;
 use crate::compare::measure::{self, Request};
-use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
-use crate::compare::testbed::Testbed;
-use crate::load::job::Job;
-use crate::load::run::End;
 use crate::report::output;
-use crate::{interrupt, limits};
 use clap::Args;
+use mainstay_generator::duration::parse_duration;
+use mainstay_generator::load::job::Job;
+use mainstay_generator::load::run::End;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::peer::{Peer, PeerKind};
+use mainstay_generator::servers::testbed::Testbed;
+use mainstay_generator::{interrupt, limits};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;

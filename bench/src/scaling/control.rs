@@ -3,10 +3,10 @@
 //! They share nothing but the machine, so they show what its further CPUs can give beside the load generator.
 
 use crate::compare::measure::{self, Measured, Request};
-use crate::compare::server::ScratchDirectory;
-use crate::compare::testbed::Testbed;
-use crate::load::job::{Job, StartGroup};
-use crate::load::run::Plan;
+use mainstay_generator::load::job::{Job, StartGroup};
+use mainstay_generator::load::run::Plan;
+use mainstay_generator::servers::server::ScratchDirectory;
+use mainstay_generator::servers::testbed::Testbed;
 
 /// Runs `job` on this many servers at once.
 pub(super) fn measure(

@@ -1,13 +1,13 @@
 //! Counts a server's instructions per thread under callgrind, which needs no CPU per executor, and
 //! projects from them how far the server scales.
 
-use crate::compare::machine::shell_words;
-use crate::compare::peer::{Peer, find};
-use crate::compare::server::{Logs, ScratchDirectory};
-use crate::compare::subject::Subject;
-use crate::limits;
-use crate::load::job::Job;
-use crate::load::run::{self, End, Kind};
+use mainstay_generator::limits;
+use mainstay_generator::load::job::Job;
+use mainstay_generator::load::run::{self, End, Kind};
+use mainstay_generator::servers::machine::shell_words;
+use mainstay_generator::servers::peer::{Peer, find};
+use mainstay_generator::servers::server::{Logs, ScratchDirectory};
+use mainstay_generator::servers::subject::Subject;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;

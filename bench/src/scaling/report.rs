@@ -1,15 +1,16 @@
 //! The figures of `mainstay-bench scaling` for the terminal and as one self-contained page.
 
 use super::instructions::Count;
-use crate::compare::comparison::{PeerInfo, Unit};
-use crate::compare::machine::MachineInfo;
-use crate::compare::server::Logs;
 use crate::compare::statistics::Spread;
 use crate::report::html::{self, Cell};
 use crate::report::plot::{Axis, Plot, Series};
-use crate::result::host::HostRecord;
-use crate::result::metrics::ServerMetrics;
-use crate::result::summary::{grouped, printable};
+use mainstay_generator::result::host::HostRecord;
+use mainstay_generator::result::metrics::ServerMetrics;
+use mainstay_generator::result::summary::{grouped, printable};
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::servers::machine::MachineInfo;
+use mainstay_generator::servers::peer::PeerInfo;
+use mainstay_generator::servers::server::Logs;
 use serde::Serialize;
 use std::collections::BTreeMap;
 

@@ -1,30 +1,31 @@
 //! Takes one new cluster through the phases.
 
-use super::phase::{self, Phase, Work};
-use super::probes::{Probes, StopGuard};
-use super::trace::{PhaseDetails, Span, Trace};
 use crate::cli::compare::CompareArgs;
-use crate::compare::comparison::Unit;
-use crate::compare::fleet::Fleet;
 use crate::compare::measure::has_writes;
-use crate::compare::peer::Peer;
-use crate::compare::server::Server;
-use crate::compare::settle::settle;
-use crate::compare::testbed::{Testbed, probed_directory};
-use crate::load::etcd_client::{EtcdClient, check_key_count};
-use crate::load::job::{Driver, Job};
-use crate::load::recorder::UNSENT;
-use crate::load::run::{self, End, Finished, Observer};
-use crate::load::runtime::block_on;
-use crate::result::cost::EndedWindow;
-use crate::result::endpoints::ByEndpoint;
-use crate::result::figures::Figures;
-use crate::result::histogram::SavedHistogram;
-use crate::result::metrics::FirstMetrics;
-use crate::result::saved::{Details, RunResult};
-use crate::result::warnings::warnings;
-use crate::{interrupt, limits, proc};
 use clap::ValueEnum;
+use mainstay_generator::load::etcd_client::{EtcdClient, check_key_count};
+use mainstay_generator::load::job::{Driver, Job};
+use mainstay_generator::load::recorder::UNSENT;
+use mainstay_generator::load::run::{self, End, Finished, Observer};
+use mainstay_generator::load::runtime::block_on;
+use mainstay_generator::result::cost::EndedWindow;
+use mainstay_generator::result::endpoints::ByEndpoint;
+use mainstay_generator::result::figures::Figures;
+use mainstay_generator::result::histogram::SavedHistogram;
+use mainstay_generator::result::metrics::FirstMetrics;
+use mainstay_generator::result::saved::{Details, RunResult};
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::result::warnings::warnings;
+use mainstay_generator::servers::fleet::Fleet;
+use mainstay_generator::servers::peer::Peer;
+use mainstay_generator::servers::server::Server;
+use mainstay_generator::servers::settle::settle;
+use mainstay_generator::servers::testbed::{Testbed, probed_directory};
+use mainstay_generator::tail::phase::{self, Phase, Work};
+use mainstay_generator::tail::probes::{Probes, StopGuard};
+use mainstay_generator::tail::supervised::{self, wait_until};
+use mainstay_generator::tail::trace::{PhaseDetails, Span, Trace};
+use mainstay_generator::{interrupt, limits, proc};
 use serde_json::json;
 use std::fs::File;
 use std::sync::mpsc;
@@ -157,8 +158,7 @@ impl Scenario {
         }
         if !after.is_empty() {
             let members = EtcdClient::for_each(&fleet.endpoints()?, limits::PHASE_REQUEST_TIMEOUT);
-            supervised(fleet, phase::fill(&members, self.fill_keys))?
-                .map_err(|error| format!("cannot fill it: {error}"))?;
+            supervised::fill(fleet, &members, self.fill_keys)?;
             self.under_load(fleet, job, probed, after, results)?;
             for member in fleet.endpoints()? {
                 check_key_count(&member, phase::FILL_PREFIX, self.fill_keys)?;
@@ -226,10 +226,10 @@ impl Scenario {
             let work = match phase {
                 Phase::NewDirectory => Ok(written_so_far(fleet)?),
                 Phase::Quiet => Ok(String::new()),
-                Phase::Lists => supervised(fleet, phase::lists(&members, self.fill_keys, end))?,
-                Phase::Backup => supervised(fleet, phase::backups(&members, end))?,
-                Phase::BulkWrites => supervised(fleet, phase::bulk_writes(&members, end))?,
-                Phase::Compaction => supervised(fleet, phase::compaction(&members))?,
+                Phase::Lists => supervised::lists(fleet, &members, self.fill_keys, end)?,
+                Phase::Backup => supervised::backups(fleet, &members, end)?,
+                Phase::BulkWrites => supervised::bulk_writes(fleet, &members, end)?,
+                Phase::Compaction => supervised::compaction(fleet, &members)?,
                 Phase::BusyCpus => Ok(phase::busy_cpus(end)),
                 Phase::FollowerRestart => Ok(restart(fleet, probes, 1)?),
                 Phase::LeaderRestart => Ok(restart(fleet, probes, 0)?),
@@ -253,24 +253,6 @@ impl Scenario {
         // After this, every request of the last phase has been sent, or counts as unsent.
         wait_until(fleet, start + limits::LATE_SEND_GRACE)
     }
-}
-
-/// Runs `work`, unless a server exits or a signal arrives first.
-fn supervised<T>(fleet: &Fleet, work: impl Future<Output = T>) -> Result<T, String> {
-    let mut work = Box::pin(work);
-    block_on(async {
-        loop {
-            interrupt::check()?;
-            proc::check_running(&fleet.processes())?;
-            if let Ok(done) = tokio::time::timeout(limits::EXIT_CHECK_PAUSE, &mut work).await {
-                return Ok(done);
-            }
-        }
-    })
-}
-
-fn wait_until(fleet: &Fleet, end: Instant) -> Result<(), String> {
-    supervised(fleet, async { tokio::time::sleep_until(end.into()).await })
 }
 
 /// What the members wrote for their start, the load's keys and the warm-up.

@@ -1,18 +1,20 @@
 //! The phases of a scenario as tables and as charts over time.
 
-use super::phase::Phase;
-use super::trace::{PhaseDetails, Sample};
-use crate::compare::comparison::{Comparison, Unit, distinct};
+use crate::compare::comparison::Comparison;
 use crate::compare::page::spread_cell;
 use crate::compare::statistics::Spread;
-use crate::conditions::Record;
 use crate::report::differences::{self, CPU, MAX, P50, P99, P999};
 use crate::report::html::{self, Card, Cell};
 use crate::report::page::{breakdown_table, distinct_labels, grouped_by, load_title, warnings};
 use crate::report::plot::{Axis, Plot, Series};
-use crate::result::identity;
-use crate::result::saved::{SavedRun, TimePoint};
-use crate::result::summary::grouped;
+use mainstay_generator::conditions::Record;
+use mainstay_generator::result::identity;
+use mainstay_generator::result::identity::distinct;
+use mainstay_generator::result::saved::{SavedRun, TimePoint};
+use mainstay_generator::result::summary::grouped;
+use mainstay_generator::result::unit::Unit;
+use mainstay_generator::tail::phase::Phase;
+use mainstay_generator::tail::trace::{PhaseDetails, Sample};
 
 const LATENCY: [&str; 9] = [
     "Phase and server",

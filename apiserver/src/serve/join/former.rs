@@ -9,7 +9,7 @@ use mainstay_join::restored::{RECOVERY, Restored};
 
 use super::is_listening;
 use crate::cli::StoreConfig;
-use crate::host;
+use mainstay_net::host;
 
 fn peer_listeners(flags: &StoreConfig) -> Vec<SocketAddr> {
     flags.cluster.listen_peer_urls.iter().filter_map(|url| url.tcp()).collect()

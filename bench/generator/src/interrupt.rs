@@ -1,0 +1,48 @@
+//! Ctrl-C and SIGTERM. The first signal requests an orderly stop; the second exits at once.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+static REQUESTED: AtomicBool = AtomicBool::new(false);
+
+/// Whether a stop has been requested.
+#[must_use]
+pub fn requested() -> bool {
+    REQUESTED.load(Ordering::Relaxed)
+}
+
+/// Fails if a stop has been requested.
+#[doc(hidden)]
+pub fn check() -> Result<(), String> {
+    if requested() { Err("stopped by a signal".to_owned()) } else { Ok(()) }
+}
+
+/// Requests an orderly stop, as the first signal does.
+pub(crate) fn request() {
+    REQUESTED.store(true, Ordering::Relaxed);
+}
+
+/// Starts listening for signals on a thread of its own.
+pub fn watch() {
+    std::thread::spawn(|| {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build();
+        let Ok(runtime) = runtime else { return };
+        runtime.block_on(async {
+            use tokio::signal::unix::{SignalKind, signal};
+            let (Ok(mut interrupt), Ok(mut terminate)) =
+                (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
+            else {
+                return;
+            };
+            loop {
+                tokio::select! {
+                    _ = interrupt.recv() => {}
+                    _ = terminate.recv() => {}
+                }
+                if REQUESTED.swap(true, Ordering::Relaxed) {
+                    std::process::exit(130);
+                }
+                eprintln!("mainstay-bench: stopping (once more to stop at once)");
+            }
+        });
+    });
+}
