@@ -20,6 +20,9 @@ jobs:
         job: [process-tests, debug-tests, lints]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    env:
+      # With a machine for each job, there is time for these tests.
+      MAINSTAY_TEST_EXTENDED: 1
     # .ci/run expects root on Debian 12. The tests use io_uring, mounts and network namespaces.
     container:
       image: rust:1.95-bookworm

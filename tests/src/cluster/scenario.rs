@@ -31,6 +31,17 @@ pub fn is_long(what: &str) -> bool {
     long
 }
 
+/// Whether the tests are enabled that a run of all CI steps on two CPUs has no time for. Reports a skip
+/// otherwise.
+#[doc(hidden)]
+pub fn is_extended(what: &str) -> bool {
+    let is_enabled = std::env::var_os("MAINSTAY_TEST_EXTENDED").is_some();
+    if !is_enabled {
+        crate::skip(&format!("{what} in the long run"), "MAINSTAY_TEST_EXTENDED is not set");
+    }
+    is_enabled
+}
+
 /// Prints a progress line.
 pub fn announce(what: &str) {
     eprintln!("{what}");

@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use mainstay_proto::kv::*;
 use mainstay_proto::lease::*;
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
-use mainstay_tests::cluster::scenario::{is_long, one_at_a_time};
+use mainstay_tests::cluster::scenario::{is_extended, is_long, one_at_a_time};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::grpc::{Client, Failure, Stream, block_on};
 use mainstay_tests::memory::{ConfinedServer, Peak, anonymous_bytes};
@@ -17,6 +17,8 @@ use crate::support::{try_put, wait_for};
 
 const BUDGET_BYTES: usize = 512 << 20;
 const TXN: &str = "/etcdserverpb.KV/Txn";
+/// Cases that repeat another test with other keys or more members, and take a minute each.
+const FURTHER_CASES: &str = "further cases of a full store";
 const LEASE: i64 = 7;
 const RESOURCE_EXHAUSTED: u32 = 8;
 const UNAVAILABLE: u32 = 14;
@@ -103,10 +105,11 @@ impl FullStore {
             let client = Client::connect(leader).await;
             for first in (first_number + writer * at_once..).step_by(WRITERS * at_once) {
                 let puts = (first..first + at_once).map(|number| Request::Put(shape.put(number)));
-                match client.unary::<_, TxnResponse>(TXN, &transaction(puts)).await {
+                // An unoptimized client would take longer to decode the response than the server to make it.
+                match client.unary::<_, ()>(TXN, &transaction(puts)).await {
                     Err(refusal) if refusal.message.contains("space exceeded") => return,
                     Err(failure) => assert!(may_be_applied(&failure), "{failure:?}"),
-                    Ok(_) => {}
+                    Ok(()) => {}
                 }
                 assert!(begun.elapsed() < FILL_TIMEOUT, "the store does not fill");
             }
@@ -337,17 +340,28 @@ fn revoke(members: usize) {
 
 #[test]
 fn long_keys_are_deleted_alone() {
-    delete_and_replay(1, LONG_KEYS);
+    if is_extended(FURTHER_CASES) {
+        delete_and_replay(1, LONG_KEYS);
+    }
 }
 
 #[test]
 fn long_keys_are_deleted_on_three_members() {
-    delete_and_replay(3, LONG_KEYS);
+    if is_extended(FURTHER_CASES) {
+        delete_and_replay(3, LONG_KEYS);
+    }
+}
+
+#[test]
+fn tiny_keys_are_deleted_alone() {
+    delete_and_replay(1, TINY_KEYS);
 }
 
 #[test]
 fn tiny_keys_are_deleted_on_three_members() {
-    delete_and_replay(3, TINY_KEYS);
+    if is_extended(FURTHER_CASES) {
+        delete_and_replay(3, TINY_KEYS);
+    }
 }
 
 #[test]
@@ -452,7 +466,9 @@ fn a_lease_with_all_keys_is_revoked_alone() {
 
 #[test]
 fn a_lease_with_all_keys_is_revoked_on_three_members() {
-    revoke(3);
+    if is_extended(FURTHER_CASES) {
+        revoke(3);
+    }
 }
 
 #[test]

@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 use std::time::UNIX_EPOCH;
 
 use mainstay_tests::api::{ApiServer, Connection};
-use mainstay_tests::cluster::scenario::one_at_a_time;
+use mainstay_tests::cluster::scenario::{is_extended, one_at_a_time};
 use mainstay_tests::process::{Directory, binary, is_optimized, mainstay_bench};
 use mainstay_tests::wait::Wait;
 use serde_json::Value;
@@ -138,6 +138,9 @@ fn measure(arguments: &[String]) -> Figures {
 #[test]
 fn simulated_controllers_make_the_load_of_real_ones() {
     let what = "the calibration of simulated controllers";
+    if !is_extended(what) {
+        return;
+    }
     let Some(programs) = std::env::var_os("MAINSTAY_TEST_KUBE_BIN").map(PathBuf::from) else {
         return mainstay_tests::skip(what, "MAINSTAY_TEST_KUBE_BIN is not set");
     };
