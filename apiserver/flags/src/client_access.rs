@@ -31,6 +31,7 @@ pub struct ClientAccessFlags {
 
 /// When the default listener requires a client certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+#[doc(hidden)]
 pub enum RequireCertificate {
     Never,
     /// Unless the data directory has served Kubernetes without it

@@ -58,7 +58,6 @@ pub use bounds::BoundFlags;
 pub use certificates::CertificateFlags;
 use clap::{Args, CommandFactory, Parser, Subcommand};
 pub use client_access::ClientAccessFlags;
-#[doc(hidden)]
 pub use client_access::RequireCertificate;
 pub use cluster::{ClusterFlags, ClusterState};
 use corruption::CorruptionFlags;
@@ -72,7 +71,6 @@ pub use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 pub use mainstay_net::log::LogLevel;
 pub use mainstay_net::peers::flags::PeerTlsFlags;
 pub use providers::ProviderFlags;
-#[doc(hidden)]
 pub use remote::ApiserverConfig;
 pub use remote::ServersOverride;
 pub use requests::RequestFlags;

@@ -9,6 +9,7 @@ use super::ServeConfig;
 
 /// The flags of `mainstay apiserver`.
 #[derive(Debug, Clone, Args)]
+#[doc(hidden)]
 pub struct ApiserverConfig {
     /// Comma-separated URLs of the etcd members: http, https, unix or unixs
     #[arg(long, value_name = "URLS", value_delimiter = ',', required = true, value_parser = parse_server)]

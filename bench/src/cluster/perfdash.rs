@@ -7,7 +7,7 @@ use mainstay_generator::result::perfdash::{Labels, PerfData};
 
 /// Every size that was measured, and the result of each search.
 pub(crate) fn perfdash(report: &ClusterReport) -> PerfData {
-    let mut all = PerfData::new();
+    let mut all = PerfData::default();
     for server in &report.servers {
         let mut labels = Labels::from([
             ("Server", server.peer.name.clone()),

@@ -9,7 +9,6 @@ use futures_util::future::{Either, select};
 use rustix::time::{ClockId, clock_gettime};
 
 use super::simulated;
-#[doc(hidden)]
 pub use super::timer_queue::Timer;
 
 /// Monotonic milliseconds since the first call.

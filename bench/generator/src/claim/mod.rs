@@ -110,7 +110,7 @@ pub fn announce(target: impl Display) {
     eprintln!("target: {}", printable(&target.to_string()));
 }
 
-/// A scope that is held. If this is dropped without [`Claim::finish`], the record expires.
+/// A scope that is held. If this is dropped without `finish`, the record expires.
 pub struct Claim<S> {
     scope: S,
     record: Record,

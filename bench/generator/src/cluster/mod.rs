@@ -1,5 +1,5 @@
-//! Simulates the nodes and controllers of a Kubernetes cluster against a
-//! control plane, and judges it by Kubernetes' scalability SLOs.
+//! Simulates the nodes and controllers of a Kubernetes cluster against a control plane, and judges it by
+//! Kubernetes' scalability SLOs.
 //!
 //! The `shape` gives the `layout` of pods and Deployments, which `setup` creates. `window` starts
 //! the heartbeats of the `simulation`, and one of three sources of changes to pods:

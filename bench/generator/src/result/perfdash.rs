@@ -25,11 +25,13 @@ struct DataItem {
     labels: Labels,
 }
 
-impl PerfData {
-    pub fn new() -> Self {
+impl Default for PerfData {
+    fn default() -> Self {
         Self { version: "v1", items: Vec::new() }
     }
+}
 
+impl PerfData {
     /// Adds the percentiles of `count` latencies, unless there are none.
     pub fn latency(&mut self, labels: &Labels, metric: &str, latency: &Latencies, count: u64) {
         if count == 0 {
@@ -65,7 +67,7 @@ impl PerfData {
 
 /// The results of `etcd`, `kube` and `compare`. Repetitions of a run are numbered as rounds.
 pub fn of_runs(runs: &[SavedRun]) -> PerfData {
-    let (mut all, mut rounds) = (PerfData::new(), BTreeMap::new());
+    let (mut all, mut rounds) = (PerfData::default(), BTreeMap::new());
     for run in runs {
         let mut labels = Labels::from([
             ("Server", run.details.label.clone()),

@@ -57,6 +57,7 @@ pub enum HistoryError {
     #[error("the disk did not deliver the history in time. Check the disk (dmesg, iostat)")]
     TimedOut,
     /// The events of one revision cannot be split, and those of a deletion have no limit.
+    #[doc(hidden)]
     #[error(
         "the memory budget (--max-memory-bytes) has no room for the events of revision {revision}: \
          read the keys again, and watch from a later revision"
