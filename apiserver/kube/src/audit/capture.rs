@@ -1,4 +1,7 @@
 //! Copies and decodes a response for the audit log, with memory from its user's account.
+//!
+//! That reservation covers the copies of the text and the audit line, so those are allocated
+//! `without_request`. Only the parsed tree counts against the request's own limit.
 
 use std::io::Read as _;
 
@@ -12,6 +15,7 @@ use mainstay_machinery::schema::Schema;
 use mainstay_machinery::value::PROTOBUF_PREFIX;
 use mainstay_net::client_memory::{Requester, Reservation};
 use mainstay_net::limits::CLIENT_MEMORY_BYTES_ALWAYS;
+use mainstay_request::without_request;
 
 use crate::encoding;
 use crate::limits::AUDITED_RESPONSE_BYTES;
@@ -82,13 +86,15 @@ impl Capture {
             self.reserve(3 * self.bytes)?;
             return Ok(Some(tree));
         }
-        let mut body = self.parts.as_ref().ok_or(TooLarge)?.concat();
+        let parts = self.parts.as_ref().ok_or(TooLarge)?;
+        let mut body = without_request(|| parts.concat());
         if self.is_compressed {
             // gzip ends with the length of its content.
             self.bytes = body.last_chunk().map_or(0, |length| u32::from_le_bytes(*length) as usize);
             mainstay_request::steps(self.bytes / 2);
             self.reserve(self.bytes)?;
-            let compressed = std::mem::replace(&mut body, Vec::with_capacity(self.bytes));
+            let buffer = without_request(|| Vec::with_capacity(self.bytes));
+            let compressed = std::mem::replace(&mut body, buffer);
             let mut content = flate2::read::GzDecoder::new(&compressed[..]).take(self.bytes as u64);
             if content.read_to_end(&mut body).is_err() {
                 return Ok(None);

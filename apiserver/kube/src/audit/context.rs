@@ -148,7 +148,9 @@ impl Record {
             Section::attempt(|| mainstay_request::steps(8 * values))?;
             record.record_response(code, object);
             record.ended.set(true);
-            Some(stages.iter().map(|stage| record.lines(*stage)).collect::<Vec<_>>())
+            // `body` has reserved the memory for a large response's line.
+            let lines = || stages.iter().map(|stage| record.lines(*stage)).collect::<Vec<_>>();
+            Some(mainstay_request::without_request(lines))
         };
         let (writing, written) = detached::detach(async move {
             let (events, _reserved) = match encode(&mut self, &mut body) {

@@ -209,6 +209,40 @@ fn map(name: &str, bytes: usize) -> Value {
     json!({"metadata": {"name": name}, "data": {"text": "x".repeat(bytes)}})
 }
 
+/// A test's server ends if a request grows by more than 12 MiB without a check of its memory.
+#[test]
+fn large_responses_are_recorded_with_memory_that_is_accounted_for() {
+    const COUNT: usize = 16;
+    let directory = Directory::new();
+    let policy = directory.path().join("policy.yaml");
+    let log = directory.path().join("audit.log");
+    let without_writes = "- {level: None, verbs: [create]}\n- {level: None, users:";
+    std::fs::write(&policy, POLICY.replace("- {level: None, users:", without_writes)).unwrap();
+    let flags = [
+        format!("--audit-policy-file={}", policy.display()),
+        format!("--audit-log-path={}", log.display()),
+    ];
+    let server = Mainstay::serve(directory.path(), &[&flags[0], &flags[1]]);
+    let mut client = ApiServer::of(&server, directory.path()).connect().patiently();
+    for number in 0..COUNT {
+        let mut map = map(&format!("m{number}"), 1_000_000);
+        map["metadata"]["labels"] = json!({"large": "yes"});
+        client.create(MAPS, &map);
+    }
+    for (name, method, headers) in [
+        ("plain", "GET", ""),
+        ("compressed", "GET", "Accept-Encoding: gzip\r\n"),
+        ("deletion", "DELETE", ""),
+    ] {
+        let uri = format!("{MAPS}?labelSelector=large&case={name}");
+        assert_eq!(client.ask(method, &uri, headers, None).status, 200, "{name}");
+        let complete = &events(&log, &uri, 2)[1];
+        let items = complete["responseObject"]["items"].as_array().map(Vec::len);
+        assert_eq!(items, Some(COUNT), "{name}");
+    }
+    assert_eq!(client.get("/livez").status, 200);
+}
+
 #[test]
 fn batches_are_retried_until_accepted() {
     let refusals = std::sync::atomic::AtomicUsize::new(2);
