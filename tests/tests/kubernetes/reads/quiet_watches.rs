@@ -33,10 +33,10 @@ impl Watches {
         Watches { senders, version, open: Vec::new() }
     }
 
-    async fn open_on_each_connection(&mut self) {
+    async fn open_on_each_connection(&mut self, bookmarks: bool) {
         for sender in &self.senders {
             let url = format!(
-                "https://localhost{MAPS}?watch=true&allowWatchBookmarks=true&timeoutSeconds=500\
+                "https://localhost{MAPS}?watch=true&allowWatchBookmarks={bookmarks}&timeoutSeconds=500\
                  &resourceVersion={}&fieldSelector=metadata.name=map-{}",
                 self.version,
                 self.open.len()
@@ -58,8 +58,10 @@ fn no_watch_is_charged_for_the_table_of_all() {
     let server = Server::start(&["--cores=1", "--max-memory-bytes=8000000000"]);
     block_on(async {
         let mut watches = Watches::connect(&server, 900).await;
+        // This can take minutes, and h2 closes a connection on which many small frames stay unread.
+        let bookmarks = false;
         while watches.open.len() < WATCHES {
-            watches.open_on_each_connection().await;
+            watches.open_on_each_connection(bookmarks).await;
         }
         assert_eq!(server.api.connect().get("/readyz").status, 200);
     });
@@ -74,10 +76,10 @@ fn a_quiet_watch_takes_little_memory() {
     block_on(async {
         let mut watches = Watches::connect(&server, CONNECTIONS).await;
         // The first request of a connection also takes memory for the connection.
-        watches.open_on_each_connection().await;
+        watches.open_on_each_connection(true).await;
         let before = resident();
         for _ in 0..WATCHES_EACH {
-            watches.open_on_each_connection().await;
+            watches.open_on_each_connection(true).await;
         }
         let each = (resident() - before) / (CONNECTIONS * WATCHES_EACH);
         eprintln!("a quiet watch takes {each} bytes");
