@@ -2,6 +2,7 @@
 //! load test runs both ways, and this test counts what each costs for each pod.
 //!
 //! How much real controllers batch depends on how soon they get a CPU, so the machine must be idle.
+//! On two slow CPUs, the ratios do not hold.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -155,9 +156,11 @@ fn simulated_controllers_make_the_load_of_real_ones() {
     for name in ["controller-manager", "scheduler"] {
         real.push(format!("--{name}-bin={}", programs.join(format!("kube-{name}")).display()));
     }
-    // One after the other: on two slow CPUs, the real controllers would starve the other server.
-    let real = measure(&real);
-    let simulated = measure(&simulated);
+    let [real, simulated] = std::thread::scope(|scope| {
+        [&real, &simulated]
+            .map(|flags| scope.spawn(|| measure(flags)))
+            .map(|run| run.join().unwrap())
+    });
     let mut table =
         format!("{:<28}{:>12}{:>12}{:>8}\n", "for each pod", "real", "simulated", "ratio");
     let ratio = |name: &String| simulated.get(name).unwrap_or(&0.0) / real[name];
