@@ -8,6 +8,15 @@ use crate::projection::{Projection, WHOLE};
 
 pub(crate) const MIRROR_ANNOTATION: &str = "kubernetes.io/config.mirror";
 
+/// All that [`is_on`] reads.
+pub(crate) const NODE_NAME: Projection =
+    Projection(&[("spec", Projection(&[("nodeName", WHOLE)]))]);
+
+/// Whether a pod, or another object with a `spec.nodeName`, belongs to this node.
+pub(crate) fn is_on(node: &str, object: &Object) -> bool {
+    object::text_at(object, &["spec", "nodeName"]) == node
+}
+
 /// All that this module reads of a pod, with its node and service account.
 pub(crate) const POD_MEMBERS: Projection = {
     const ANNOTATIONS: Projection = Projection(&[(MIRROR_ANNOTATION, WHOLE)]);

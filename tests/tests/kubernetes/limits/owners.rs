@@ -97,3 +97,24 @@ fn a_decoded_object_counts_with_its_tree() {
     );
     assert!(cached() - before > 3.0 * stored.len() as f64, "{} after {before}", cached());
 }
+
+#[test]
+fn no_cache_keeps_the_pods_that_a_kubelet_has_deleted() {
+    const PODS: &str = "/api/v1/namespaces/default/pods";
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    let mut kubelet = server.api.connect_as("system:node:a", &["system:nodes"]);
+    let mut run_pod = |number: usize| {
+        let spec = json!({"nodeName": "a", "containers": [{"name": "a", "image": "a"}]});
+        client.create(PODS, &json!({"metadata": {"name": format!("a{number}")}, "spec": spec}));
+        let path = format!("{PODS}/a{number}?gracePeriodSeconds=0");
+        let response = kubelet.ask("DELETE", &path, "", None);
+        assert_eq!(response.status, 200, "{}", response.text());
+    };
+    let cached = || metric(&server, "mainstay_cache_bytes{cache=\"admission_objects\"}");
+    // The first pod brings its namespace and its service account into the cache.
+    run_pod(0);
+    let before = cached();
+    (1..50).for_each(run_pod);
+    assert_eq!(cached(), before);
+}

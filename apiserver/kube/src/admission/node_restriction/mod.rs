@@ -25,7 +25,8 @@ use super::attempt::WriteRequest;
 use crate::authn::User;
 use crate::authz::node::{LEASE_NAMESPACE, node_of};
 use crate::catalog::Target;
-use crate::lister::Lister;
+use crate::lister::{Lister, Read};
+use crate::pod_references::{NODE_NAME, is_on};
 
 const CLAIM_STATUS_ONLY: &str = "may only update PVC status";
 
@@ -132,25 +133,25 @@ pub(super) async fn delete(
     evicts: bool,
 ) -> Result<(), ApiError> {
     let Some(node) = node_of(user) else { return Ok(()) };
-    // An object of another node may have been replaced by one of this node.
-    let load = async |node: &str| {
-        let is_own = |object: &Object| object::text_at(object, &["spec", "nodeName"]) == node;
-        let found = lister.find_if(&target.entry, &target.namespace, &target.name, is_own).await?;
-        found.ok_or_else(|| target.not_found())
+    // Only the node's name is read, so that no cache keeps an object that is about to be deleted.
+    let load = async |node: &str| match lister.part(target, Read::Local, &NODE_NAME).await? {
+        Some(object) if is_on(node, &object) => Ok(object),
+        // An object of another node may have been replaced by one of this node.
+        _ => lister.part(target, Read::Quorum, &NODE_NAME).await?.ok_or_else(|| target.not_found()),
     };
     let result = async {
         require_identity(node, user)?;
         let row = &target.entry.resource;
         match (row.group.as_str(), row.plural.as_str()) {
             ("", "nodes") => nodes::require_own(node, &target.name),
-            ("", "pods") => pods::delete(node, &*load(node).await?, evicts),
+            ("", "pods") => pods::delete(node, &load(node).await?, evicts),
             ("", "persistentvolumeclaims") => forbid(CLAIM_STATUS_ONLY),
             ("certificates.k8s.io", "podcertificaterequests") => {
                 forbid("unexpected operation DELETE")
             }
             ("coordination.k8s.io", "leases") => own_lease(node, &target.namespace, &target.name),
             ("storage.k8s.io", "csinodes") => own_csi_node(node, &target.name),
-            ("resource.k8s.io", "resourceslices") => own_slice(node, &*load(node).await?, "delete"),
+            ("resource.k8s.io", "resourceslices") => own_slice(node, &load(node).await?, "delete"),
             _ => Ok(()),
         }
     };
@@ -175,7 +176,7 @@ fn own_csi_node(node: &str, name: &str) -> Result<(), Denial> {
 }
 
 fn own_slice(node: &str, slice: &Object, verb: &str) -> Result<(), Denial> {
-    match object::text_at(slice, &["spec", "nodeName"]) == node {
+    match is_on(node, slice) {
         true => Ok(()),
         false => forbid(format!(
             "can only {verb} ResourceSlice with the same NodeName as the requesting node"

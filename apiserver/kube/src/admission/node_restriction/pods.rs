@@ -5,7 +5,7 @@ use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::quoted;
 
 use super::{Denial, WriteRequest, differs, forbid};
-use crate::pod_references::{self, MIRROR_ANNOTATION};
+use crate::pod_references::{self, MIRROR_ANNOTATION, is_on};
 
 /// Volume sources that refer to API objects, and how errors name those.
 const VOLUME_REFERENCES: [(&str, &str); 7] = [
@@ -26,10 +26,6 @@ const PROJECTED_REFERENCES: [(&str, &str); 5] = [
     ("clusterTrustBundle", "clustertrustbundles"),
     ("podCertificate", "podcertificates"),
 ];
-
-fn is_on(node: &str, pod: &Object) -> bool {
-    object::text_at(pod, &["spec", "nodeName"]) == node
-}
 
 /// A kubelet creates only mirror pods, which its Node owns and which refer to no API object.
 pub(super) async fn create(

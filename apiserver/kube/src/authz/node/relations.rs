@@ -14,12 +14,8 @@ use crate::authz::authorizers::Authorizers;
 use crate::catalog::Entry;
 use crate::limits::{LIST_CHUNK_RECORDS, SCAN_OBJECTS_MAX};
 use crate::lister::{Lister, Read};
-use crate::pod_references;
-use crate::projection::{Projection, WHOLE};
+use crate::pod_references::{self, NODE_NAME, is_on};
 use crate::storage::Stored;
-
-/// All that [`is_on`] reads.
-const NODE_NAME: Projection = Projection(&[("spec", Projection(&[("nodeName", WHOLE)]))]);
 
 /// The pod through which a node may read an object. The grant holds while that pod is unchanged.
 #[derive(Clone)]
@@ -77,10 +73,6 @@ pub(super) async fn is_related(
             || has_volume(lister, authorizers, node, namespace, name).await?),
         _ => has_pod(lister, authorizers, node, namespace, resource, name).await,
     }
-}
-
-fn is_on(node: &str, object: &Object) -> bool {
-    object::text_at(object, &["spec", "nodeName"]) == node
 }
 
 async fn find<'a>(
