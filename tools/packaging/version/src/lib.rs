@@ -7,7 +7,7 @@
 #[macro_export]
 macro_rules! version {
     () => {
-        "0.3.0"
+        "0.4.0"
     };
 }
 
