@@ -119,7 +119,8 @@ pub fn accepts_gzip(headers: &HeaderMap) -> bool {
     let accepted = headers.get_all(http::header::ACCEPT_ENCODING).iter();
     accepted.filter_map(|value| value.to_str().ok()).flat_map(|value| value.split(',')).any(|one| {
         let (coding, weight) = one.split_once(';').unwrap_or((one, ""));
-        let weight = weight.trim().strip_prefix("q=").and_then(|q| q.parse::<f32>().ok());
+        let weight = weight.trim().strip_prefix(['q', 'Q']).and_then(|rest| rest.strip_prefix('='));
+        let weight = weight.and_then(|number| number.parse::<f32>().ok());
         coding.trim() == "gzip" && weight.is_none_or(|weight| weight > 0.0)
     })
 }
@@ -198,6 +199,7 @@ mod tests {
             ("deflate, gzip;q=1.0", true),
             ("br", false),
             ("gzip;q=0", false),
+            ("gzip;Q=0", false),
             ("br, gzip; q=0.000", false),
         ];
         for (value, expected) in cases {

@@ -263,3 +263,13 @@ fn an_enforcing_service_account_limits_the_secrets_of_its_pods() {
         "container c with envFrom referencing secret.secretName=\"other\"",
     );
 }
+
+#[test]
+fn the_eviction_of_a_missing_pod_names_its_kind() {
+    let cluster = Cluster::start();
+    let eviction =
+        json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "x"}});
+    let response = cluster.post(&format!("{CORE}/pods/x/eviction"), eviction);
+    assert_eq!(response.code, 404, "{}", response.text);
+    assert_eq!(response.json()["message"], r#"pod "x" not found"#);
+}

@@ -19,7 +19,7 @@ mod pods;
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::status::{ApiError, quoted};
+use mainstay_machinery::status::{ApiError, Named, quoted};
 
 use super::attempt::WriteRequest;
 use crate::authn::User;
@@ -133,11 +133,19 @@ pub(super) async fn delete(
     evicts: bool,
 ) -> Result<(), ApiError> {
     let Some(node) = node_of(user) else { return Ok(()) };
+    // kube-apiserver passes on its informer's error for an eviction, which names the kind.
+    let not_found = || {
+        if evicts {
+            ApiError::not_found(Named { group: "", kind: "pod" }, &target.name)
+        } else {
+            target.not_found()
+        }
+    };
     // Only the node's name is read, so that no cache keeps an object that is about to be deleted.
     let load = async |node: &str| match lister.part(target, Read::Local, &NODE_NAME).await? {
         Some(object) if is_on(node, &object) => Ok(object),
         // An object of another node may have been replaced by one of this node.
-        _ => lister.part(target, Read::Quorum, &NODE_NAME).await?.ok_or_else(|| target.not_found()),
+        _ => lister.part(target, Read::Quorum, &NODE_NAME).await?.ok_or_else(not_found),
     };
     let result = async {
         require_identity(node, user)?;
