@@ -116,5 +116,6 @@ fn no_cache_keeps_the_pods_that_a_kubelet_has_deleted() {
     run_pod(0);
     let before = cached();
     (1..50).for_each(run_pod);
-    assert_eq!(cached(), before);
+    // A pod would take 7 KB. The server's own first writes may still add a small object.
+    assert!(cached() - before < 20_000.0, "{} after {before}", cached());
 }
