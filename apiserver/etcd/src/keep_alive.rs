@@ -56,7 +56,7 @@ pub(super) async fn serve(
         }
     });
     server
-        .stream(
+        .forwarded_stream(
             &caller,
             messages.ready_chunks(RESPONSES_PER_FRAME).map(joined).flat_map(stream::iter),
         )

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use futures_util::stream::{self, LocalBoxStream, Stream, StreamExt};
 use http::Response;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_net::grpc::Status;
 use mainstay_net::wake_flag::WakeFlag;
 use mainstay_net::{BoxedBody, grpc};
@@ -41,17 +41,42 @@ impl EtcdServer {
         Ok(())
     }
 
-    /// A streaming response that ends when there is no leader, if the caller requires one.
+    /// A streaming response from this member's data. If the caller requires a leader, it ends when there
+    /// is none, and also when this member is behind, so that the client moves to another.
     pub(super) async fn stream<S>(&self, caller: &Caller, messages: S) -> Response<BoxedBody>
     where
         S: Stream<Item = Result<Bytes, Status>> + 'static,
     {
-        match &self.leaderless {
-            Some(leaderless) if caller.requires_leader() => {
-                respond(until_leaderless(messages, leaderless.clone()).boxed_local()).await
-            }
-            _ => respond(messages.boxed_local()).await,
+        stream_until(self.leaderless_or_behind.as_ref(), caller, messages).await
+    }
+
+    /// Like [`stream`](Self::stream), for responses that the leader gives. They go on while this member
+    /// is behind.
+    pub(super) async fn forwarded_stream<S>(
+        &self,
+        caller: &Caller,
+        messages: S,
+    ) -> Response<BoxedBody>
+    where
+        S: Stream<Item = Result<Bytes, Status>> + 'static,
+    {
+        stream_until(self.leaderless.as_ref(), caller, messages).await
+    }
+}
+
+async fn stream_until<S>(
+    leaderless: Option<&Rc<Leaderless>>,
+    caller: &Caller,
+    messages: S,
+) -> Response<BoxedBody>
+where
+    S: Stream<Item = Result<Bytes, Status>> + 'static,
+{
+    match leaderless {
+        Some(leaderless) if caller.requires_leader() => {
+            respond(until_leaderless(messages, leaderless.clone()).boxed_local()).await
         }
+        _ => respond(messages.boxed_local()).await,
     }
 }
 
@@ -104,6 +129,17 @@ struct Waiting {
 }
 
 impl Leaderless {
+    /// Starts a detector on this core.
+    pub(super) fn start(
+        is_a_leader: impl Fn() -> bool + 'static,
+        election: Duration,
+        shutdown: Shutdown,
+    ) -> Rc<Leaderless> {
+        let leaderless = Rc::new(Leaderless::default());
+        spawn_local(leaderless.clone().watch(is_a_leader, election, shutdown));
+        leaderless
+    }
+
     /// The value to pass to [`happened`](Leaderless::happened).
     fn times(&self) -> u64 {
         self.times.get()
@@ -128,7 +164,7 @@ impl Leaderless {
     }
 
     /// Checks `is_a_leader` once per election timeout, until shutdown.
-    pub(super) async fn watch(
+    async fn watch(
         self: Rc<Self>,
         is_a_leader: impl Fn() -> bool,
         election: Duration,

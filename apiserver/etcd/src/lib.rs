@@ -117,6 +117,8 @@ pub struct EtcdServer {
     auth: Rc<Auth>,
     /// Present on a member that can be without a leader.
     leaderless: Option<Rc<Leaderless>>,
+    /// Likewise, and also counts the time in which this member serves no clients.
+    leaderless_or_behind: Option<Rc<Leaderless>>,
     /// In seconds.
     lease_ttl_min: Cell<i64>,
     /// Watch streams opened so far.
@@ -180,11 +182,14 @@ impl EtcdServer {
         spawn_local(auth.clone().notify_changes(shutdown.clone()));
         spawn_local(auth.clone().follow_logins(shutdown.clone()));
         let leaderless = options.election.map(|election| {
-            let (leaderless, store) = (Rc::new(Leaderless::default()), store.clone());
+            let store = store.clone();
+            Leaderless::start(move || !store.lacks_leader(), election, shutdown.clone())
+        });
+        let leaderless_or_behind = options.election.map(|election| {
+            let store = store.clone();
             let serving = serving.clone();
             let is_a_leader = move || !store.lacks_leader() && serving.serves(Service::Clients);
-            spawn_local(leaderless.clone().watch(is_a_leader, election, shutdown.clone()));
-            leaderless
+            Leaderless::start(is_a_leader, election, shutdown.clone())
         });
         let (streams, recent_events) = (Cell::new(0), RefCell::default());
         let election_timeout = options.election.unwrap_or(limits::ELECTION_TIMEOUT);
@@ -198,6 +203,7 @@ impl EtcdServer {
             metrics,
             auth,
             leaderless,
+            leaderless_or_behind,
             streams,
             dispatcher: watch::Dispatcher::default(),
             recent_events,

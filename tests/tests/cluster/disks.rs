@@ -6,14 +6,19 @@ use std::path::Path;
 use std::time::Instant;
 
 use mainstay_proto::kv::{
-    CompactionRequest, CompactionResponse, DeleteRangeRequest, DeleteRangeResponse,
+    CompactionRequest, CompactionResponse, DeleteRangeRequest, DeleteRangeResponse, PutRequest,
+    PutResponse,
+};
+use mainstay_proto::lease::{
+    LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
 };
 use mainstay_proto::maintenance::{AlarmRequest, AlarmResponse, AlarmType};
+use mainstay_proto::watch::{WatchRequest, WatchResponse};
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::scenario::{announce, one_at_a_time};
 use mainstay_tests::cluster::{Cluster, Kind, Options, SmallDisk};
 use mainstay_tests::etcdctl::Etcdctl;
-use mainstay_tests::grpc::{Client, block_on};
+use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::http;
 use mainstay_tests::process::Mainstay;
 use serde_json::json;
@@ -40,12 +45,7 @@ fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
     Etcdctl::new(cluster.client(cluster.leader())).ok(&["move-leader", &id(&cluster, 0)]);
     wait_for("it leads", || cluster.leader() == 0);
     put(cluster.client(1), "a", "before");
-    // A new member rewrites this file twice. A stall during that stops the whole
-    // process, and the others elect a leader as after a crash.
-    wait_for("the directory has the format of a member", || {
-        let format = std::fs::read_to_string(cluster.data(0).join("FORMAT")).unwrap();
-        format.starts_with("mainstay-format 4") && format.contains("contents members")
-    });
+    wait_for_member_format(&cluster);
     put(cluster.client(0), "a", "settled");
 
     let frozen = disk.freeze();
@@ -70,6 +70,63 @@ fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
     cluster.wait_member_healthy(0);
     wait_for("Kubernetes is ready again", || kubernetes.get("/readyz").status == 200);
     cluster.assert_replicas_equal(revision);
+}
+
+#[test]
+fn leases_are_renewed_through_a_follower_that_is_behind() {
+    const WHAT: &str = "a follower with a stalled disk";
+    let _exclusive = one_at_a_time();
+    let disk = match SmallDisk::ext4(DISK_BYTES) {
+        Ok(disk) => disk,
+        Err(reason) => return mainstay_tests::skip(WHAT, reason),
+    };
+    if !has_etcdctl(WHAT) {
+        return;
+    }
+    let data_of = Some((0, disk.path().join("data")));
+    let cluster = Cluster::start(Options { data_of, ..Options::three(Kind::Mainstay) });
+    Etcdctl::new(cluster.client(cluster.leader())).ok(&["move-leader", &id(&cluster, 1)]);
+    wait_for("another member leads", || cluster.leader() == 1);
+    wait_for_member_format(&cluster);
+    block_on(async {
+        let client = Client::connect(cluster.client(0)).await.requiring_leader();
+        let grant = LeaseGrantRequest { id: 7, ttl: 600 };
+        let _granted: LeaseGrantResponse =
+            client.unary("/etcdserverpb.Lease/LeaseGrant", &grant).await.unwrap();
+        let renewal = LeaseKeepAliveRequest { id: 7 };
+        let mut renewals: Stream<_, LeaseKeepAliveResponse> =
+            client.stream_with("/etcdserverpb.Lease/LeaseKeepAlive", &renewal).await;
+        assert_eq!(renewals.next().await.unwrap().ttl, 600);
+        let watch: Stream<WatchRequest, WatchResponse> =
+            client.stream("/etcdserverpb.Watch/Watch").await;
+
+        let _frozen = disk.freeze();
+        // More than a follower takes without writing it.
+        let leader = Client::connect(cluster.client(1)).await;
+        let value = vec![0; 1_000_000].into();
+        let put = PutRequest { key: "a".into(), value, ..Default::default() };
+        for _ in 0..45 {
+            let _done: PutResponse = leader.unary("/etcdserverpb.KV/Put", &put).await.unwrap();
+        }
+        wait_for("it is behind", || {
+            let metrics = http::get(cluster.client(0), "/metrics").body;
+            metrics.contains("mainstay_serving_state{state=\"behind\"} 1")
+        });
+        let failure = watch.end().await.expect("a member that is behind ends its watches");
+        assert!(failure.message.contains("no leader"), "{failure:?}");
+
+        renewals.send(&renewal);
+        assert_eq!(renewals.next().await.expect("the stream is open").ttl, 600);
+    });
+}
+
+/// A new member rewrites its file `FORMAT` twice. A stall during that stops the whole process, and the
+/// others take it for a crash.
+fn wait_for_member_format(cluster: &Cluster) {
+    wait_for("the directory has the format of a member", || {
+        let format = std::fs::read_to_string(cluster.data(0).join("FORMAT")).unwrap();
+        format.starts_with("mainstay-format 4") && format.contains("contents members")
+    });
 }
 
 fn alarms(address: &str) -> Vec<i32> {
