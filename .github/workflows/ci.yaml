@@ -25,7 +25,7 @@ jobs:
       MAINSTAY_TEST_EXTENDED: 1
     # .ci/run expects root on Debian 12. The tests use io_uring, mounts and network namespaces.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4

@@ -1,28 +1,17 @@
-//! mimalloc, using the aligned entry points only for alignments above one word.
-//!
-//! The `mimalloc` crate always passes an alignment, and mimalloc 3 then adds it to the size. A
-//! block of exactly a class size, as all recycled blocks are, then falls into the next class and
-//! uses up to 25% more memory.
+//! mimalloc, made to return large blocks and free memory to the kernel.
 
 #![allow(unsafe_code)] // an allocator is made of nothing else
 
 use std::alloc::{GlobalAlloc, Layout};
 
-use libmimalloc_sys as mi;
 use mainstay_engine::runtime::timing::background::Kind;
+use mimalloc::MiMalloc;
 
-/// The alignment that every mimalloc block has.
-const WORD: usize = align_of::<usize>();
 /// A block of this size returns its memory to the kernel when it is freed. mimalloc would keep it for a
 /// second, so a request that copies a large buffer a few times would use several times what it holds.
 const RETURNED_BYTES: usize = 32 << 20;
 /// A multiple of every page size.
 const PAGE_ALIGN: usize = 64 << 10;
-
-// SAFETY: mimalloc defines this function, which has no preconditions.
-unsafe extern "C" {
-    safe fn mi_collect(force: bool);
-}
 
 /// Returns free memory to the kernel, with the calling thread's empty pages. mimalloc otherwise does so only
 /// while it allocates, so an idle server would keep the buffers of its recovery, and the data that was deleted.
@@ -30,7 +19,7 @@ pub(crate) fn release_free_memory() {
     let _running = Kind::MemoryRelease.begin();
     // The call does nothing on a thread that has never allocated.
     drop(std::hint::black_box(Box::new(0_u8)));
-    mi_collect(true);
+    mimalloc::collect(true);
 }
 
 /// # Safety
@@ -50,26 +39,16 @@ pub struct Mimalloc;
 // SAFETY: each function returns null or an exclusively owned block of the requested size and
 // alignment.
 unsafe impl GlobalAlloc for Mimalloc {
-    // SAFETY: mimalloc accepts any size, and a layout's alignment is a power of two.
+    // SAFETY: the caller's guarantees are those that mimalloc asks for.
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         // SAFETY: as above.
-        unsafe {
-            match layout.align() {
-                ..=WORD => mi::mi_malloc(layout.size()).cast(),
-                align => mi::mi_malloc_aligned(layout.size(), align).cast(),
-            }
-        }
+        unsafe { MiMalloc.alloc(layout) }
     }
 
     // SAFETY: as in `alloc`.
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         // SAFETY: as above.
-        unsafe {
-            match layout.align() {
-                ..=WORD => mi::mi_zalloc(layout.size()).cast(),
-                align => mi::mi_zalloc_aligned(layout.size(), align).cast(),
-            }
-        }
+        unsafe { MiMalloc.alloc_zeroed(layout) }
     }
 
     // SAFETY: the caller guarantees that the block came from this allocator.
@@ -78,8 +57,8 @@ unsafe impl GlobalAlloc for Mimalloc {
             // SAFETY: the caller gives up the block.
             unsafe { return_pages(block, layout.size()) };
         }
-        // SAFETY: `mi_free` accepts blocks from any mimalloc allocation function.
-        unsafe { mi::mi_free(block.cast()) }
+        // SAFETY: mimalloc allocated the block with this layout.
+        unsafe { MiMalloc.dealloc(block, layout) }
     }
 
     // SAFETY: as in `dealloc`.
@@ -96,9 +75,8 @@ unsafe impl GlobalAlloc for Mimalloc {
                 moved
             };
         }
-        // SAFETY: as above. This function skips the alignment handling for word alignment by
-        // itself.
-        unsafe { mi::mi_realloc_aligned(block.cast(), bytes, layout.align()).cast() }
+        // SAFETY: mimalloc allocated the block with this layout, and the new one is valid.
+        unsafe { MiMalloc.realloc(block, layout, bytes) }
     }
 }
 

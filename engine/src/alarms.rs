@@ -68,7 +68,7 @@ impl Alarms {
     /// since.
     pub(crate) fn load(&self, content: &[u8]) {
         let unless_loaded = |old| (old & LOADED == 0).then(|| self.bits_of(content) | old);
-        let _ = self.bits.fetch_update(Ordering::SeqCst, Ordering::SeqCst, unless_loaded);
+        let _ = self.bits.try_update(Ordering::SeqCst, Ordering::SeqCst, unless_loaded);
     }
 
     /// Applies a committed change of the followed document.

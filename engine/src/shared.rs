@@ -450,7 +450,7 @@ impl Shared {
     /// Takes `bytes` of that room until the next tick, if as much stays free.
     pub(crate) fn reserve_memory(&self, bytes: usize) -> bool {
         let take = |room: usize| room.checked_sub(bytes).filter(|left| *left >= bytes);
-        self.memory_room_bytes.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
+        self.memory_room_bytes.try_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
     }
 
     /// The memory in which the large reads of all cores have gathered their records.

@@ -110,7 +110,7 @@ impl SharedSpace {
     pub(crate) fn take(&self, bytes: impl FnOnce() -> u64) -> bool {
         self.room.load(Relaxed) == u64::MAX || {
             let bytes = bytes();
-            self.room.fetch_update(Relaxed, Relaxed, |room| room.checked_sub(bytes)).is_ok()
+            self.room.try_update(Relaxed, Relaxed, |room| room.checked_sub(bytes)).is_ok()
         }
     }
 

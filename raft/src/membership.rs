@@ -266,7 +266,8 @@ impl Membership {
         let (voters, outgoing, learners) = (list()?, list()?, list()?);
         let (learners_next, returning) = (list()?, list()?);
         let pairs: Vec<u64> = numbers(2)?;
-        let incarnations = pairs.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect();
+        let incarnations =
+            pairs.as_chunks().0.iter().map(|&[id, incarnation]| (id, incarnation)).collect();
         let membership = Membership {
             voters,
             outgoing,

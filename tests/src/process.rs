@@ -57,11 +57,22 @@ fn program(name: &str) -> PathBuf {
 /// `tests/run full` has not built it.
 #[doc(hidden)]
 pub fn client_program(name: &str) -> Result<PathBuf, String> {
-    let test = std::env::current_exe().expect("a test has a path");
-    let target = test.ancestors().nth(3).expect("a target directory");
-    let program = target.join(format!("{name}/debug/{name}-check"));
+    let program = target_directory().join(format!("{name}/debug/{name}-check"));
     let reason = || format!("`tests/run full` has not built tests/{name}");
     program.exists().then_some(program).ok_or_else(reason)
+}
+
+/// `target/PROFILE`. Cargo puts a test into `target/PROFILE/build/PACKAGE/HASH/out`.
+fn profile_directory() -> PathBuf {
+    let test = std::env::current_exe().expect("a test has a path");
+    let build = test.ancestors().nth(4).filter(|directory| directory.ends_with("build"));
+    let profile = build.and_then(Path::parent);
+    profile.unwrap_or_else(|| panic!("{} is not where cargo puts a test", test.display())).into()
+}
+
+/// Cargo's `target` directory.
+pub(crate) fn target_directory() -> PathBuf {
+    profile_directory().parent().expect("a profile lies in the target directory").to_owned()
 }
 
 /// Cargo without its variables for the test's package: `ring` and everything that uses TLS is
@@ -80,9 +91,7 @@ fn cargo() -> Command {
 /// Builds the programs for a plain `cargo test`, and returns their directory. All are built at once,
 /// so that no build runs beside a server, and with the workspace's features, as the tests are.
 fn build() -> PathBuf {
-    let test = std::env::current_exe().expect("a test has a path");
-    // target/PROFILE/deps/test
-    let directory = test.ancestors().nth(2).expect("a target directory").to_owned();
+    let directory = profile_directory();
     let mut build = cargo();
     build.args(["build", "--quiet", "--workspace", "--exclude=mainstay"]);
     build.args(["--bin=mainstay", "--bin=mainstayctl", "--bin=mainstay-bench"]);

@@ -6,9 +6,7 @@ use std::process::{Command, Stdio};
 /// An interpreter with the packages of `tests/python/{name}_requirements.txt`, created once and
 /// cached in the target directory. `modules` must be importable.
 pub fn interpreter(name: &str, modules: &str) -> Result<PathBuf, String> {
-    let test = std::env::current_exe().expect("a test has a path");
-    let target = test.ancestors().nth(3).expect("a target directory");
-    let environment = target.join(format!("{name}-python"));
+    let environment = crate::process::target_directory().join(format!("{name}-python"));
     let python = environment.join("bin/python");
     let has_packages = || {
         let mut command = Command::new(&python);

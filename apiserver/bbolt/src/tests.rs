@@ -42,7 +42,7 @@ fn read(file: &[u8], name: &str) -> Entries {
 
 /// The child count of each branch page, and the number of leaves.
 fn shape(file: &[u8]) -> (Vec<usize>, usize) {
-    let pages = file.chunks_exact(PAGE_BYTES);
+    let pages = file.as_chunks::<PAGE_BYTES>().0.iter();
     let (mut children, mut leaves) = (Vec::new(), 0);
     for (number, page) in pages.enumerate() {
         let flags = u16::from_le_bytes([page[8], page[9]]);

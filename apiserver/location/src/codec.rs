@@ -3,10 +3,12 @@
 use std::io::{self, Cursor, Read, Write};
 use std::path::Path;
 
-pub use age::x25519::Recipient;
-
 use crate::limits::COMPRESSION_LEVEL;
 use crate::upload::Stored;
+
+/// A public key, `age1...`.
+#[expect(deprecated, reason = "users have these keys, and `age-keygen` makes them by default")]
+pub type Recipient = age::x25519::Recipient;
 
 const AGE: &[u8] = b"age-encryption.org/";
 const GZIP: &[u8] = b"\x1f\x8b";
@@ -167,6 +169,7 @@ mod tests {
     use crate::Location;
 
     #[test]
+    #[expect(deprecated, reason = "as for `Recipient`")]
     fn an_encoded_file_gives_back_all_of_its_content_or_an_error() {
         let (folder, key) = (tempfile::tempdir().unwrap(), age::x25519::Identity::generate());
         let [path, key_file] = ["file", "key"].map(|name| folder.path().join(name));

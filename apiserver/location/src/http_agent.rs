@@ -4,10 +4,8 @@ use std::sync::Arc;
 
 use mainstay_net::client::{proxy_url, system_authorities};
 use ureq::tls::{Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, parse_pem};
-use ureq::unversioned::resolver::DefaultResolver;
 use ureq::{Agent, Proxy};
 
-use crate::forward_proxy::ForwardConnector;
 use crate::limits::{REQUEST_TIMEOUT, RESPONSE_TIMEOUT};
 
 fn certificates(pem: &[u8]) -> Vec<Certificate<'static>> {
@@ -58,5 +56,5 @@ pub fn new(
         .timeout_connect(Some(RESPONSE_TIMEOUT))
         .timeout_recv_response(Some(RESPONSE_TIMEOUT))
         .timeout_global(Some(REQUEST_TIMEOUT));
-    Ok(Agent::with_parts(config.build(), ForwardConnector::default(), DefaultResolver::default()))
+    Ok(config.build().new_agent())
 }

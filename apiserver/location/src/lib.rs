@@ -9,7 +9,6 @@
 mod bucket;
 mod codec;
 mod folder;
-mod forward_proxy;
 pub mod http_agent;
 mod limits;
 mod object;

@@ -277,7 +277,7 @@ pub(super) async fn maintain(
     files.extend(authority.clone());
     files.sort();
     files.dedup();
-    for check in 0_u64.. {
+    for check in 0..=u64::MAX {
         let now = OffsetDateTime::now_utc();
         for file in files.iter().filter(|_| check.is_multiple_of(CHECKS_PER_WARNING)) {
             let remedy = match authority.as_ref() == Some(file) {

@@ -126,7 +126,7 @@ fn batch_settings(flags: &AuditFlags) -> waiting::Settings {
         batch_events: flags.audit_webhook_batch_max_size,
         batch_bytes: flags.audit_webhook_truncate_max_batch_size,
         longest_wait: flags.audit_webhook_batch_max_wait,
-        rate: Some(rate).filter(|_| flags.audit_webhook_batch_throttle_enable),
+        rate: flags.audit_webhook_batch_throttle_enable.then_some(rate),
     }
 }
 

@@ -102,7 +102,7 @@ pub fn claim(new_bytes: usize, total_bytes: usize) -> bool {
     let add = |used: u64| {
         Some(used + new_bytes as u64).filter(|used| used + total_bytes as u64 <= budget_bytes)
     };
-    USED_BYTES.get().fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
+    USED_BYTES.get().try_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
 }
 
 pub fn level() -> Level {

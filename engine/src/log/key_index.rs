@@ -156,7 +156,7 @@ pub(crate) fn blocks(
         let mut bytes = [0; INDEX_BLOCK_BYTES];
         let (items, trailer) = bytes.split_at_mut(INDEX_BLOCK_BYTES - ITEM_BYTES);
         let remaining = (header.entries - number * BLOCK_ITEMS as u64) as usize;
-        for item in items.chunks_exact_mut(ITEM_BYTES).take(remaining) {
+        for item in items.as_chunks_mut::<ITEM_BYTES>().0.iter_mut().take(remaining) {
             let entry = entries.next().expect("the header counts the entries");
             assert!(last.replace(entry) <= Some(entry), "the entries are sorted");
             item[..8].copy_from_slice(&entry.hash.to_le_bytes());
@@ -192,7 +192,7 @@ impl Block {
         }
         let before = number * BLOCK_ITEMS as u64;
         let count = header.entries.saturating_sub(before).min(BLOCK_ITEMS as u64) as usize;
-        let items = items.chunks_exact(ITEM_BYTES).take(count).map(|item| KeyPosition {
+        let items = items.as_chunks::<ITEM_BYTES>().0.iter().take(count).map(|item| KeyPosition {
             hash: u64_at(item, 0),
             age: u32_at(item, 8),
             block: u32_at(item, 12),

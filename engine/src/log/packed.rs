@@ -157,12 +157,12 @@ impl Layout {
         let mut hasher = crc32fast::Hasher::new();
         hasher.update(&rows);
         hasher.update(&footer[..FOOTER_BYTES - 4]);
-        let piece = |row: &[u8]| Piece {
+        let piece = |row: &[u8; ROW_BYTES]| Piece {
             block: u32_at(row, 0),
             crc: u32_at(row, 4),
             offset: u64_at(row, 8),
         };
-        let pieces: Vec<Piece> = rows.chunks_exact(ROW_BYTES).map(piece).collect();
+        let pieces: Vec<Piece> = rows.as_chunks().0.iter().map(piece).collect();
         let offsets = pieces.iter().map(|piece| piece.offset).chain([directory_offset]);
         let kind = u32_at(&footer, 56);
         let is_intact = hasher.finalize() == u32_at(&footer, 60)

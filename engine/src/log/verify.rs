@@ -196,7 +196,7 @@ mod tests {
                 };
                 assert_eq!(flipped(40), [(offset, None)]);
                 if length > 0 {
-                    let entry = Some(number as u64).filter(|_| number > 0);
+                    let entry = (number > 0).then_some(number as u64);
                     assert_eq!(flipped(HEADER_BYTES + length - 1), [(offset, entry)]);
                 }
                 assert_eq!(verify(bytes[..offset].to_vec(), max_bytes), [(offset, None)]);

@@ -128,7 +128,7 @@ impl<V: View> TrackedView<'_, V> {
 fn choose_branches<V: View>(
     tracked: &TrackedView<'_, V>,
     transaction: &Transaction,
-    branches: &mut SmallVec<[bool; 16]>,
+    branches: &mut SmallVec<bool, 16>,
 ) {
     let succeeded = transaction.compares.iter().all(|compare| holds(tracked, compare));
     branches.push(succeeded);
@@ -190,7 +190,7 @@ pub(crate) fn holds_for(compare: &Compare, record: Option<&Record>) -> bool {
 
 /// The operations that passed their checks, in order.
 struct Checked<'a> {
-    operations: SmallVec<[&'a Operation; 2]>,
+    operations: SmallVec<&'a Operation, 2>,
     /// Bytes of keys that may still be deleted.
     room: usize,
 }

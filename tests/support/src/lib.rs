@@ -9,6 +9,9 @@ use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+// A dependency only for its features; Cargo.toml says why.
+use proptest as _;
+
 /// Names a file that lists the tests which may be skipped. When it is set, any other skip fails.
 const EXPECTED_SKIPS: &str = "MAINSTAY_TEST_EXPECTED_SKIPS";
 

@@ -73,7 +73,7 @@ impl Scan {
         let mut escaped = u64::from(std::mem::take(&mut self.is_escaped));
         let mut rest = backslashes & !escaped;
         while rest != 0 {
-            let first = rest & rest.wrapping_neg();
+            let first = rest.isolate_lowest_one();
             escaped |= first << 1;
             self.is_escaped = first << 1 == 0;
             rest &= !(first | first << 1);

@@ -264,6 +264,7 @@ impl AuditContext {
 
     /// Starts the record after authentication, if the policy asks for one. Returns the error
     /// response if a strict backend fails.
+    #[expect(clippy::result_large_err, reason = "the error is the response")]
     pub async fn begin(
         &self,
         auditor: Option<&Arc<Auditor>>,
@@ -296,7 +297,7 @@ impl AuditContext {
             record.event.impersonated_user = Some(Person::of(user));
             let constraint = Constraint { impersonation_constraint: constraint_name.to_owned() };
             record.event.authentication_metadata =
-                Some(constraint).filter(|_| !constraint_name.is_empty());
+                (!constraint_name.is_empty()).then_some(constraint);
         });
     }
 

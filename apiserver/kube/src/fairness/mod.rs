@@ -150,6 +150,7 @@ impl Fairness {
     }
 
     /// Waits until the request may run, or returns the 429 response.
+    #[expect(clippy::result_large_err, reason = "the error is the response")]
     pub async fn admit(
         self: &Rc<Self>,
         reader: &ObjectReader,
@@ -162,6 +163,7 @@ impl Fairness {
     }
 
     /// Like [`admit`](Self::admit), for a request that is [classified](Self::classify).
+    #[expect(clippy::result_large_err, reason = "the error is the response")]
     pub(crate) async fn admit_by(
         self: &Rc<Self>,
         mut schema: Rc<Schema>,

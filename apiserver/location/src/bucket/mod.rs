@@ -12,8 +12,6 @@ use std::time::Duration;
 use http::{Method, Request, Response, StatusCode};
 use rusty_s3::actions::{ListObjectsV2, ListObjectsV2Response};
 use rusty_s3::{Credentials, S3Action as _, UrlStyle};
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
 
 use self::endpoints::{Service, Variant};
 use self::settings::Settings;
@@ -250,10 +248,7 @@ impl Bucket {
                 modified: None,
             }));
             for object in page.contents {
-                let modified = object
-                    .last_modified
-                    .and_then(|time| OffsetDateTime::parse(&time, &Rfc3339).ok())
-                    .map(Into::into);
+                let modified = object.last_modified.and_then(|time| time.try_into().ok());
                 entries.extend(name(&object.key).map(|name| Entry {
                     name,
                     is_folder: false,

@@ -118,6 +118,9 @@ impl Parts {
         };
         let tags = || tags.iter().map(String::as_str);
         let body = signer.complete_multipart_upload(None, key, id, tags()).body();
+        let body = body.map_err(|error| {
+            io::Error::other(format!("the server gave a part an invalid ETag: {error}"))
+        })?;
         let completed = bucket.call(Method::POST, None, body.as_bytes(), &|own| {
             signer.complete_multipart_upload(own, key, id, tags()).sign(SIGNATURE_LIFETIME).into()
         });

@@ -72,8 +72,8 @@ pub fn parse_patch(bytes: &[u8]) -> Result<(Value, Option<String>), DecodeError>
 pub fn has_later_mapping(bytes: &[u8]) -> bool {
     let Ok(text) = decode_text(bytes) else { return false };
     let events = Parser::new_from_str(&text).map_while(Result::ok).map(|(event, _)| event);
-    let mut later = events.skip_while(|event| !matches!(event, Event::DocumentEnd));
-    later.any(|event| matches!(event, Event::MappingStart(..)))
+    let mut later = events.skip_while(|event| !matches!(event, Event::DocumentEnd { .. }));
+    later.any(|event| matches!(event, Event::MappingStart { .. }))
 }
 
 /// Whether any node has an explicit tag, such as `!!binary`.
@@ -84,9 +84,9 @@ pub fn has_tag(bytes: &[u8]) -> bool {
     events.take(2 * YAML_NODES).any(|(event, _)| {
         matches!(
             event,
-            Event::Scalar(.., Some(_))
-                | Event::SequenceStart(.., Some(_))
-                | Event::MappingStart(.., Some(_))
+            Event::Scalar { tag: Some(_), .. }
+                | Event::SequenceStart { tag: Some(_), .. }
+                | Event::MappingStart { tag: Some(_), .. }
         )
     })
 }
@@ -107,9 +107,9 @@ fn as_json(bytes: &[u8]) -> Option<Value> {
 
 /// Decodes UTF-8, or UTF-16 with a byte order mark, which PowerShell writes.
 fn decode_text(bytes: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
-    let (rest, unit): (_, fn([u8; 2]) -> u16) = match bytes {
-        [0xff, 0xfe, rest @ ..] => (rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => (rest, u16::from_be_bytes),
+    let text = match bytes {
+        [0xff, 0xfe, rest @ ..] => String::from_utf16le(rest),
+        [0xfe, 0xff, rest @ ..] => String::from_utf16be(rest),
         _ => {
             let text = std::str::from_utf8(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes));
             return text
@@ -117,9 +117,7 @@ fn decode_text(bytes: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
                 .map_err(|_| DecodeError::new("yaml: invalid leading UTF-8 octet"));
         }
     };
-    let units: Vec<u16> = rest.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
-    let text = String::from_utf16(&units).ok().filter(|_| rest.len() % 2 == 0);
-    text.map(Cow::Owned).ok_or_else(|| DecodeError::new("yaml: incomplete UTF-16 character"))
+    text.map(Cow::Owned).map_err(|_| DecodeError::new("yaml: incomplete UTF-16 character"))
 }
 
 struct Reader<'t> {
@@ -157,8 +155,8 @@ impl<'t> Reader<'t> {
     fn document(&mut self) -> Result<Node<'static>, DecodeError> {
         loop {
             match self.next()? {
-                (Event::StreamStart | Event::DocumentStart(..), _) => {}
-                (Event::StreamEnd | Event::DocumentEnd, _) => return Ok(Node::Null),
+                (Event::StreamStart { .. } | Event::DocumentStart { .. }, _) => {}
+                (Event::StreamEnd { .. } | Event::DocumentEnd { .. }, _) => return Ok(Node::Null),
                 (event, span) => return self.node(event, span),
             }
         }
@@ -168,10 +166,10 @@ impl<'t> Reader<'t> {
         mainstay_request::step();
         loop {
             match self.parser.next() {
-                Some(Ok((Event::Comment(..) | Event::Anchor(..), _))) => {}
+                Some(Ok((Event::Comment { .. } | Event::Anchor { .. }, _))) => {}
                 Some(Ok(next)) => return Ok(next),
                 Some(Err(error)) => return Err(syntax_error(&error, self.text)),
-                None => return Ok((Event::StreamEnd, Span::default())),
+                None => return Ok((Event::stream_end(), Span::default())),
             }
         }
     }
@@ -181,13 +179,13 @@ impl<'t> Reader<'t> {
         self.count(1)?;
         self.bytes += size_of::<Node<'_>>();
         let (anchor, node) = match event {
-            Event::SequenceStart(_, anchor, _) => (anchor, self.nested(Reader::list)?),
-            Event::MappingStart(_, anchor, _) => (anchor, self.nested(Reader::mapping)?),
-            Event::Scalar(text, style, anchor, tag) => {
-                self.bytes += text.len();
-                (anchor, scalar(text, style, tag.as_deref())?)
+            Event::SequenceStart { anchor_id, .. } => (anchor_id, self.nested(Reader::list)?),
+            Event::MappingStart { anchor_id, .. } => (anchor_id, self.nested(Reader::mapping)?),
+            Event::Scalar { value, style, anchor_id, tag, .. } => {
+                self.bytes += value.len();
+                (anchor_id, scalar(value, style, tag.as_deref())?)
             }
-            Event::Alias(id) => return self.alias(id),
+            Event::Alias { anchor_id, .. } => return self.alias(anchor_id),
             _ => return Err(problem_at(span.start.line(), "unexpected content")),
         };
         if anchor != 0 {
@@ -257,7 +255,7 @@ impl<'t> Reader<'t> {
         let mut elements = Vec::new();
         loop {
             match self.next()? {
-                (Event::SequenceEnd, _) => return Ok(Node::List(elements)),
+                (Event::SequenceEnd { .. }, _) => return Ok(Node::List(elements)),
                 (event, span) => elements.push(self.node(event, span)?),
             }
         }
@@ -285,11 +283,12 @@ impl<'t> Reader<'t> {
     /// The next key and its line, or that the mapping ends.
     fn key(&mut self) -> Result<Option<(Key, usize)>, DecodeError> {
         let (event, span) = self.next()?;
-        if event == Event::MappingEnd {
+        if matches!(event, Event::MappingEnd { .. }) {
             return Ok(None);
         }
         let line = span.start.line();
-        if matches!(&event, Event::Scalar(text, ScalarStyle::Plain, ..) if text == "<<") {
+        if matches!(&event, Event::Scalar { value, style: ScalarStyle::Plain { .. }, .. } if value == "<<")
+        {
             return Ok(Some((Key::Merge, line)));
         }
         let key = self.node(event, span)?;

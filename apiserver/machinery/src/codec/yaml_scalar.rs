@@ -16,7 +16,7 @@ pub(super) fn scalar(
 ) -> Result<Node<'static>, DecodeError> {
     let string = |text: Cow<'_, str>| Node::String(Cow::Owned(text.into_owned()));
     let expected = match tag.map(tag_name) {
-        None if style == ScalarStyle::Plain => None,
+        None if matches!(style, ScalarStyle::Plain { .. }) => None,
         Some(name @ ("null" | "bool" | "int" | "float")) => Some(name),
         Some("binary") => {
             let bytes = STANDARD.decode(text.replace(['\r', '\n'], ""));

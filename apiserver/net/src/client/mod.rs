@@ -118,6 +118,7 @@ impl Default for Client {
     }
 }
 
+#[expect(clippy::result_large_err, reason = "the fields of `ClientError` are public")]
 impl Client {
     /// Creates a client with an empty pool.
     pub fn new() -> Client {

@@ -52,7 +52,7 @@ impl Reservation {
     fn grow_to(&mut self, bytes: usize, limit_bytes: usize) -> bool {
         let more = bytes.saturating_sub(self.bytes);
         let add = |total| Some(total + more).filter(|total| more == 0 || *total <= limit_bytes);
-        let has_room = self.ledger.reserved.fetch_update(Relaxed, Relaxed, add).is_ok();
+        let has_room = self.ledger.reserved.try_update(Relaxed, Relaxed, add).is_ok();
         if has_room {
             self.bytes += more;
             if let Some(user) = &self.user {

@@ -9,7 +9,6 @@ use crate::head_limit::HeadLimit;
 use crate::limits;
 
 /// The result of validating a header block.
-#[expect(clippy::large_enum_variant, reason = "the largest is the most frequent by far")]
 pub(super) enum Outcome {
     /// A request and its content-length, if declared.
     Request(Request<()>, Option<u64>),

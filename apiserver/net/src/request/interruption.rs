@@ -44,7 +44,7 @@ impl Interruption {
         let section = Section::current();
         let may_stop =
             if self.stop == Stop::Slice { section.has_slice() } else { section.is_limited() };
-        let before = self.steps_left.fetch_update(Relaxed, Relaxed, |left| left.checked_sub(1));
+        let before = self.steps_left.try_update(Relaxed, Relaxed, |left| left.checked_sub(1));
         if before == Ok(1) && may_stop { Err(self.stop) } else { Ok(()) }
     }
 }

@@ -42,7 +42,7 @@ pub(super) struct Timed {
 
 #[derive(Default)]
 struct Details {
-    key: SmallVec<[u8; 64]>,
+    key: SmallVec<u8, 64>,
     /// The name of each call's webhook, its start, and its end or `u64::MAX`.
     webhooks: Vec<(String, u64, u64)>,
 }
@@ -72,7 +72,7 @@ pub fn begin(api: Api, audit_id: Option<HeaderValue>, now_us: u64) {
 /// Names the current request's first key, or its object if the path does not.
 pub fn set_key(key: &[u8]) {
     with_timed(|timed| {
-        timed.details().key = SmallVec::from_slice(&key[..key.len().min(LOGGED_KEY_BYTES)])
+        timed.details().key = SmallVec::from(&key[..key.len().min(LOGGED_KEY_BYTES)])
     });
 }
 

@@ -125,7 +125,7 @@ impl Translator {
             _ => return Err("its verb is unknown"),
         };
         let is_write = matches!(action, Action::Write(..) | Action::Update(_));
-        let user = self.user(request, Some(target).filter(|_| is_write))?;
+        let user = self.user(request, is_write.then_some(target))?;
         Ok(Call { path, action, user, is_ours })
     }
 

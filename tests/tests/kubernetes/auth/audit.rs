@@ -249,7 +249,7 @@ fn batches_are_retried_until_accepted() {
     let webhook = Webhook::start(&["127.0.0.1"], move |_, _| {
         let one_less = |left: usize| left.checked_sub(1);
         let order = std::sync::atomic::Ordering::SeqCst;
-        match refusals.fetch_update(order, order, one_less) {
+        match refusals.try_update(order, order, one_less) {
             Ok(_) => Act::Say(500, String::new(), "not now".to_owned()),
             Err(_) => Act::Say(200, String::new(), String::new()),
         }

@@ -50,8 +50,7 @@ impl Sizes {
             .max(for_writes.min(current_bytes * LOG_SEGMENT_GROWTH))
             .max(backlog_bytes);
         let steps = (sequence - 1) / simulated::at_most(LOG_SEGMENTS_PER_SIZE) as u64;
-        let larger =
-            |bytes: &u64| Some(bytes * LOG_SEGMENT_GROWTH).filter(|_| *bytes < self.most_bytes);
+        let larger = |bytes: &u64| (*bytes < self.most_bytes).then(|| bytes * LOG_SEGMENT_GROWTH);
         let mut sizes = std::iter::successors(Some(self.first_bytes), larger).skip(steps as usize);
         sizes.find(|bytes| *bytes >= least_bytes).unwrap_or(u64::MAX).min(self.most_bytes)
     }
