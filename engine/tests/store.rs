@@ -2,6 +2,7 @@
 
 mod support;
 
+use std::assert_matches;
 use std::cell::RefCell;
 use std::future::Future;
 use std::path::{Path, PathBuf};
@@ -148,10 +149,10 @@ fn what_was_written_is_there_after_a_restart_with_other_cores() {
             .await
             .expect("a delete of many owners");
         assert_eq!(deleted.revision, 202);
-        assert!(matches!(
+        assert_matches!(
             deleted.responses[..],
             [OperationResponse::DeleteRange { deleted: 100, .. }]
-        ));
+        );
     });
     for cores in [1, 4, 2, 5] {
         on_core_0(&directory, cores, |store| async move {
@@ -568,12 +569,12 @@ fn compaction_forgets_history_and_keeps_the_newest() {
             store.compact(40, false).await,
             Err(StoreError::Compacted { requested: 40, compacted: 40 })
         );
-        assert!(matches!(store.compact(99, false).await, Err(StoreError::FutureRevision { .. })));
+        assert_matches!(store.compact(99, false).await, Err(StoreError::FutureRevision { .. }));
     });
     on_core_0(&directory, 1, |store| async move {
         let at =
             |revision| RangeRequest { revision, ..RangeRequest::new(KeyRange::prefix(b"/c/")) };
-        assert!(matches!(store.range(at(39)).await, Err(StoreError::Compacted { .. })));
+        assert_matches!(store.range(at(39)).await, Err(StoreError::Compacted { .. }));
         assert_eq!(store.range(at(40)).await.expect("still there").records.len(), 5);
         assert_eq!(read(&store, KeyRange::prefix(b"/c/")).await.len(), 5);
         assert_eq!(store.status().compacted_revision, 40);
@@ -603,9 +604,9 @@ fn a_hash_depends_on_the_state_alone() {
                 assert_eq!((old.revision, old.current_revision), (2000, 3001));
                 assert_ne!(now.hash, old.hash);
                 let compacted = store.hash_kv(99).await;
-                assert!(matches!(compacted, Err(StoreError::Compacted { .. })), "{compacted:?}");
+                assert_matches!(compacted, Err(StoreError::Compacted { .. }));
                 let future = store.hash_kv(3002).await;
-                assert!(matches!(future, Err(StoreError::FutureRevision { .. })), "{future:?}");
+                assert_matches!(future, Err(StoreError::FutureRevision { .. }));
                 observed.lock().expect("no panic").push((now.hash, old.hash));
             }
         });

@@ -566,6 +566,8 @@ impl ClusterFlags {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use clap::CommandFactory as _;
 
     use super::*;
@@ -578,7 +580,7 @@ mod tests {
         assert_eq!(cli.serve.secure_port, 1);
         assert_eq!(cli.serve.store.listen_client_urls[0].to_string(), "http://127.0.0.1:2379");
         let cli = Cli::try_read(["mainstay", "store", "--name=a"]).expect("good flags");
-        assert!(matches!(cli.command, Some(Command::Store(flags)) if flags.name == "a"));
+        assert_matches!(cli.command, Some(Command::Store(flags)) if flags.name == "a");
     }
 
     #[test]

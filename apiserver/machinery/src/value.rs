@@ -153,6 +153,8 @@ impl Splice {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use mainstay_json::json;
 
     use super::*;
@@ -212,7 +214,7 @@ mod tests {
 
     #[test]
     fn protobuf_is_detected() {
-        assert!(matches!(decode(b"/k", b"k8s\0x", 1), Err(ValueError::Protobuf { .. })));
-        assert!(matches!(decode(b"/k", b"[]", 1), Err(ValueError::Malformed { .. })));
+        assert_matches!(decode(b"/k", b"k8s\0x", 1), Err(ValueError::Protobuf { .. }));
+        assert_matches!(decode(b"/k", b"[]", 1), Err(ValueError::Malformed { .. }));
     }
 }

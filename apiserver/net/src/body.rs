@@ -452,6 +452,8 @@ where
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use futures_util::{FutureExt, stream};
 
     use super::*;
@@ -504,7 +506,7 @@ mod tests {
     #[test]
     fn a_declared_length_is_refused_before_it_is_read() {
         let result = collect(BoxedBody::full("abcdef"), 5).now_or_never();
-        assert!(matches!(result, Some(Err(CollectError::TooLarge { limit: 5 }))));
+        assert_matches!(result, Some(Err(CollectError::TooLarge { limit: 5 })));
     }
 
     #[test]

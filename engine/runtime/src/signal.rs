@@ -284,6 +284,7 @@ async fn watch_signals(shutdown: Shutdown) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
     use std::future::Future;
     use std::pin::pin;
 
@@ -294,7 +295,7 @@ mod tests {
     #[test]
     fn work_is_counted_where_a_stop_waits_for_it() {
         let shutdown = Shutdown::default();
-        assert!(matches!(shutdown.work(), Some(None)));
+        assert_matches!(shutdown.work(), Some(None));
         shutdown.finish_work(Duration::from_secs(1));
         let work = shutdown.work().flatten().expect("it may begin");
         shutdown.0.finishing.store(true, Ordering::SeqCst);

@@ -4,6 +4,7 @@
 //! The model disk persists 512-byte sectors in any order. A completed write is whole; of an
 //! in-flight write any subset of sectors may persist. Unwritten sectors keep their contents.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::io;
 
@@ -512,7 +513,7 @@ fn a_missing_segment_is_reported() {
     assert!(error.to_string().contains("lacks 0000000000000005.log"), "{error}");
     // An oldest segment without a first frame is damaged, unless it is segment 1.
     let mut scanner = Scanner::new(SALT, vec![memory(4)], None).unwrap();
-    assert!(matches!(scanner.next_frame(), Err(LogError::Corrupt { offset: 0, .. })));
+    assert_matches!(scanner.next_frame(), Err(LogError::Corrupt { offset: 0, .. }));
 }
 
 #[test]

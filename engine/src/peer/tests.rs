@@ -1,5 +1,7 @@
 //! Two sessions that talk to each other, without a socket.
 
+use std::assert_matches;
+
 use mainstay_raft::{Body, Message};
 
 use super::frame::{Kind, single};
@@ -73,11 +75,11 @@ fn both_ends_get_to_know_each_other() {
     let (mut dialer, mut acceptor, roster) = opened();
     give(&mut acceptor, &bytes(&raft(1, 2)));
     let heard = acceptor.next_event(&roster);
-    assert!(matches!(heard, Ok(Some(Event::Message(PeerMessage::Raft(_))))), "{heard:?}");
+    assert_matches!(heard, Ok(Some(Event::Message(PeerMessage::Raft(_)))));
     give(&mut acceptor, &wire::ping(Kind::Ping, NEWEST_VERSION, 77));
-    assert!(matches!(acceptor.next_event(&roster), Ok(None)));
+    assert_matches!(acceptor.next_event(&roster), Ok(None));
     let pong = pass(&mut acceptor, &mut dialer, &roster);
-    assert!(matches!(pong, Ok(Some(Event::Pong(77)))), "{pong:?}");
+    assert_matches!(pong, Ok(Some(Event::Pong(77))));
 }
 
 #[test]
@@ -222,9 +224,9 @@ fn a_joiner_may_only_send_a_join_request() {
         let mut acceptor = Session::accept(identity(9, 2, "two"));
         let roster = roster(&[2]);
         let met = pass(&mut guest, &mut acceptor, &roster).expect("anybody may ask");
-        assert!(matches!(met, Some(Event::Opened(_))), "{met:?}");
+        assert_matches!(met, Some(Event::Opened(_)));
         let met = pass(&mut acceptor, &mut guest, &roster).expect("any member will do");
-        assert!(matches!(met, Some(Event::Opened(_))), "{met:?}");
+        assert_matches!(met, Some(Event::Opened(_)));
         (guest, acceptor, roster)
     };
     let (mut joiner, mut acceptor, known) = guest();

@@ -1,5 +1,6 @@
 //! Scripted requests to one core. Random ones to several cores are in `tests/simulation`.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
@@ -117,7 +118,7 @@ fn documents_are_swapped_by_one_at_a_time() {
     assert_eq!(replica.shared.documents_version(), 4);
     replica.request(8, Request::Document { name: Bytes::from_static(b"d") }, 0, &mut out);
     let (_, outcome) = out.answers.pop().expect("a response");
-    assert!(matches!(outcome, Ok(Response::Document(Some(text))) if text == "d"));
+    assert_matches!(outcome, Ok(Response::Document(Some(text))) if text == "d");
     replica.request(9, put(Some(content("d")), b"e"), 0, &mut out);
     assert!(out.responses().is_empty(), "accepted");
 }

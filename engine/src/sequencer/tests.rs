@@ -1,3 +1,4 @@
+use std::assert_matches;
 use std::collections::BTreeSet;
 
 use mainstay_raft::{Config, HardState};
@@ -66,10 +67,10 @@ fn a_control_comes_right_behind_the_effect_it_depends_on() {
     sequencer.effect(effect(4));
     sequencer.effect(effect(3));
     let append = sequencer.pack().expect("all three");
-    assert!(matches!(
+    assert_matches!(
         &append.batch.items[..],
         [Item::Effect(_), Item::Control(Control::LeaseRevoke { id: 7 }), Item::Effect(_)]
-    ));
+    );
     let committed = sequencer.persisted(append.batch.index).committed;
     assert_eq!(committed.last().expect("three batches").control_ids(), [70]);
 }

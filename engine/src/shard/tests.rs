@@ -1,3 +1,4 @@
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
@@ -123,7 +124,7 @@ fn a_lease_that_is_not_known_yet_is_not_the_end() {
     store.grant(7);
     store.done(put("a", 7));
     store.shard.apply_control(&Control::LeaseRevoke { id: 7 });
-    assert!(matches!(store.submit(put("a", 7)), Outcome::UnknownLease { .. }));
+    assert_matches!(store.submit(put("a", 7)), Outcome::UnknownLease { .. });
 }
 
 /// The newest versions in some ranges, in slices of one key.
@@ -210,10 +211,10 @@ fn a_frozen_lease_keeps_its_keys_and_gets_no_more() {
     store.shard.install(Record::tombstone(b"a", store.revision));
     store.shard.apply_control(&Control::LeaseRevoke { id: 7 });
     let resumed = store.release(1);
-    assert!(matches!(
+    assert_matches!(
         &resumed[..],
         [Resumed::Request { outcome: Outcome::UnknownLease { lease: 7, .. }, .. }]
-    ));
+    );
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The server's HTTP/2 implementation against the `h2` client, over an in-memory stream: many
 //! streams, large bodies, slow readers, resets, trailers and shutdown.
 
+use std::assert_matches;
 use std::cell::{Cell, RefCell};
 use std::future::{Future, poll_fn};
 use std::io;
@@ -577,7 +578,7 @@ fn the_end_waits_for_what_the_socket_still_holds() {
         let mut server = serve(short_sleep, |_| std::future::pending());
         let mut client = server.stream.take().expect("one client");
         tokio::io::AsyncWriteExt::write_all(&mut client, &[b'?'; 100]).await.expect("room");
-        assert!(matches!(server.ended.await.expect("no panic"), Err(DriveError::Fault(_))));
+        assert_matches!(server.ended.await.expect("no panic"), Err(DriveError::Fault(_)));
         assert_eq!(LATE_CLOSES.get(), 0);
     });
 }
@@ -594,7 +595,7 @@ fn the_end_does_not_wait_for_ever_without_keep_alive() {
         let words = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &settings, &goaway].concat();
         tokio::io::AsyncWriteExt::write_all(&mut client, &words).await.expect("room");
         let ended = tokio::time::timeout(Duration::from_secs(10), server.ended).await;
-        assert!(matches!(ended.expect("an end").expect("no panic"), Err(DriveError::Stalled)));
+        assert_matches!(ended.expect("an end").expect("no panic"), Err(DriveError::Stalled));
     });
 }
 
@@ -619,6 +620,6 @@ fn only_clients_that_ignore_pings_are_disconnected() {
         let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
         assert_eq!(response.await.expect("a response").status(), 200);
         let silent = serve(short_sleep, |_| async { text("never") });
-        assert!(matches!(silent.ended.await.expect("no panic"), Err(DriveError::Silent)));
+        assert_matches!(silent.ended.await.expect("no panic"), Err(DriveError::Silent));
     });
 }

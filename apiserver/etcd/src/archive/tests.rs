@@ -1,5 +1,6 @@
 //! Writes and reads archives without a store.
 
+use std::assert_matches;
 use std::fs;
 use std::path::PathBuf;
 
@@ -207,7 +208,7 @@ fn a_later_format_is_named() {
     fs::write(path, b"MSTYARCH\x02\0\0\0").unwrap();
     let (end, error) = tail.archive.listing().unwrap().end();
     assert_eq!(end.unwrap().index, 2);
-    assert!(matches!(error, Some(ArchiveError::Format { number: 2, .. })), "{error:?}");
+    assert_matches!(error, Some(ArchiveError::Format { number: 2, .. }));
 }
 
 #[test]

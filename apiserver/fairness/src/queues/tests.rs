@@ -1,5 +1,6 @@
 //! Example-based and property tests of the queues.
 
+use std::assert_matches;
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
@@ -25,8 +26,8 @@ fn flow(number: u64) -> u64 {
 fn what_there_is_room_for_runs_at_once() {
     let mut queues = queues(2);
     let first = queues.arrive(0, Seats::ONE, 1, 0);
-    assert!(matches!(first, Verdict::Runs(_)));
-    assert!(matches!(queues.arrive(0, Seats::ONE, 2, 0), Verdict::Runs(_)));
+    assert_matches!(first, Verdict::Runs(_));
+    assert_matches!(queues.arrive(0, Seats::ONE, 2, 0), Verdict::Runs(_));
     let Verdict::Waits(third) = queues.arrive(0, Seats::ONE, 3, 0) else { panic!("no room") };
     assert!(queues.take_begun().is_empty());
     let Verdict::Runs(first) = first else { unreachable!() };
@@ -72,7 +73,7 @@ fn oversized_request_runs_exclusively() {
     let Verdict::Waits(large) = queues.arrive(0, wide(9), 2, 0) else { panic!("too wide") };
     queues.finish(10, small);
     assert_eq!(queues.take_begun(), [large]);
-    assert!(matches!(queues.arrive(20, Seats::ONE, 3, 0), Verdict::Waits(_)));
+    assert_matches!(queues.arrive(20, Seats::ONE, 3, 0), Verdict::Waits(_));
 }
 
 #[test]

@@ -132,6 +132,7 @@ impl Drop for Charge {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
     use std::pin::pin;
 
     use futures_util::FutureExt as _;
@@ -162,11 +163,11 @@ mod tests {
     fn a_quota_without_charges_is_settled() {
         let charges = Charges::default();
         let settled = |quota: &str| pin!(charges.settled(quota)).now_or_never();
-        assert!(matches!(settled("a"), Some(Ok(()))));
+        assert_matches!(settled("a"), Some(Ok(())));
         let charge = charges.begin("b");
-        assert!(matches!(settled("a"), Some(Ok(()))));
+        assert_matches!(settled("a"), Some(Ok(())));
         drop(charge);
-        assert!(matches!(settled("b"), Some(Ok(()))));
+        assert_matches!(settled("b"), Some(Ok(())));
         assert!(charges.open().of_quotas.is_empty());
     }
 }

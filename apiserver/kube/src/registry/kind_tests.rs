@@ -1,5 +1,7 @@
 //! Tests of what the verbs do for particular kinds. The expected values are kube-apiserver's.
 
+use std::assert_matches;
+
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::{self, Object, into_object};
 use mainstay_machinery::request::options::{DeleteOptions, Propagation};
@@ -155,10 +157,10 @@ fn a_second_deletion_changes_the_propagation_policy() {
     let options =
         DeleteOptions { grace_period_seconds: Some(0), ..with_policy(Propagation::Orphan) };
     assert_eq!(object::finalizers(&marked(delete(&world, &target, options, 0))), ["orphan"]);
-    assert!(matches!(
+    assert_matches!(
         delete(&world, &target, with_policy(Propagation::Background), 0),
         Deleted::Gone(_)
-    ));
+    );
 }
 
 #[test]

@@ -199,6 +199,8 @@ impl Informer {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use futures_util::FutureExt as _;
 
     use super::*;
@@ -242,7 +244,7 @@ mod tests {
         let mut informer = Informer::new(&storage, "/r/").yielding();
         let is_ready = [(); 3].map(|()| informer.next().now_or_never().is_some());
         assert_eq!(is_ready, [true, true, false], "it yields before the second page");
-        assert!(matches!(informer.next().await, Event::Listed(_)));
+        assert_matches!(informer.next().await, Event::Listed(_));
     }
 
     #[test]

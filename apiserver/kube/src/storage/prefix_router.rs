@@ -106,6 +106,8 @@ impl Backend for PrefixRouter {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use bytes::Bytes;
     use futures_util::FutureExt as _;
 
@@ -129,7 +131,7 @@ mod tests {
                 value: Some(Bytes::from_static(b"{}")),
                 ttl_seconds: 0,
             };
-            assert!(matches!(done(all.write(write)), Ok(Written::Done(_))));
+            assert_matches!(done(all.write(write)), Ok(Written::Done(_)));
         }
         assert_eq!(all.revision(b"/registry/events/"), events.revision(b""));
         assert_eq!(all.revision(b"/registry/pods/"), rest.revision(b""));

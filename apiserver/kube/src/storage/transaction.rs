@@ -134,6 +134,8 @@ pub(super) async fn one_by_one<S: Storage + ?Sized>(
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
     use crate::registry::tests::done;
     use crate::storage::memory::Memory;
@@ -157,10 +159,10 @@ mod tests {
 
         let lost =
             run(side("main", 0, Some("2")), vec![side("a", 1, None), side("b", 0, Some("new"))]);
-        assert!(matches!(lost, Written::Lost(Some(_))));
+        assert_matches!(lost, Written::Lost(Some(_)));
         let lost =
             run(side("main", 2, Some("2")), vec![side("b", 0, Some("new")), side("a", 0, None)]);
-        assert!(matches!(lost, Written::Lost(Some(found)) if found.revision == 2));
+        assert_matches!(lost, Written::Lost(Some(found)) if found.revision == 2);
         assert_eq!(["main", "a", "b"].map(value), [Some("1".into()), Some("old".into()), None]);
     }
 }

@@ -40,6 +40,8 @@ impl Replies {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use bytes::Bytes;
     use futures_util::{FutureExt, stream as streams};
 
@@ -63,7 +65,7 @@ mod tests {
             let mut replies = Replies::new(response);
             let mut next = || replies.next().now_or_never().expect("nothing to wait for");
             for _ in 0..messages {
-                assert!(matches!(next(), Ok(Some(_))));
+                assert_matches!(next(), Ok(Some(_)));
             }
             assert_eq!(next(), end as Result<Option<Bytes>, Status>);
         }

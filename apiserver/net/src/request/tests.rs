@@ -1,3 +1,4 @@
+use std::assert_matches;
 use std::cell::Cell;
 use std::pin::pin;
 use std::rc::Rc;
@@ -35,7 +36,7 @@ fn memory_is_reserved_as_it_grows_and_released_as_it_is_freed() {
         assert_eq!((grow(&creation, 8 * MIB), total_bytes()), (Ok(()), 8 * MIB));
         assert_eq!(grow(&creation, 41 * MIB), Err(Stop::TooLarge { limit_bytes: 48 * MIB }));
         assert_eq!((grow(&read, 100 * MIB), total_bytes()), (Ok(()), 40 * MIB));
-        assert!(matches!(grow(&late, 30 * MIB), Err(Stop::Busy { .. })));
+        assert_matches!(grow(&late, 30 * MIB), Err(Stop::Busy { .. }));
         creation.enter(|| credit(8 * MIB));
         assert_eq!(grow(&late, 30 * MIB), Ok(()));
         drop((read, late));

@@ -1,3 +1,5 @@
+use std::assert_matches;
+
 use super::super::origins::Origins;
 use super::super::timeline::Item;
 use super::super::timeline::tests::timeline;
@@ -170,6 +172,6 @@ fn a_pod_is_bound_to_the_node_that_later_reports_it() {
          %2Cstatus.phase%21%3DFailed&watch=true&timeoutSeconds=30"
     );
     assert_eq!(watch.path, expected);
-    assert!(matches!(watch.action, Action::Watch(Some(_))));
+    assert_matches!(watch.action, Action::Watch(Some(_)));
     assert_eq!(lease.path, format!("{}/{node}", objects::LEASES));
 }

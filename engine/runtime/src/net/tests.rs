@@ -1,5 +1,6 @@
 //! Socket events are edge-triggered, so none may be missed.
 
+use std::assert_matches;
 use std::io::Write as _;
 use std::net::{TcpListener, TcpStream};
 
@@ -306,7 +307,7 @@ fn idle_connections_hold_no_buffer_and_end_when_they_are_dropped() {
             timer::sleep(Duration::from_millis(1)).await;
         }
         for mut theirs in peers {
-            assert!(matches!(io::Read::read(&mut theirs, &mut [0]), Ok(0) | Err(_)));
+            assert_matches!(io::Read::read(&mut theirs, &mut [0]), Ok(0) | Err(_));
         }
         assert!(sockets.ring.iter().all(|ring| ring.buffers.unread_and_bound().0 == 0));
     });

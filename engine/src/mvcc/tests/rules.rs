@@ -1,5 +1,7 @@
 //! etcd's rules, one test each.
 
+use std::assert_matches;
+
 use bytes::Bytes;
 
 use super::{nothing_evicted, range_at as range_of_mvcc, with_historical};
@@ -479,7 +481,7 @@ fn what_is_evicted_is_looked_up() {
     {
         assert_eq!(store.mvcc.get_at(key.as_bytes(), revision), expected, "{key} at {revision}");
     }
-    assert!(matches!(store.mvcc.get_at(b"a", 5), Visible::Live(record) if record.value() == b"va"));
+    assert_matches!(store.mvcc.get_at(b"a", 5), Visible::Live(record) if record.value() == b"va");
     store.mvcc.evict(7);
     assert!(!store.mvcc.evict_slice(1) && store.mvcc.evict_slice(9));
     for (key, revision, expected) in

@@ -1,5 +1,6 @@
 //! Reads of versions that only the log holds, on one core with a scripted log.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
@@ -124,7 +125,7 @@ fn an_older_version_is_read_from_the_log() {
     // It was created at 2, so it lived at 4 whatever it was.
     let count = RangeRequest { count_only: true, ..range_at(4) };
     let (responses, lookups) = single.request(Request::Range(count));
-    assert!(matches!(&responses[..], [Ok(Response::Range(response))] if response.count == 1));
+    assert_matches!(&responses[..], [Ok(Response::Range(response))] if response.count == 1);
     assert!(lookups.is_empty());
 
     // In a transaction, whose own change comes afterwards.
@@ -186,7 +187,7 @@ fn a_core_that_steps_down_during_a_lookup_evaluates_nothing() {
     let mut out = Output::default();
     single.replica.history_found(one_lookup(lookups, 4), Ok(vec![None]), 0, &mut out);
     let last = out.messages.last();
-    assert!(matches!(last, Some((0, Message::Forward { .. }))), "{last:?}");
+    assert_matches!(last, Some((0, Message::Forward { .. })));
     assert_eq!(single.replica.shared.taken_revision(), 9);
 }
 

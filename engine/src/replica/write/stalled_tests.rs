@@ -1,5 +1,6 @@
 //! With a stalled disk, the pending work is bounded for every kind of request.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
@@ -200,7 +201,7 @@ fn over_the_quota_only_what_frees_is_let_through() {
         assert_eq!(store.responses.iter().filter(refused).count(), 6 * (round + 1));
         assert!(store.replica.shared().no_space());
         store.request(Request::LeaseGrant { id: 7, ttl: 60, random: 1 });
-        assert!(matches!(store.responses.pop(), Some(Err(StoreError::NoSpace))));
+        assert_matches!(store.responses.pop(), Some(Err(StoreError::NoSpace)));
         let (name, content) = ("alarm".into(), Bytes::new());
         store.request(Request::PutDocument { name, content, expected: None });
         let mixed = vec![everything(), put("a", 0, 1)];

@@ -1,5 +1,7 @@
 //! Drills of faults that stay, and from which a cluster has to recover by itself.
 
+use std::assert_matches;
+
 use mainstay_engine::StoreError;
 use mainstay_engine::cluster::MemberChange;
 use mainstay_engine::message::{Outcome, Request};
@@ -182,7 +184,7 @@ impl World {
     pub(super) fn add_voter_and_lose_power(&mut self, leader: u64, followers: &[u64]) {
         let id = self.new_member();
         let change = MemberChange::Add { id, peer_urls: vec![peer_url(id)], is_learner: false };
-        assert!(matches!(self.request(leader, Request::ChangeMember(change)), Some(Ok(_))));
+        assert_matches!(self.request(leader, Request::ChangeMember(change)), Some(Ok(_)));
         self.crash(followers[0]);
         followers[1..]
             .iter()

@@ -1,5 +1,7 @@
 //! Histories of a correct store pass, and each kind of anomaly is detected.
 
+use std::assert_matches;
+
 use bytes::Bytes;
 
 use super::history::{
@@ -331,7 +333,7 @@ fn search_stops_at_the_step_limit() {
     // One of the twenty wrote this key already, so the response is wrong, but proving it takes
     // every order of them.
     history.operations.push(put(7, Outcome::Answered { returned: 9, response }));
-    assert!(matches!(check(&history, 2_000), Verdict::Undecided(_)));
+    assert_matches!(check(&history, 2_000), Verdict::Undecided(_));
     history.operations.truncate(20);
     assert_eq!(check(&history, 2_000), Verdict::Linearizable);
 }

@@ -200,6 +200,8 @@ impl Drop for QueueEntry {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use futures_util::FutureExt as _;
     use mainstay_engine::runtime::{classes, run_standalone, timer};
     use mainstay_net::request::{Held, RequestScope, wait_to_begin, wait_to_resume};
@@ -270,12 +272,12 @@ mod tests {
         let group = first.add_to(&Group::new(1), || ()).unwrap().1.unwrap();
         drop(first);
         assert!(group.poll_close(&context, false).is_pending());
-        assert!(matches!(second.poll_permit(&context, true, 0), Poll::Ready(Some(_))));
+        assert_matches!(second.poll_permit(&context, true, 0), Poll::Ready(Some(_)));
         drop(second);
         assert!(alone.poll_permit(&context, false, 0).is_pending());
         assert!(group.poll_close(&context, false).is_ready());
         assert!(!takes_permit(&alone, 60_000), "a commit keeps the turn");
         drop(group);
-        assert!(matches!(alone.poll_permit(&context, false, 0), Poll::Ready(None)));
+        assert_matches!(alone.poll_permit(&context, false, 0), Poll::Ready(None));
     }
 }

@@ -1,5 +1,6 @@
 //! Tests of packed segments and history files, on real files.
 
+use std::assert_matches;
 use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
@@ -82,7 +83,7 @@ fn check_reads(history: &HistoryReader) {
     assert!(
         read.iter().map(|batch| Batch::clone(batch)).eq((1..=100).map(|index| batch(index, 10)))
     );
-    assert!(matches!(entries(history, 1, 100), EntriesRead::Entries(all) if all.len() == 100));
+    assert_matches!(entries(history, 1, 100), EntriesRead::Entries(all) if all.len() == 100);
     assert_eq!(version(history, "key-20", 99), Some(21));
     assert_eq!(version(history, "key-20", 20), None);
 }
@@ -171,7 +172,7 @@ fn damaged_payload_in_a_packed_segment_is_repaired() {
     assert!(
         matches!(entries(&log.history, 20, 20), EntriesRead::Damaged(found) if found.index == 20)
     );
-    assert!(matches!(entries(&log.history, 21, 22), EntriesRead::Entries(_)));
+    assert_matches!(entries(&log.history, 21, 22), EntriesRead::Entries(_));
     log.history.repair_blocking(&copy[0]).unwrap();
     drop(log);
     check_reads(&open(&directory).0.history);
@@ -241,7 +242,7 @@ fn history_files_keep_the_revisions_and_nothing_else() {
         let history = &log.history;
         assert_eq!((history.begins_after_index(), history.history_begins_after_index()), (75, 0));
         assert_eq!(entries(history, 50, 50), EntriesRead::Compacted);
-        assert!(matches!(entries(history, 76, 100), EntriesRead::Entries(all) if all.len() == 25));
+        assert_matches!(entries(history, 76, 100), EntriesRead::Entries(all) if all.len() == 25);
         for revision in 2..=5 {
             assert_eq!(version(history, "key", revision), Some(revision));
         }

@@ -1,5 +1,6 @@
 //! Tests of cached reads and their deadlines.
 
+use std::assert_matches;
 use std::os::unix::fs::FileExt;
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
@@ -66,10 +67,10 @@ fn damaged_entry_fails_only_its_own_revision() {
         damage(&directory, 5);
         assert_eq!(history.page(&ALL_KEYS, 7, 11, LONG).await.unwrap().revision_before, 6);
         assert_eq!(history.page(&ALL_KEYS, 2, 11, LONG).await.unwrap().revision_after, 5);
-        assert!(matches!(
+        assert_matches!(
             history.page(&ALL_KEYS, 6, 11, LONG).await,
             Err(HistoryError::Damaged { .. })
-        ));
+        );
     });
 }
 

@@ -1,5 +1,7 @@
 //! Tests of the offline builder and reader.
 
+use std::assert_matches;
+
 use super::builder::{IN_FLIGHT_MAX, TERM};
 use super::{DirectoryBuilder, IdleDirectory};
 use crate::effect::{Change, Control, Effect, Item};
@@ -99,7 +101,7 @@ fn builder_needs_an_empty_directory_and_reader_an_idle_one() {
     assert!(matches!(refused, DiskError::NotEmpty { .. }), "{refused}");
     let Err(refused) = IdleDirectory::open(&directory.0) else { panic!("opened") };
     let pid = Some(std::process::id());
-    assert!(matches!(&refused, DiskError::Locked { pid: held, .. } if *held == pid));
+    assert_matches!(&refused, DiskError::Locked { pid: held, .. } if *held == pid);
     drop(log);
     let idle = IdleDirectory::open(&directory.0).unwrap();
     let Err(refused) = DataDirectory::open(&directory.0) else { panic!("opened") };

@@ -1,3 +1,4 @@
+use std::assert_matches;
 use std::fs;
 use std::os::fd::AsRawFd;
 
@@ -33,7 +34,7 @@ fn jobs_keep_up_with_the_wal_and_hurry_for_space_or_a_stop() {
     );
     assert_eq!(jobs.each_mut().map(admitted), [0, 96, 160]);
     scheduler.set_low_on_space(true);
-    assert!(matches!(jobs.each_mut().map(admitted), [0, 1..1000, 1000]));
+    assert_matches!(jobs.each_mut().map(admitted), [0, 1..1000, 1000]);
     scheduler.stop();
     assert_eq!(jobs.each_mut().map(admitted), [1000; 3]);
 }

@@ -1,6 +1,7 @@
 //! Compares a cluster member's WAL on real files with a model, under overwritten entries,
 //! membership changes, late commits and damage.
 
+use std::assert_matches;
 use std::fs;
 use std::os::unix::fs::FileExt;
 
@@ -531,7 +532,7 @@ fn restarted_log_hides_earlier_entries() {
         let read = log.history.entries_blocking(wanted(1001, 2000, 1 << 20));
         assert_eq!(read, Ok(EntriesRead::Entries(entries.to_vec())));
         let before = log.history.read_from_blocking(5, 1 << 20);
-        assert!(matches!(before, Err(HistoryError::Released { .. })), "{before:?}");
+        assert_matches!(before, Err(HistoryError::Released { .. }));
     };
     check(&log, &entries);
     drop(log);

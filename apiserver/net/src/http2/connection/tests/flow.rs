@@ -1,5 +1,7 @@
 //! Flow control in both directions.
 
+use std::assert_matches;
+
 use super::*;
 
 #[test]
@@ -183,7 +185,7 @@ fn more_than_the_window_is_an_error() {
         receive(&mut connection, &[post(1), data(1).repeat(read)].concat());
         // Nothing is consumed here.
         for _ in 0..window / 16_384 {
-            assert!(matches!(connection.receive(&mut &data(1)[..]), Ok(Some(Event::Data { .. }))));
+            assert_matches!(connection.receive(&mut &data(1)[..]), Ok(Some(Event::Data { .. })));
         }
         let result = connection.receive(&mut &data(1)[..]);
         assert!(
@@ -209,7 +211,7 @@ fn requests_that_wait_do_not_use_up_the_connections_window() {
         receive(&mut connection, &post(stream));
         let data = frame(kind::DATA, 0, stream, &[0; 16_384]);
         for _ in 0..3 {
-            assert!(matches!(connection.receive(&mut &data[..]), Ok(Some(Event::Data { .. }))));
+            assert_matches!(connection.receive(&mut &data[..]), Ok(Some(Event::Data { .. })));
         }
     }
     assert!(connection.unread > 2 * limits::CONNECTION_WINDOW_BYTES as usize);
