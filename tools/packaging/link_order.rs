@@ -1,6 +1,6 @@
 //! Has the linker put the server's hot functions next to each other.
 //!
-//! A request runs about a thousand functions. Spread over 27 MB, nearly each costs a TLB miss.
+//! A request runs about a thousand functions. Spread over all of its code, nearly each costs a TLB miss.
 //! `hot-functions.txt` names them by patterns, and one that no longer matches has no effect.
 
 use std::path::{Path, PathBuf};
