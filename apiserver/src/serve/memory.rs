@@ -86,12 +86,16 @@ async fn enforce(
         if let Some((store, policy)) = &mut data {
             let was_reached = policy.is_reached;
             let live_bytes = store.live_bytes();
-            let needed_bytes = used_bytes + deletion_reserve_bytes(store.live_keys(), budget_bytes);
-            store.set_memory_quota(policy.update(needed_bytes, live_bytes));
+            let reserved_for_deletion_bytes =
+                deletion_reserve_bytes(store.live_keys(), budget_bytes);
+            store.set_memory_quota(
+                policy.update(used_bytes + reserved_for_deletion_bytes, live_bytes),
+            );
             match (was_reached, policy.is_reached) {
                 (false, true) => tracing::error!(
                     live_bytes,
                     used_bytes,
+                    reserved_for_deletion_bytes,
                     budget_bytes,
                     "the memory budget is full: writes that grow the data are refused. Delete keys \
                      and compact, or give the process more memory (see --max-memory-bytes)"
