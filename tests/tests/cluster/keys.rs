@@ -310,6 +310,26 @@ fn a_member_that_has_missed_a_rotation_accepts_the_new_tokens_at_once() {
 }
 
 #[test]
+fn a_member_that_has_lost_the_record_of_a_rotation_follows_the_next() {
+    let directory = Directory::new();
+    let (mut cluster, keys) = three_members(&directory);
+    let rotate = |cluster: &Cluster, step| {
+        tool(&["service-account-key", "rotate", step, "--data-dir", text(cluster.data(0))]);
+        let record = |member| file(cluster.data(member), "sa-rotation.json");
+        wait_for("the step is followed", || record(2) == record(0));
+    };
+    ["start", "switch", "finish"].into_iter().for_each(|step| rotate(&cluster, step));
+    cluster.stop(2);
+    fs::remove_file(cluster.data(2).join("pki/sa-rotation.json")).unwrap();
+    cluster.start_member(2);
+    wait_until_ready(&cluster, 2, &keys);
+
+    rotate(&cluster, "start");
+    let api = ApiServer::at(cluster.kubernetes(2).unwrap(), &keys);
+    wait_for("it trusts both keys", || api.get("/openid/v1/jwks").json()["keys"][1].is_object());
+}
+
+#[test]
 fn a_member_without_keys_catches_up_before_it_takes_the_clusters() {
     let directory = Directory::new();
     let (mut cluster, _) = three_members(&directory);

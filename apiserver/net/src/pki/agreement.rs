@@ -140,6 +140,18 @@ mod tests {
     }
 
     #[test]
+    fn a_lost_record_of_rotations_is_put_back_where_the_keys_are_equal() {
+        let bare = keys("a", "l", 0);
+        let recorded = Fingerprints { key_steps: 3, first_key: Some("k".into()), ..bare.clone() };
+        let history = KeyHistory::default();
+        assert_eq!(history.decide(&bare, &recorded, None), Action::FollowStep);
+        assert_eq!(history.decide(&recorded, &bare, None), Action::PublishStep);
+        // The cluster may have retired the second key.
+        let unfinished = Fingerprints { key_steps: 2, other_key: Some("k".into()), ..recorded };
+        assert_eq!(history.decide(&unfinished, &bare, None), Action::Mismatch);
+    }
+
+    #[test]
     fn other_keys_replace_the_clusters_only_if_they_are_missing_or_on_request() {
         let (new, old, stranger) = (keys("n", "n", 0), keys("o", "o", 3), keys("s", "s", 0));
         let mut history = KeyHistory::default();

@@ -98,11 +98,15 @@ impl Stage<'_> {
 }
 
 impl Fingerprints {
+    /// The trusted service account keys. The first one signs.
+    fn token_keys(&self) -> Vec<&Fingerprint> {
+        [&self.service_account_key].into_iter().chain(&self.other_key).collect()
+    }
+
     fn stages(&self) -> [Stage<'_>; 2] {
-        let keys = [&self.service_account_key].into_iter().chain(&self.other_key);
         [
             Stage { trusted: self.authorities.iter().collect(), steps: self.steps },
-            Stage { trusted: keys.collect(), steps: self.key_steps },
+            Stage { trusted: self.token_keys(), steps: self.key_steps },
         ]
     }
 
@@ -121,11 +125,12 @@ impl Fingerprints {
         self.accepts(&self.with_keys_of(other))
     }
 
-    /// Whether both began with the same service account key, and so are of one cluster.
+    /// Whether both are of one cluster: they began with the same service account key, or have the same ones
+    /// now. A copy of only the key files, or a release without rotations, loses the record of the first key.
     pub fn has_origin_of(&self, other: &Fingerprints) -> bool {
-        let [own, other] =
+        let [own_first, other_first] =
             [self, other].map(|it| it.first_key.as_ref().unwrap_or(&it.service_account_key));
-        own == other
+        own_first == other_first || self.token_keys() == other.token_keys()
     }
 
     /// Whether this is of the same cluster as `other`, and has more steps.
