@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 
 use clap::{Subcommand, ValueEnum};
 use mainstay_engine::runtime::disk::offline::IdleDirectory;
-use mainstay_net::pki::Shared;
 use mainstay_net::pki::repair::Report;
 use mainstay_net::pki::rotation::Step;
 use mainstay_net::pki::token_signer::TokenSigner;
+use mainstay_net::pki::{Shared, outdated_members};
 
 use crate::credentials::DataDir;
 use crate::failure::Failure;
@@ -70,6 +70,10 @@ impl ServiceAccountKey {
         };
         let next = keys.rotate_key(step).map_err(Failure::other)?;
         let is_member = Report::read(data_dir).map_err(Failure::other)?.cluster.is_some();
+        // The last step brings no new key into use, and must be possible during a rollback.
+        if is_member && step != Step::Finish {
+            refuse_outdated_members(data_dir)?;
+        }
         // A running server has locked the directory.
         if (is_member && IdleDirectory::open(data_dir).is_ok()) || !is_replicated(&keys, data_dir)?
         {
@@ -91,6 +95,20 @@ impl ServiceAccountKey {
         crate::ca::print_next_steps(&next);
         Ok(())
     }
+}
+
+/// Such a member would refuse the tokens of a new key, and go on accepting those of a retired one.
+fn refuse_outdated_members(data_dir: &Path) -> Result<(), Failure> {
+    // The server may not have recorded the last upgrade or restart yet.
+    std::thread::sleep(APPLY_TIME);
+    let names = outdated_members::read(data_dir).map_err(Failure::other)?;
+    if names.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::other(format!(
+        "the members {names:?} run a release that cannot follow a rotation of this key; nothing was \
+         changed. Upgrade them first"
+    )))
 }
 
 /// Waits until the cluster has these keys. Otherwise one member could sign with a key that others lack.

@@ -1,14 +1,15 @@
 //! Rolling upgrades from the last release, whose `mainstay` is in `MAINSTAY_TEST_RELEASED_BINARY`, and
-//! from the last one without format 4, in `MAINSTAY_TEST_FORMAT_3_BINARY`; and between releases of
-//! Kubernetes.
+//! from the earlier ones in `MAINSTAY_TEST_LAYOUT_2_BINARY` and `MAINSTAY_TEST_FORMAT_3_BINARY`; and between
+//! releases of Kubernetes.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::scenario::{judge, one_at_a_time};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::history::{Load, Run};
+use mainstay_tests::migration::{refused, text, tool};
 use serde_json::json;
 
 use crate::object_load::ObjectLoad;
@@ -76,10 +77,7 @@ fn members_of_the_last_release_are_upgraded_and_rolled_back_under_load() {
     let mut cluster = Cluster::start_from(Options::three(Kind::Mainstay), Some(&released));
     let run = Run::start(&cluster, &Load::usual());
     for (member, is_new) in STEPS {
-        cluster.stop(member);
-        cluster.set_binary(member, (!is_new).then_some(&released));
-        cluster.start_member(member);
-        cluster.wait_member_healthy(member);
+        restart_as(&mut cluster, member, (!is_new).then_some(&released));
         run.wait_for_responses(RESPONSES);
     }
     judge(WHAT, &run.finish(&cluster));
@@ -98,6 +96,51 @@ fn api_servers_of_the_last_release_are_upgraded_and_rolled_back_under_load() {
         std::thread::sleep(SETTLING);
         assert_eq!(served(cluster.data(STEPS[step].0)), 35);
     });
+}
+
+/// Restarts a member as `binary`, or as the new version.
+fn restart_as(cluster: &mut Cluster, member: usize, binary: Option<&Path>) {
+    cluster.stop(member);
+    cluster.set_binary(member, binary);
+    cluster.start_member(member);
+    cluster.wait_member_healthy(member);
+}
+
+fn rotate_token_key(cluster: &Cluster) {
+    for step in ["start", "switch", "finish"] {
+        tool(&["service-account-key", "rotate", step, "--data-dir", text(cluster.data(0))]);
+    }
+    let published = |member| std::fs::read(cluster.data(member).join("pki/sa.pub")).unwrap();
+    wait_for("all have the new key", || (1..3).all(|other| published(other) == published(0)));
+}
+
+#[test]
+fn the_token_key_is_not_rotated_while_a_member_cannot_follow() {
+    let Some(without_rotation) = program("MAINSTAY_TEST_LAYOUT_2_BINARY") else { return };
+    let _exclusive = one_at_a_time();
+    let mut cluster = Cluster::start_from(at_1_35(), Some(&without_rotation));
+    (0..2).for_each(|member| restart_as(&mut cluster, member, None));
+    let error =
+        refused(&["service-account-key", "rotate", "start", "--data-dir", text(cluster.data(0))]);
+    assert!(error.contains("nothing was changed. Upgrade them first"), "{error}");
+    restart_as(&mut cluster, 2, None);
+    rotate_token_key(&cluster);
+}
+
+#[test]
+fn a_rotated_token_key_outlasts_a_rollback_in_which_a_member_is_replaced() {
+    let Some(released) = program("MAINSTAY_TEST_RELEASED_BINARY") else { return };
+    let _exclusive = one_at_a_time();
+    let mut cluster = Cluster::start(at_1_35());
+    rotate_token_key(&cluster);
+    (0..3).for_each(|member| restart_as(&mut cluster, member, Some(&released)));
+    cluster.kill(2);
+    std::fs::remove_dir_all(cluster.data(2)).unwrap();
+    cluster.join_member(2);
+    cluster.wait_member_healthy(2);
+    wait_for_voters(&cluster, 0..3, 3);
+    (0..3).for_each(|member| restart_as(&mut cluster, member, None));
+    rotate_token_key(&cluster);
 }
 
 #[test]
@@ -147,10 +190,7 @@ fn format_4_is_written_only_after_the_last_member_is_upgraded() {
     // The first member is rolled back, so every member has been upgraded once while one still is not.
     let (old, new) = (Some(released.as_path()), None);
     for (member, binary) in [(0, new), (1, new), (0, old), (2, new)] {
-        cluster.stop(member);
-        cluster.set_binary(member, binary);
-        cluster.start_member(member);
-        cluster.wait_member_healthy(member);
+        restart_as(&mut cluster, member, binary);
         has_old_format(&cluster);
     }
     // A member that is down may return with the old version.

@@ -11,6 +11,7 @@ use mainstay_engine::{Store, StoreError};
 use mainstay_net::pki::agreement::{Action, KeyHistory};
 use mainstay_net::pki::fingerprints::Fingerprints;
 use mainstay_net::pki::missing::{KeysInUse, Missing, StoredTrust};
+use mainstay_net::pki::outdated_members::{self, KEY_ROTATION_VERSION};
 use mainstay_net::pki::repair::{Repair, Report};
 use mainstay_net::pki::{PkiError, Shared};
 use mainstay_net::readiness::Condition;
@@ -193,6 +194,9 @@ impl KeySync {
         let mut is_in_effect = true;
         let mut followed = Ok(());
         if let Some(condition) = self.condition.clone() {
+            let outdated = self.store.peers_older_than(KEY_ROTATION_VERSION).into_iter();
+            let names: Vec<String> = outdated.map(|member| member.name).collect();
+            outdated_members::record(&self.data_dir, &names)?;
             let (cluster, action) = self.exchange(&own, repair.as_ref(), &condition).await?;
             // A failure shows in the readiness, once the keys in use are no longer accepted.
             if action != Action::Mismatch {
