@@ -13,6 +13,14 @@ const RETURNED_BYTES: usize = 32 << 20;
 /// A multiple of every page size.
 const PAGE_ALIGN: usize = 64 << 10;
 
+/// Sets what the memory budget relies on: free memory returns to the kernel page by page, after a second.
+/// By default mimalloc waits four seconds, and keeps each huge page that has one block in use.
+pub(crate) fn configure() {
+    const SPLIT_HUGE_PAGES: libc::c_long = 1;
+    mimalloc::option_set(mimalloc::sys::mi_option_allow_thp, SPLIT_HUGE_PAGES);
+    mimalloc::option_set(mimalloc::sys::mi_option_arena_purge_mult, 1);
+}
+
 /// Returns free memory to the kernel, with the calling thread's empty pages. mimalloc otherwise does so only
 /// while it allocates, so an idle server would keep the buffers of its recovery, and the data that was deleted.
 pub(crate) fn release_free_memory() {
@@ -109,13 +117,16 @@ mod tests {
 
     #[test]
     fn blocks_are_aligned_and_no_larger_than_their_size_class() {
-        for (bytes, align) in [(48, 8), (640, 8), (2560, 1), (4096, 4096)] {
+        // mimalloc shifts large blocks against the cache's sets, so one that is aligned to a page costs a page more.
+        let classes =
+            [(48, 8, 48), (640, 8, 640), (2560, 1, 2560), (4096, 128, 4096), (4096, 4096, 8192)];
+        for (bytes, align, class_bytes) in classes {
             let layout = Layout::from_size_align(bytes, align).unwrap();
             // SAFETY: the layout has a non-zero size.
             let mut blocks = [(); 64].map(|()| unsafe { Mimalloc.alloc(layout) });
             blocks.sort_unstable();
             let distances = blocks.windows(2).map(|two| two[1].addr() - two[0].addr());
-            assert_eq!(distances.min(), Some(bytes));
+            assert_eq!(distances.min(), Some(class_bytes));
             for block in blocks {
                 assert!(block.addr().is_multiple_of(align));
                 // SAFETY: the block came from this allocator with this layout.

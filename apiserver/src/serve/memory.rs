@@ -13,7 +13,7 @@ use mainstay_engine::runtime::memory::{self, Level, release};
 use mainstay_engine::runtime::{blocking, busy_time, cache, huge_pages, spawn_local, timer};
 use mainstay_net::client_memory;
 
-use crate::allocator::release_free_memory;
+use crate::allocator::{self, release_free_memory};
 use crate::cli::StoreConfig;
 use crate::limits::{
     MEMORY_BASE_BYTES, MEMORY_CHECK_INTERVAL, MEMORY_GROWTH_BYTES_PER_MS, MEMORY_RELEASE_BYTES,
@@ -24,6 +24,7 @@ use crate::limits::{
 pub(super) fn set_budget(flags: &StoreConfig) {
     let given = Some(flags.max_memory_bytes).filter(|bytes| *bytes > 0);
     given.or_else(memory::system_limit_bytes).into_iter().for_each(memory::set_budget_bytes);
+    allocator::configure();
     release::set_function(release_free_memory);
     client_memory::set_budget(flags.bounds.held_bytes());
 }
