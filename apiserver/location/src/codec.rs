@@ -67,8 +67,10 @@ fn peek(mut reader: Reader) -> io::Result<(Vec<u8>, Reader)> {
 impl Codec {
     /// `recipients` are public keys. The error does not repeat one, since it may be a private key.
     pub fn for_writing(compresses: bool, recipients: &[String]) -> Result<Codec, &'static str> {
-        let recipients =
-            recipients.iter().map(|text| text.trim().parse()).collect::<Result<_, _>>();
+        let recipients = recipients
+            .iter()
+            .map(|text| text.trim().to_ascii_lowercase().parse())
+            .collect::<Result<_, _>>();
         let recipients = recipients.map_err(
             |_| "give a public key that starts with age1, as `age-keygen -y KEY_FILE` prints it",
         )?;
@@ -95,7 +97,7 @@ impl Codec {
             ))
         };
         let identities = keys
-            .map(|(line, number)| line.parse().map_err(|_| invalid(number)))
+            .map(|(line, number)| line.to_ascii_uppercase().parse().map_err(|_| invalid(number)))
             .collect::<io::Result<Vec<_>>>()?;
         match identities.is_empty() {
             true => Err(io::Error::other("it has no line that starts with AGE-SECRET-KEY-")),
@@ -190,5 +192,17 @@ mod tests {
             std::fs::write(&path, &stored[..stored.len() - 1]).unwrap();
             assert!(reader.read(u64::MAX).is_err());
         }
+    }
+
+    #[test]
+    #[expect(deprecated, reason = "as for `Recipient`")]
+    fn keys_are_accepted_in_either_case() {
+        let (file, key) =
+            (tempfile::NamedTempFile::new().unwrap(), age::x25519::Identity::generate());
+        let public = key.to_public().to_string();
+        let writer = Codec::for_writing(false, &[public.to_uppercase()]).unwrap();
+        assert_eq!(writer.public_keys(), [public]);
+        std::fs::write(&file, key.to_string().expose_secret().to_lowercase()).unwrap();
+        assert_eq!(Codec::for_reading(file.path()).unwrap().identities.len(), 1);
     }
 }
