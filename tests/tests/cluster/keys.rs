@@ -327,6 +327,16 @@ fn a_member_that_has_lost_the_record_of_a_rotation_follows_the_next() {
     rotate(&cluster, "start");
     let api = ApiServer::at(cluster.kubernetes(2).unwrap(), &keys);
     wait_for("it trusts both keys", || api.get("/openid/v1/jwks").json()["keys"][1].is_object());
+
+    // It loses the record again, and misses the rest of this rotation.
+    cluster.stop(2);
+    fs::remove_file(cluster.data(2).join("pki/sa-rotation.json")).unwrap();
+    for step in ["switch", "finish"] {
+        tool(&["service-account-key", "rotate", step, "--data-dir", text(cluster.data(0))]);
+    }
+    cluster.start_member(2);
+    wait_until_ready(&cluster, 2, &keys);
+    assert_eq!(file(cluster.data(2), "sa.key"), file(cluster.data(0), "sa.key"));
 }
 
 #[test]

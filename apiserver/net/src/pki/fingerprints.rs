@@ -49,6 +49,9 @@ pub struct Fingerprints {
     pub other_key: Option<Fingerprint>,
     /// The service account key before all rotations, once there has been one.
     pub(super) first_key: Option<Fingerprint>,
+    /// The ones that later rotations have replaced or are replacing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) later_keys: Vec<Fingerprint>,
 }
 
 impl Shared {
@@ -61,6 +64,7 @@ impl Shared {
             key_steps: self.key_rotation.steps,
             other_key: self.key_rotation.other_key.as_deref().map(of_key),
             first_key: self.key_rotation.first_key.clone(),
+            later_keys: self.key_rotation.later_keys.clone(),
         }
     }
 }
@@ -125,17 +129,34 @@ impl Fingerprints {
         self.accepts(&self.with_keys_of(other))
     }
 
-    /// Whether both are of one cluster: they began with the same service account key, or have the same ones
-    /// now. A copy of only the key files, or a release without rotations, loses the record of the first key.
-    pub fn has_origin_of(&self, other: &Fingerprints) -> bool {
-        let [own_first, other_first] =
-            [self, other].map(|it| it.first_key.as_ref().unwrap_or(&it.service_account_key));
-        own_first == other_first || self.token_keys() == other.token_keys()
+    /// The service account keys that rotations have replaced or are replacing.
+    fn replaced_keys(&self) -> impl Iterator<Item = &Fingerprint> {
+        self.first_key.iter().chain(&self.later_keys)
     }
 
-    /// Whether this is of the same cluster as `other`, and has more steps.
+    /// The keys that have been the only service account key. A new one counts once its rotation is finished:
+    /// until then, keys without a record that have only that one may be the later ones.
+    fn sole_keys(&self) -> impl Iterator<Item = &Fingerprint> {
+        self.replaced_keys().chain(self.other_key.is_none().then_some(&self.service_account_key))
+    }
+
+    /// Whether both are of one cluster: they have had the same service account key. That need not be the
+    /// first, since a copy of only the key files, or a release without rotations, loses the record.
+    pub fn has_origin_of(&self, other: &Fingerprints) -> bool {
+        self.sole_keys().any(|own| other.sole_keys().any(|key| key == own))
+    }
+
+    /// Whether a rotation has put another service account key in place of the one with which `other` signs.
+    fn has_replaced_key_of(&self, other: &Fingerprints) -> bool {
+        self.service_account_key != other.service_account_key
+            && self.replaced_keys().any(|key| *key == other.service_account_key)
+    }
+
+    /// Whether this is of the same cluster as `other`, and has more steps. After a lost record the steps are
+    /// counted anew, so more of them do not make up for a replaced key.
     pub fn is_ahead_of(&self, other: &Fingerprints) -> bool {
         self.has_origin_of(other)
+            && !other.has_replaced_key_of(self)
             && self.both(other, |own, other| own.steps >= other.steps)
             && self.steps + self.key_steps > other.steps + other.key_steps
     }

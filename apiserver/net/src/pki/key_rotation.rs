@@ -8,12 +8,19 @@ use super::Shared;
 use super::fingerprints::{Fingerprint, of_key};
 use super::rotation::Step;
 
+/// How many keys after the first are remembered. A member with an older one and no record of its own needs
+/// `mainstayctl ca adopt`.
+const LATER_KEYS_MAX: usize = 16;
+
 /// The progress of these rotations, which is replicated with the key.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct KeyRotation {
     pub(super) steps: u64,
     /// Of the key before all rotations, by which the later keys are recognized as one cluster's.
     pub(super) first_key: Option<Fingerprint>,
+    /// Of the keys that the later rotations have replaced or are replacing, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) later_keys: Vec<Fingerprint>,
     /// The key that is trusted and does not sign: first the new one, and then the old.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) other_key: Option<String>,
@@ -22,6 +29,15 @@ pub(super) struct KeyRotation {
 impl KeyRotation {
     pub(super) fn is_initial(&self) -> bool {
         self.steps == 0
+    }
+
+    fn remember(&mut self, replaced: Fingerprint) {
+        if self.first_key.is_none() {
+            self.first_key = Some(replaced);
+        } else {
+            self.later_keys.push(replaced);
+            self.later_keys.drain(..self.later_keys.len().saturating_sub(LATER_KEYS_MAX));
+        }
     }
 }
 
@@ -47,7 +63,7 @@ impl Shared {
                 let key = KeyPair::from_pem(&self.service_account_key)
                     .and_then(|present| KeyPair::generate_for(present.algorithm()));
                 rotation.other_key = Some(key.map_err(|error| error.to_string())?.serialize_pem());
-                rotation.first_key.get_or_insert_with(|| of_key(&self.service_account_key));
+                rotation.remember(of_key(&self.service_account_key));
             }
             Step::Switch => {
                 let new = rotation.other_key.as_mut().ok_or("the new key is missing")?;
@@ -94,6 +110,22 @@ mod tests {
         assert!(!last.fingerprints().accepts(&first.fingerprints()));
         let key = KeyPair::from_pem(&last.service_account_key).unwrap();
         assert_eq!(key.algorithm(), &rcgen::PKCS_RSA_SHA256);
+    }
+
+    #[test]
+    fn keys_without_their_record_are_recognized_and_never_replace_their_successors() {
+        let rotated = |keys: &Shared| {
+            let steps = [Step::Start, Step::Switch, Step::Finish];
+            steps.iter().fold(keys.clone(), |keys, step| keys.rotate_key(*step).unwrap())
+        };
+        let recorded = rotated(&rotated(&Shared::make(OffsetDateTime::now_utc()).unwrap()));
+        let bare = Shared { key_rotation: KeyRotation::default(), ..recorded.clone() };
+        assert!(rotated(&recorded).fingerprints().continues(&bare.fingerprints()));
+        assert!(!recorded.supersedes(&rotated(&bare)), "it has more steps, and a retired key");
+
+        let many = (0..2 * LATER_KEYS_MAX).fold(recorded.clone(), |keys, _| rotated(&keys));
+        assert_eq!(many.key_rotation.later_keys.len(), LATER_KEYS_MAX);
+        assert!(many.supersedes(&recorded));
     }
 
     #[test]
