@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use clap::{Subcommand, ValueEnum};
+use mainstay_engine::runtime::disk::DiskError;
 use mainstay_engine::runtime::disk::offline::IdleDirectory;
 use mainstay_net::pki::repair::Report;
 use mainstay_net::pki::rotation::Step;
@@ -70,17 +71,15 @@ impl ServiceAccountKey {
         };
         let next = keys.rotate_key(step).map_err(Failure::other)?;
         let is_member = Report::read(data_dir).map_err(Failure::other)?.cluster.is_some();
-        // The last step brings no new key into use, and must be possible during a rollback.
-        if is_member && step != Step::Finish {
-            refuse_outdated_members(data_dir)?;
-        }
-        // A running server has locked the directory.
-        if (is_member && IdleDirectory::open(data_dir).is_ok()) || !is_replicated(&keys, data_dir)?
-        {
+        let is_running = matches!(IdleDirectory::open(data_dir), Err(DiskError::Locked { .. }));
+        if (is_member && !is_running) || !is_replicated(&keys, data_dir)? {
             return Err(Failure::other(
                 "this member's keys are not known to be the cluster's; nothing was changed. Its server \
                  must run and have a quorum, and `mainstayctl ca status` compares the keys",
             ));
+        }
+        if is_running {
+            check_releases(step, data_dir)?;
         }
         next.write(data_dir).map_err(Failure::other)?;
         if !is_replicated(&next, data_dir)? {
@@ -91,24 +90,40 @@ impl ServiceAccountKey {
         }
         std::thread::sleep(APPLY_TIME);
         crate::ca::print_token_keys(&next.fingerprints());
-        println!("The running servers need no restart. {advice}");
+        if is_running {
+            println!("The running servers need no restart. {advice}");
+        } else {
+            // `mainstay apiserver` holds no lock, and reads the keys only once.
+            println!(
+                "This takes effect when the server next starts: restart a `mainstay apiserver`. {advice}"
+            );
+        }
         crate::ca::print_next_steps(&next);
         Ok(())
     }
 }
 
-/// Such a member would refuse the tokens of a new key, and go on accepting those of a retired one.
-fn refuse_outdated_members(data_dir: &Path) -> Result<(), Failure> {
-    // The server may not have recorded the last upgrade or restart yet.
-    std::thread::sleep(APPLY_TIME);
-    let names = outdated_members::read(data_dir).map_err(Failure::other)?;
-    if names.is_empty() {
-        return Ok(());
+/// A server of an older release would refuse the tokens of a new key, and go on accepting those of a retired one.
+fn check_releases(step: Step, data_dir: &Path) -> Result<(), Failure> {
+    outdated_members::request(data_dir).map_err(Failure::other)?;
+    let started = Instant::now();
+    while started.elapsed() < REPLICATION_TIMEOUT {
+        match outdated_members::read(data_dir).map_err(Failure::other)? {
+            None => std::thread::sleep(POLL_INTERVAL),
+            // The last step brings no new key into use, and must be possible during a rollback.
+            Some(names) if names.is_empty() || step == Step::Finish => return Ok(()),
+            Some(names) => {
+                return Err(Failure::other(format!(
+                    "the members {names:?} run a release that cannot follow a rotation of this key; \
+                     nothing was changed. Upgrade them first"
+                )));
+            }
+        }
     }
-    Err(Failure::other(format!(
-        "the members {names:?} run a release that cannot follow a rotation of this key; nothing was \
-         changed. Upgrade them first"
-    )))
+    Err(Failure::other(
+        "the server of this directory has not confirmed that it follows a rotation of this key; nothing \
+         was changed. It must be of release 0.4.0 or later, be ready, and have room on its disk",
+    ))
 }
 
 /// Waits until the cluster has these keys. Otherwise one member could sign with a key that others lack.

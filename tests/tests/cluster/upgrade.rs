@@ -128,6 +128,16 @@ fn the_token_key_is_not_rotated_while_a_member_cannot_follow() {
 }
 
 #[test]
+fn the_token_key_is_not_rotated_at_a_server_of_the_last_release() {
+    let Some(released) = program("MAINSTAY_TEST_RELEASED_BINARY") else { return };
+    let server = Cluster::start_from(Options { members: 1, ..at_1_35() }, Some(&released));
+    let error =
+        refused(&["service-account-key", "rotate", "start", "--data-dir", text(server.data(0))]);
+    assert!(error.contains("nothing was changed. It must be of release 0.4.0"), "{error}");
+    assert!(!server.data(0).join("pki/sa-rotation.json").exists());
+}
+
+#[test]
 fn a_rotated_token_key_outlasts_a_rollback_in_which_a_member_is_replaced() {
     let Some(released) = program("MAINSTAY_TEST_RELEASED_BINARY") else { return };
     let _exclusive = one_at_a_time();

@@ -130,9 +130,9 @@ impl KeySync {
                 true => self.follow_tokens(),
                 false => self.round().await,
             };
+            self.record_outdated_members();
             is_settled |= result.is_ok() && self.condition.is_none();
             match result {
-                Ok(()) if is_settled && self.tokens.is_none() => return,
                 Ok(()) => (pause, last_error) = (AUTHORITY_SYNC_INTERVAL, None),
                 Err(error) => {
                     pause = (2 * pause).min(AUTHORITY_SYNC_INTERVAL);
@@ -161,6 +161,13 @@ impl KeySync {
             std::future::pending().await
         };
         timer::timeout(pause, changed).await;
+    }
+
+    fn record_outdated_members(&self) {
+        let outdated = self.store.peers_older_than(KEY_ROTATION_VERSION).into_iter();
+        let names: Vec<String> = outdated.map(|member| member.name).collect();
+        // A full disk must not fail the round. Without the file, `mainstayctl` refuses to rotate.
+        let _not_written = outdated_members::record(&self.data_dir, &names);
     }
 
     fn follow_tokens(&mut self) -> Result<(), SyncError> {
@@ -194,9 +201,6 @@ impl KeySync {
         let mut is_in_effect = true;
         let mut followed = Ok(());
         if let Some(condition) = self.condition.clone() {
-            let outdated = self.store.peers_older_than(KEY_ROTATION_VERSION).into_iter();
-            let names: Vec<String> = outdated.map(|member| member.name).collect();
-            outdated_members::record(&self.data_dir, &names)?;
             let (cluster, action) = self.exchange(&own, repair.as_ref(), &condition).await?;
             // A failure shows in the readiness, once the keys in use are no longer accepted.
             if action != Action::Mismatch {
