@@ -56,7 +56,7 @@ pub struct Key(PublicKey, Signer);
 
 impl Key {
     pub fn new(id: &str, is_published: bool) -> Key {
-        let pair = rcgen::KeyPair::generate().expect("a key");
+        let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let (id, encoded) = (id.to_owned(), pair.subject_public_key_info());
         let signer = Signer::from_pem(pair.serialize_pem().as_bytes()).expect("a usable key");
         Key(PublicKey { id, encoded, is_unpublished: !is_published }, signer)

@@ -35,7 +35,7 @@ mod tests {
 
     #[test]
     fn an_issuer_is_a_plain_https_address() {
-        let pair = rcgen::KeyPair::generate().expect("a key");
+        let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let keys = crate::key::from_pem(pair.public_key_pem().as_bytes()).expect("a key");
         let document = configuration("https://a", "https://a/openid/v1/jwks", &keys).expect("fine");
         assert_eq!(document["id_token_signing_alg_values_supported"], json!(["ES256"]));

@@ -160,8 +160,8 @@ mod tests {
     #[test]
     fn keys_and_issuers_may_change() {
         let (old, new) = (
-            rcgen::KeyPair::generate().expect("a key"),
-            rcgen::KeyPair::generate().expect("a key"),
+            rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key"),
+            rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key"),
         );
         let (old_pem, new_pem) = (old.serialize_pem(), new.serialize_pem());
         let before =

@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     fn signer() -> Signer {
-        let key = rcgen::KeyPair::generate().expect("a key");
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         Signer::from_pem(key.serialize_pem().as_bytes()).expect("a P-256 key")
     }
 

@@ -334,7 +334,9 @@ mod tests {
 
     #[test]
     fn invalid_tokens_are_refused() {
-        let key = rcgen::KeyPair::generate().expect("a key").serialize_pem();
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+            .expect("a key")
+            .serialize_pem();
         let signer = Signer::from_pem(key.as_bytes()).expect("a key");
         let keys = [signer.public_key().clone()];
         let own = authenticator();

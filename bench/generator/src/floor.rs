@@ -126,7 +126,7 @@ fn connect(count: usize) -> Result<(Ends<ServerConnection>, Ends<ClientConnectio
     let mut provider = aws_lc_rs::default_provider();
     provider.cipher_suites = vec![aws_lc_rs::cipher_suite::TLS13_AES_128_GCM_SHA256];
     let provider = Arc::new(provider);
-    let made = rcgen::generate_simple_self_signed(["localhost".to_owned()])?;
+    let made = crate::load::tls::self_signed("localhost")?;
     let key = PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
     let mut roots = RootCertStore::empty();
     roots.add(made.cert.der().clone())?;

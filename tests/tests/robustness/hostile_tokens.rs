@@ -78,7 +78,9 @@ fn forged_expired_and_foreign_tokens_are_rejected() {
         let message = status["error"].as_str().unwrap_or("");
         assert!(message.contains(expected), "{changes}: {message}, not {expected}");
     }
-    let key = rcgen::KeyPair::generate().expect("a key").serialize_pem();
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+        .expect("a key")
+        .serialize_pem();
     let other = Signer::from_pem(key.as_bytes()).expect("a key");
     let good = sign(claims(json!({})));
     let parts: Vec<&str> = good.split('.').collect();

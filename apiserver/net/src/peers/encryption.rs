@@ -95,10 +95,12 @@ impl Encryption {
 }
 
 fn made(options: &PeerTlsOptions) -> Result<Encryption, PeerNetworkError> {
-    let made = rcgen::generate_simple_self_signed(vec!["mainstay-peer".to_owned()])?;
+    let key = crate::pki::new_key()?;
+    let certificate =
+        rcgen::CertificateParams::new(["mainstay-peer".to_owned()])?.self_signed(&key)?;
     let material = Material {
-        certificate: made.cert.pem().into_bytes(),
-        key: made.signing_key.serialize_pem().into_bytes(),
+        certificate: certificate.pem().into_bytes(),
+        key: key.serialize_pem().into_bytes(),
         ..Material::default()
     };
     let rules = Rules { policy: options.policy.clone(), ..Rules::default() };

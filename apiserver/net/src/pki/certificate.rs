@@ -36,6 +36,11 @@ pub(super) struct CertificateSpec<'a> {
     pub(super) names: Vec<String>,
 }
 
+/// A key of the curve P-256. rcgen's default, P-384, makes each handshake and token several times as costly.
+pub(crate) fn new_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+}
+
 /// A new certificate authority.
 pub(super) fn authority(key: &KeyPair, now: OffsetDateTime) -> Result<Certificate, rcgen::Error> {
     named_authority("mainstay-ca", key, now)

@@ -31,6 +31,7 @@ pub mod token_signer;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
+pub(crate) use certificate::new_key;
 use certificate::{CertificateSpec, Purpose};
 use rcgen::{Issuer, KeyPair};
 pub use shared::Shared;
@@ -194,7 +195,7 @@ pub fn write_self_signed(
     request: &Request,
     now: OffsetDateTime,
 ) -> Result<(), PkiError> {
-    let authority_key = KeyPair::generate()?;
+    let authority_key = new_key()?;
     let name = format!("localhost-ca@{}", now.unix_timestamp());
     let authority = certificate::named_authority(&name, &authority_key, now)?.pem();
     let issuer = Issuer::from_ca_cert_pem(&authority, authority_key)?;
@@ -204,7 +205,7 @@ pub fn write_self_signed(
         purpose: Purpose::Server,
         names: server_names(request),
     };
-    let key = KeyPair::generate()?;
+    let key = new_key()?;
     let chain = certificate::signed(&spec, &key, &issuer, now)?.pem() + &authority;
     files::create_directory(directory)?;
     files::write(&directory.join("apiserver.key"), &key.serialize_pem(), files::SECRET)?;
@@ -239,7 +240,7 @@ fn authority(directory: &Path, now: OffsetDateTime) -> Result<(String, String), 
         // start.
         (None, _) => {}
     }
-    let key = KeyPair::generate()?;
+    let key = new_key()?;
     let certificate = certificate::authority(&key, now)?;
     let (certificate, key) = (certificate.pem(), key.serialize_pem());
     files::write(&key_path, &key, files::SECRET)?;
@@ -267,7 +268,7 @@ fn signed(
     {
         return Ok((certificate, key));
     }
-    let key = KeyPair::generate()?;
+    let key = new_key()?;
     let certificate = certificate::signed(spec, &key, issuer, now)?;
     let (certificate, key) = (certificate.pem(), key.serialize_pem());
     files::write_derived(&key_path, &key, files::SECRET)?;
@@ -279,7 +280,7 @@ fn signed(
 fn service_account(directory: &Path) -> Result<(String, String), PkiError> {
     let key_path = directory.join("sa.key");
     if files::read(&key_path)?.is_none() {
-        files::write(&key_path, &KeyPair::generate()?.serialize_pem(), files::SECRET)?;
+        files::write(&key_path, &new_key()?.serialize_pem(), files::SECRET)?;
     }
     let shared =
         Shared::read_files(directory)?.ok_or_else(|| damaged(&key_path, &"it is missing"))?;
@@ -316,6 +317,17 @@ mod tests {
             service_address: "10.0.0.1".parse().unwrap(),
             server_url: Some("https://127.0.0.1:6443".to_owned()),
             server_authority: None,
+        }
+    }
+
+    #[test]
+    fn all_generated_keys_are_of_the_curve_p_256() {
+        let directory = tempfile::tempdir().unwrap();
+        prepare(&request(&directory, &[]), OffsetDateTime::now_utc()).unwrap();
+        for name in ["ca.key", "sa.key", "admin.key", "apiserver.key"] {
+            let pem = std::fs::read_to_string(directory.path().join("pki").join(name)).unwrap();
+            let key = KeyPair::from_pem(&pem).unwrap();
+            assert_eq!(key.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256, "{name}");
         }
     }
 

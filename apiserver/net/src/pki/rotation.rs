@@ -2,7 +2,6 @@
 //!
 //! `ca.crt` is a bundle whose first certificate signs and whose certificates are all trusted.
 
-use rcgen::KeyPair;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
@@ -71,7 +70,7 @@ impl Shared {
         next.rotation.steps += 1;
         match step {
             Step::Start => {
-                let key = KeyPair::generate().map_err(|error| error.to_string())?;
+                let key = super::new_key().map_err(|error| error.to_string())?;
                 let name = format!("mainstay-ca@{}", now.unix_timestamp());
                 let authority = certificate::named_authority(&name, &key, now);
                 all.push(authority.map_err(|error| error.to_string())?.der().to_vec());

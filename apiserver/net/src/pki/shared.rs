@@ -41,11 +41,11 @@ impl Shared {
 
     /// Generates the secrets for a new cluster.
     pub fn make(now: OffsetDateTime) -> Result<Shared, PkiError> {
-        let key = KeyPair::generate()?;
+        let key = super::new_key()?;
         Ok(Shared {
             authority: certificate::authority(&key, now)?.pem(),
             authority_key: key.serialize_pem(),
-            service_account_key: KeyPair::generate()?.serialize_pem(),
+            service_account_key: super::new_key()?.serialize_pem(),
             rotation: Rotation::default(),
             key_rotation: KeyRotation::default(),
         })

@@ -110,7 +110,7 @@ impl Signer {
         lifetime: Duration,
         now: OffsetDateTime,
     ) -> Result<(String, String), rcgen::Error> {
-        let key = KeyPair::generate()?;
+        let key = super::new_key()?;
         let parameters =
             parameters(&["digital signature", "client auth"], BACKDATE + lifetime, now);
         let certificate = parameters.signed_by(&key, &self.issuer)?;

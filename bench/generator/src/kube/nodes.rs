@@ -107,7 +107,7 @@ impl Authority {
             parameters.distinguished_name.push(DnType::OrganizationName, group);
         }
         parameters.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
-        let key = KeyPair::generate()?;
+        let key = crate::load::tls::new_key()?;
         Ok((parameters.signed_by(&key, &self.0)?, key))
     }
 }

@@ -93,9 +93,21 @@ impl TlsSettings {
     }
 }
 
+/// A key of the curve P-256, which the servers generate too. rcgen's default is P-384, which costs more.
+pub(crate) fn new_key() -> Result<rcgen::KeyPair, rcgen::Error> {
+    rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+}
+
+/// A new key and its certificate for the host `name`.
+pub(crate) fn self_signed(name: &str) -> Result<rcgen::CertifiedKey<rcgen::KeyPair>, rcgen::Error> {
+    let signing_key = new_key()?;
+    let cert = rcgen::CertificateParams::new([name.to_owned()])?.self_signed(&signing_key)?;
+    Ok(rcgen::CertifiedKey { cert, signing_key })
+}
+
 /// The TLS side of a server on 127.0.0.1, and its new self-signed certificate as PEM.
 pub(crate) fn loopback_acceptor() -> Result<(TlsAcceptor, String), Box<dyn std::error::Error>> {
-    let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()])?;
+    let made = self_signed("127.0.0.1")?;
     let key = PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
     let config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
         .with_safe_default_protocol_versions()?

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyPair,
+    Issuer,
 };
 
 use super::peer::{Peer, PeerKind};
@@ -239,7 +239,7 @@ fn write_identities(directory: &Path, port: u16) -> Result<(), String> {
     };
     let mut parameters = CertificateParams::new(Vec::new()).map_err(failed)?;
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    let authority_key = KeyPair::generate().map_err(failed)?;
+    let authority_key = crate::load::tls::new_key().map_err(failed)?;
     let authority = parameters.self_signed(&authority_key).map_err(failed)?;
     std::fs::create_dir(directory.join("pki"))
         .map_err(|error| format!("cannot make pki: {error}"))?;
@@ -258,7 +258,7 @@ fn write_identities(directory: &Path, port: u16) -> Result<(), String> {
             request.distinguished_name.push(DnType::OrganizationName, organization);
         }
         request.extended_key_usages = vec![purpose];
-        let key = KeyPair::generate().map_err(failed)?;
+        let key = crate::load::tls::new_key().map_err(failed)?;
         let certificate = request.signed_by(&key, &issuer).map_err(failed)?;
         write(&format!("{name}.crt"), &certificate.pem())?;
         write(&format!("{name}.key"), &key.serialize_pem())?;

@@ -51,7 +51,9 @@ fn wait_for_reload(what: &str, happens: impl Fn() -> bool) {
 
 #[test]
 fn jwt_authenticator_follows_its_configuration() {
-    let key = rcgen::KeyPair::generate().expect("a key").serialize_pem();
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+        .expect("a key")
+        .serialize_pem();
     let signer = Signer::from_pem(key.as_bytes()).expect("a key");
     let keys: Value =
         discovery::key_set(&[signer.public_key().clone()]).to_string().parse().expect("JSON");
@@ -225,7 +227,7 @@ fn authentication_and_authorization_webhooks() {
 #[test]
 fn service_account_keys_can_be_rotated() {
     let directory = Directory::new();
-    let old = rcgen::KeyPair::generate().expect("a key");
+    let old = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
     let new = rcgen::KeyPair::generate_for(&rcgen::PKCS_RSA_SHA256).expect("a key");
     let file = |name: &str, content: String| tls::replace(&directory.path().join(name), &content);
     let signing = file("new.key", new.serialize_pem());

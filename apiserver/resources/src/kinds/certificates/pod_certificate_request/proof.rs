@@ -115,7 +115,7 @@ mod tests {
 
     #[test]
     fn request_must_prove_possession() {
-        let key = KeyPair::generate().unwrap();
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let request = CertificateParams::default().serialize_request(&key).unwrap();
         assert_eq!(check(request.der()), Ok(()));
         let mut broken = request.der().to_vec();
@@ -127,7 +127,10 @@ mod tests {
 
     #[test]
     fn certificate_must_match_the_requested_key() {
-        let (key, other) = (KeyPair::generate().unwrap(), KeyPair::generate().unwrap());
+        let (key, other) = (
+            KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(),
+            KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(),
+        );
         let request = CertificateParams::default().serialize_request(&key).unwrap();
         let chain = |key| CertificateParams::default().self_signed(key).unwrap().pem();
         assert!(issued(&chain(&key), request.der(), b"").is_ok());

@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn the_key_must_match_the_certificate() {
-        let key = rcgen::KeyPair::generate().unwrap();
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let certificate = rcgen::CertificateParams::default().self_signed(&key).unwrap().pem();
         let other = |algorithm| rcgen::KeyPair::generate_for(algorithm).unwrap().serialize_pem();
         for (key, expected) in [
