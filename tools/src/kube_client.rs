@@ -75,7 +75,7 @@ impl KubeClient {
             .uri(self.endpoint.url.trim_end_matches('/').to_owned() + path)
             .header("content-type", content_type);
         if !self.endpoint.authorization.is_empty() {
-            request = request.header("authorization", &self.endpoint.authorization);
+            request = request.header("authorization", self.endpoint.authorization.as_bytes());
         }
         let (request, mut retries) = (request.body(())?, 0..RETRIES);
         loop {

@@ -90,7 +90,8 @@ pub fn accept(
         (header::SEC_WEBSOCKET_ACCEPT, Some(proof.as_str())),
         (header::SEC_WEBSOCKET_PROTOCOL, protocol),
     ] {
-        if let Some(value) = value.and_then(|value| HeaderValue::from_str(value).ok()) {
+        if let Some(value) = value.and_then(|value| HeaderValue::from_bytes(value.as_bytes()).ok())
+        {
             response.headers_mut().insert(name, value);
         }
     }

@@ -152,7 +152,10 @@ impl Client {
     fn head(&self, path: &str) -> Result<Request<()>, CallError> {
         let head = Request::get(format!("{}{path}", self.base));
         let head = head.header("user-agent", concat!("mainstayctl/", mainstay_version::version!()));
-        let head = self.token.iter().fold(head, |head, (name, value)| head.header(*name, value));
+        let head = self
+            .token
+            .iter()
+            .fold(head, |head, (name, value)| head.header(*name, value.as_bytes()));
         head.body(()).map_err(|error| CallError::Failed(error.to_string()))
     }
 

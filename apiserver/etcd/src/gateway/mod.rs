@@ -265,7 +265,7 @@ pub(super) fn refuse(status: &Status) -> Response<BoxedBody> {
     let mut response = respond(http_status(status.code), body);
     // grpc-gateway also puts the text in this header.
     if status.code == Code::Unauthenticated
-        && let Ok(text) = HeaderValue::from_str(&status.message)
+        && let Ok(text) = HeaderValue::from_bytes(status.message.as_bytes())
     {
         response.headers_mut().insert(WWW_AUTHENTICATE, text);
     }

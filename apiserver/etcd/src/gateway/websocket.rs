@@ -25,7 +25,9 @@ const BEARER: &str = "Bearer";
 pub(crate) fn adopt_token(headers: &mut HeaderMap) {
     let protocols = headers.get(SEC_WEBSOCKET_PROTOCOL).and_then(|value| value.to_str().ok());
     let token = protocols.and_then(|all| all.strip_prefix(BEARER)?.strip_prefix(','));
-    if let Some(token) = token.and_then(|token| HeaderValue::from_str(token.trim()).ok()) {
+    if let Some(token) =
+        token.and_then(|token| HeaderValue::from_bytes(token.trim().as_bytes()).ok())
+    {
         headers.insert(AUTHORIZATION, token);
     }
 }

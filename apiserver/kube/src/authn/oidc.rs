@@ -199,7 +199,7 @@ impl Provider {
         }
         let mut request = Request::get(url).header(ACCEPT, "application/json");
         if !token.is_empty() {
-            request = request.header(AUTHORIZATION, format!("Bearer {token}"));
+            request = request.header(AUTHORIZATION, format!("Bearer {token}").into_bytes());
         }
         let request = request.body(Bytes::new()).map_err(|error| error.to_string())?;
         let bounds = Bounds {

@@ -136,7 +136,7 @@ pub(crate) fn rejection(retry_after_seconds: u64) -> HttpResponse {
 }
 
 fn header(uid: &str) -> HeaderValue {
-    HeaderValue::from_str(uid).unwrap_or(HeaderValue::from_static(""))
+    HeaderValue::from_bytes(uid.as_bytes()).unwrap_or(HeaderValue::from_static(""))
 }
 
 impl Fairness {

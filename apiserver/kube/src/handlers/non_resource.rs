@@ -174,7 +174,7 @@ fn cache_by_hash(
     if requested != hash {
         let location = format!("/openapi/v3/{name}?hash={hash}");
         let mut response = response::text(StatusCode::MOVED_PERMANENTLY, "");
-        if let Ok(location) = HeaderValue::from_str(&location) {
+        if let Ok(location) = HeaderValue::from_bytes(location.as_bytes()) {
             response.headers_mut().insert(LOCATION, location);
         }
         return response;
@@ -238,7 +238,7 @@ fn conditional(
     may_compress: bool,
     body: impl FnOnce(bool) -> BoxedBody,
 ) -> HttpResponse {
-    let etag = HeaderValue::from_str(etag).expect("a quoted hash is ASCII");
+    let etag = HeaderValue::from_bytes(etag.as_bytes()).expect("a quoted hash is ASCII");
     let known = call.head.headers.get(IF_NONE_MATCH) == Some(&etag);
     let compress = may_compress && response::accepts_gzip(&call.head.headers) && !known;
     let mut response = if known {

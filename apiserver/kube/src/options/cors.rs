@@ -42,7 +42,7 @@ impl CorsPolicy {
             Regex::new(text).map_err(|error| format!("--cors-allowed-origins: {error}"))
         };
         let origins = origins.iter().map(pattern).collect::<Result<_, _>>()?;
-        let directives = HeaderValue::from_str(&strict_transport.join("; ")).ok();
+        let directives = HeaderValue::from_bytes(strict_transport.join("; ").as_bytes()).ok();
         let strict_transport = directives.filter(|_| !strict_transport.is_empty());
         Ok(CorsPolicy { origins, strict_transport })
     }

@@ -127,7 +127,9 @@ fn redirect_to_root(requested: &Uri) -> HttpResponse {
     let query = requested.query().map(|query| format!("?{query}")).unwrap_or_default();
     let mut response = Response::new(BoxedBody::empty());
     *response.status_mut() = StatusCode::MOVED_PERMANENTLY;
-    if let Ok(location) = HeaderValue::from_str(&format!("{}/{query}", requested.path())) {
+    if let Ok(location) =
+        HeaderValue::from_bytes(format!("{}/{query}", requested.path()).as_bytes())
+    {
         response.headers_mut().insert(header::LOCATION, location);
     }
     add_no_cache(&mut response);

@@ -51,7 +51,8 @@ pub(super) fn remove_credentials(headers: &mut HeaderMap) {
     if protocols.contains(BEARER_PROTOCOL) {
         let others = protocols.split(',').map(str::trim);
         let others: Vec<&str> = others.filter(|one| !one.starts_with(BEARER_PROTOCOL)).collect();
-        let others = HeaderValue::from_str(&others.join(", ")).expect("parts of a header");
+        let others =
+            HeaderValue::from_bytes(others.join(", ").as_bytes()).expect("parts of a header");
         headers.insert(header::SEC_WEBSOCKET_PROTOCOL, others);
     }
 }
@@ -62,7 +63,8 @@ pub(super) fn add_forwarded_for(headers: &mut HeaderMap, connection: &Connection
     let client = client.ip().to_canonical().to_string();
     let earlier = headers.get_all(&FORWARDED_FOR).iter().filter_map(|value| value.to_str().ok());
     let all: Vec<&str> = earlier.chain([client.as_str()]).collect();
-    let all = HeaderValue::from_str(&all.join(", ")).expect("parts of headers and an address");
+    let all = HeaderValue::from_bytes(all.join(", ").as_bytes())
+        .expect("parts of headers and an address");
     headers.insert(FORWARDED_FOR, all);
 }
 
@@ -116,5 +118,14 @@ mod tests {
         ]);
         assert_eq!(sent, expected);
         assert!(!wants_upgrade(&sent));
+    }
+
+    #[test]
+    fn a_subprotocol_need_not_be_ascii() {
+        let offered =
+            HeaderValue::from_bytes(format!("é, {BEARER_PROTOCOL}abc").as_bytes()).unwrap();
+        let mut sent = HeaderMap::from_iter([(header::SEC_WEBSOCKET_PROTOCOL, offered)]);
+        remove_credentials(&mut sent);
+        assert_eq!(sent[header::SEC_WEBSOCKET_PROTOCOL].as_bytes(), "é".as_bytes());
     }
 }

@@ -30,7 +30,7 @@ impl Links {
 
     /// Sends the external path to the backend in `X-Forwarded-Uri`.
     pub(super) fn set_forwarded_uri(&self, path: &str, headers: &mut HeaderMap) {
-        if let Ok(uri) = HeaderValue::from_str(&format!("{}{path}", self.prefix)) {
+        if let Ok(uri) = HeaderValue::from_bytes(format!("{}{path}", self.prefix).as_bytes()) {
             headers.insert(HeaderName::from_static("x-forwarded-uri"), uri);
         }
     }
@@ -68,7 +68,7 @@ impl Links {
         let headers = response.headers_mut();
         let text = |name: HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
         if let Some(location) = text(header::LOCATION) {
-            if let Ok(location) = HeaderValue::from_str(&self.link(location)) {
+            if let Ok(location) = HeaderValue::from_bytes(self.link(location).as_bytes()) {
                 headers.insert(header::LOCATION, location);
             }
             return response;

@@ -28,7 +28,8 @@ pub(crate) async fn route(
 pub(crate) fn identity(user: &User) -> Result<HeaderMap, http::Error> {
     let mut headers = HeaderMap::new();
     let mut add = |name: &str, text: &str| -> Result<bool, http::Error> {
-        Ok(headers.try_append(HeaderName::try_from(name)?, HeaderValue::try_from(text)?)?)
+        Ok(headers
+            .try_append(HeaderName::try_from(name)?, HeaderValue::from_bytes(text.as_bytes())?)?)
     };
     add("x-remote-user", &user.name)?;
     if !user.uid.is_empty() {
@@ -56,4 +57,17 @@ fn escape(key: &str) -> String {
         }
     }
     escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_need_not_be_ascii() {
+        let user = User { name: "zoë".into(), groups: vec!["開発".into()], ..User::default() };
+        let headers = identity(&user).unwrap();
+        assert_eq!(headers["x-remote-user"].as_bytes(), "zoë".as_bytes());
+        assert_eq!(headers["x-remote-group"].as_bytes(), "開発".as_bytes());
+    }
 }

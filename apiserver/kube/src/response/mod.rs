@@ -108,7 +108,7 @@ pub fn add_warnings(headers: &mut HeaderMap, warnings: &[String]) {
             _ => text,
         };
         let escaped = text.replace('\\', "\\\\").replace('"', "\\\"");
-        if let Ok(value) = HeaderValue::from_str(&format!("299 - \"{escaped}\"")) {
+        if let Ok(value) = HeaderValue::from_bytes(format!("299 - \"{escaped}\"").as_bytes()) {
             headers.append(WARNING, value);
         }
     }

@@ -31,7 +31,8 @@ pub(super) fn request(
         .header(ACCEPT, "application/json, */*")
         .header(USER_AGENT, AGENT);
     if !authorization.is_empty() {
-        let mut value = HeaderValue::from_str(authorization).map_err(|error| error.to_string())?;
+        let mut value =
+            HeaderValue::from_bytes(authorization.as_bytes()).map_err(|error| error.to_string())?;
         value.set_sensitive(true);
         request = request.header(AUTHORIZATION, value);
     }

@@ -26,7 +26,7 @@ impl TryFrom<Endpoint> for ClientConfig {
     fn try_from(endpoint: Endpoint) -> Result<ClientConfig, String> {
         let Endpoint { url, authorities, server_name, unverified, certificate, key, authorization } =
             endpoint;
-        http::HeaderValue::from_str(&authorization)
+        http::HeaderValue::from_bytes(authorization.as_bytes())
             .map_err(|_| "its token can't be sent in a header")?;
         let tls =
             TlsOptions { authorities, certificate, key, server_name, unverified, http2: true };

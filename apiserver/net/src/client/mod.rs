@@ -362,7 +362,8 @@ fn set_target(
     if !request.headers().contains_key(header::HOST) {
         let host = uri.authority().map_or("", |authority| authority.as_str());
         let host = host.rsplit_once('@').map_or(host, |(_, host)| host);
-        let host = HeaderValue::from_str(host).map_err(|_| Failure::Url("bad host".to_owned()))?;
+        let host = HeaderValue::from_bytes(host.as_bytes())
+            .map_err(|_| Failure::Url("bad host".to_owned()))?;
         request.headers_mut().insert(header::HOST, host);
     }
     let path = uri.path_and_query().map_or("/", |path| path.as_str());

@@ -85,7 +85,7 @@ impl Status {
     /// Writes `grpc-status` and `grpc-message`.
     pub(super) fn write_to(&self, headers: &mut HeaderMap) {
         headers.insert("grpc-status", HeaderValue::from_static(self.code.digits()));
-        if let Ok(message) = HeaderValue::from_str(&percent_encode(&self.message)) {
+        if let Ok(message) = HeaderValue::from_bytes(percent_encode(&self.message).as_bytes()) {
             headers.insert("grpc-message", message);
         }
     }
@@ -133,7 +133,7 @@ mod tests {
         ] {
             assert_eq!(percent_encode(text), expected);
             assert_eq!(percent_decode(expected.as_bytes()), text);
-            assert!(HeaderValue::from_str(&percent_encode(text)).is_ok());
+            assert!(HeaderValue::from_bytes(percent_encode(text).as_bytes()).is_ok());
         }
     }
 

@@ -148,7 +148,8 @@ impl Client {
 
     /// A client on the same connections that impersonates `user`.
     pub(crate) fn impersonating(&self, user: &str, group: Option<&'static str>) -> Self {
-        let user = HeaderValue::from_str(user).expect("the benchmark's user names are ASCII");
+        let user =
+            HeaderValue::from_bytes(user.as_bytes()).expect("the benchmark's user names are ASCII");
         self.acting_as(user, group.map(HeaderValue::from_static).into_iter().collect())
     }
 

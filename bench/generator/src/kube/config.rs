@@ -233,7 +233,7 @@ impl User {
     fn impersonation(&self) -> Result<HeaderMap, String> {
         let users = self.impersonated.iter().map(|user| (IMPERSONATE_USER, user));
         let groups = self.as_groups.iter().map(|group| (IMPERSONATE_GROUP, group));
-        let header = |(name, text): (_, &String)| match HeaderValue::from_str(text) {
+        let header = |(name, text): (_, &String)| match HeaderValue::from_bytes(text.as_bytes()) {
             Ok(value) => Ok((name, value)),
             Err(_) => Err(format!("cannot impersonate {text:?}: not a valid header value")),
         };

@@ -56,8 +56,9 @@ impl Pool {
         let (mut head, ()) = head.into_parts();
         head.version = Version::HTTP_11;
         head.uri = head.uri.path_and_query().cloned().map(Uri::from).unwrap_or_default();
-        head.headers
-            .extend(HeaderValue::from_str(self.endpoint.authority()).map(|host| (HOST, host)));
+        head.headers.extend(
+            HeaderValue::from_bytes(self.endpoint.authority().as_bytes()).map(|host| (HOST, host)),
+        );
         let mut sender = loop {
             let idle = self.idle.borrow_mut().pop();
             let Some(mut sender) = idle else { break Box::pin(connect(&self.endpoint)).await? };

@@ -94,7 +94,7 @@ fn refresh(
 }
 
 fn secret(text: &str) -> Result<HeaderValue, String> {
-    let mut value = HeaderValue::from_str(text)
+    let mut value = HeaderValue::from_bytes(text.as_bytes())
         .map_err(|_| "the token has characters that a header cannot hold".to_owned())?;
     value.set_sensitive(true);
     Ok(value)

@@ -74,7 +74,7 @@ pub(super) async fn grant_rights(
     });
     setup_client.create(&format!("/apis/{RBAC}/v1/clusterrolebindings"), &binding).await?;
     // The authorizer learns of a binding a moment later.
-    let header = HeaderValue::from_str(&name).expect("the name is ASCII");
+    let header = HeaderValue::from_bytes(name.as_bytes()).expect("the name is ASCII");
     let member = setup_client.client.acting_as(header.clone(), vec![header]);
     let path = format!("{NODES}?limit=1");
     let probe = async || member.fetch(ApiRequest::get(&path), setup_client.timeout).await;

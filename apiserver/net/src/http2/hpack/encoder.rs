@@ -173,7 +173,7 @@ mod tests {
     use crate::http2::hpack::{Decoder, Field};
 
     fn headers(fields: &[(&'static str, String)]) -> HeaderMap {
-        let value = |text: &str| HeaderValue::from_str(text).expect("a value");
+        let value = |text: &str| HeaderValue::from_bytes(text.as_bytes()).expect("a value");
         fields.iter().map(|(name, text)| (HeaderName::from_static(name), value(text))).collect()
     }
 
