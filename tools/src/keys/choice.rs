@@ -51,7 +51,7 @@ impl Offer {
     /// Whether only the service account keys differ, and nothing tells which one is newer.
     fn is_unordered_with(&self, other: &Offer) -> bool {
         self.is_bare
-            && other.keys.key_steps == 0
+            && self.keys.service_account_key != other.keys.service_account_key
             && overlap(&self.keys.authorities, &other.keys.authorities)
             && !self.keys.has_origin_of(&other.keys)
     }
@@ -154,6 +154,19 @@ mod tests {
         offers[1].is_bare = true;
         assert_eq!(sources(&offers), Some((Flag, Vec::new())));
         assert!(choose(&expected, &offers).is_some_and(|it| it.is_unverified && !it.is_successor));
+        let recorded = offer(&(Data, &both));
+        let copy = |of: &Shared| {
+            let mut keys = recorded.keys.with_keys_of(&stranger.fingerprints());
+            keys.service_account_key = of.fingerprints().service_account_key;
+            Offer { keys, is_bare: true, ..offer(&(Flag, &old)) }
+        };
+        for (key_of, taken, is_unverified) in
+            [(&stranger, 1, true), (&old, 0, false), (&both, 0, false)]
+        {
+            let choice =
+                choose(&recorded.keys.authorities, &[offer(&(Data, &both)), copy(key_of)]).unwrap();
+            assert_eq!((choice.taken, choice.is_unverified), (taken, is_unverified));
+        }
         let started = old.rotate_key(Step::Start).unwrap().fingerprints();
         offers[1].keys.service_account_key = started.other_key.clone().unwrap();
         offers[0].keys = started;
