@@ -66,13 +66,15 @@ impl ServiceAccountKey {
             ),
             KeyStep::Finish => (
                 Step::Finish,
-                "Tokens of the old key are refused from now on. Check that a backup has the new one.",
+                "It ends the tokens of the old key. Check that a backup has the new one.",
             ),
         };
         let next = keys.rotate_key(step).map_err(Failure::other)?;
-        let is_member = Report::read(data_dir).map_err(Failure::other)?.cluster.is_some();
+        // `mainstay apiserver` has no store, and may have a copy of a member's `pki`.
+        let is_member = data_dir.join("FORMAT").is_file()
+            && Report::read(data_dir).map_err(Failure::other)?.cluster.is_some();
         let is_running = matches!(IdleDirectory::open(data_dir), Err(DiskError::Locked { .. }));
-        if (is_member && !is_running) || !is_replicated(&keys, data_dir)? {
+        if is_member && !(is_running && is_replicated(&keys, data_dir)?) {
             return Err(Failure::other(
                 "this member's keys are not known to be the cluster's; nothing was changed. Its server \
                  must run and have a quorum, and `mainstayctl ca status` compares the keys",
@@ -80,9 +82,14 @@ impl ServiceAccountKey {
         }
         if is_running {
             check_releases(step, data_dir)?;
+        } else if outdated_members::read(data_dir).map_err(Failure::other)?.is_none() {
+            return Err(Failure::other(
+                "no server of release 0.4.0 or later has run with this directory, and earlier ones cannot \
+                 follow a rotation of this key; nothing was changed. Start such a server first",
+            ));
         }
         next.write(data_dir).map_err(Failure::other)?;
-        if !is_replicated(&next, data_dir)? {
+        if is_member && !is_replicated(&next, data_dir)? {
             return Err(Failure::other(
                 "the step has not reached the cluster: it has no quorum, or another member has taken a \
                  step at the same time. `mainstayctl ca status` shows the keys and the next step",
@@ -91,11 +98,12 @@ impl ServiceAccountKey {
         std::thread::sleep(APPLY_TIME);
         crate::ca::print_token_keys(&next.fingerprints());
         if is_running {
-            println!("The running servers need no restart. {advice}");
+            println!("The step is in effect, and the servers need no restart. {advice}");
         } else {
             // `mainstay apiserver` holds no lock, and reads the keys only once.
             println!(
-                "This takes effect when the server next starts: restart a `mainstay apiserver`. {advice}"
+                "The step takes effect when the server next starts, so restart it if it runs. It must be of \
+                 release 0.4.0 or later. {advice}"
             );
         }
         crate::ca::print_next_steps(&next);

@@ -1,6 +1,7 @@
 //! `pki/outdated-members.json`: the members whose release cannot follow a rotation of the service account
 //! key. A server writes it whenever it is missing or wrong. `mainstayctl` removes it before a step of a
-//! rotation, so its return also shows that the server itself runs and follows the step.
+//! rotation, so its return also shows that the server itself runs and follows the step. Without a running
+//! store, the file shows that a release which can follow has used the directory.
 
 use std::path::{Path, PathBuf};
 
