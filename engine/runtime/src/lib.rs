@@ -48,6 +48,8 @@ pub mod ring;
 mod run_queue;
 #[doc(hidden)]
 pub mod scheduler;
+#[doc(hidden)]
+pub mod shell;
 pub mod signal;
 #[doc(hidden)]
 pub mod simulated;
