@@ -1,6 +1,7 @@
 //! A real `mainstay` process for a test: built once, started on a free port with a data directory
 //! of its own, killed at the end.
 
+use std::assert_matches;
 use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::os::unix::fs::FileExt;
@@ -281,6 +282,20 @@ impl Drop for Mainstay {
             eprintln!("the server's standard error:\n{}", self.stderr());
         }
     }
+}
+
+/// Runs a server command line that must be refused, and returns its standard error.
+#[track_caller]
+pub fn refusal(mut command: Command) -> String {
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = command.spawn().expect("the binary starts");
+    let banner = BufReader::new(child.stdout.take().expect("piped"));
+    if banner.lines().map_while(Result::ok).any(|line| line.contains(READY)) {
+        child.kill().expect("our own child");
+    }
+    let output = child.wait_with_output().expect("our own child");
+    assert_matches!(output.status.code(), Some(1 | 2), "{command:?} was not refused");
+    String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
 /// Applies `MAINSTAY_TEST_CORES`, `MAINSTAY_TEST_IO_BACKEND` and `MAINSTAY_TEST_IO_POLLING`, unless

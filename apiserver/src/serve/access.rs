@@ -19,7 +19,7 @@ use mainstay_kube::authz::webhook::Webhook;
 use mainstay_kube::egress::{Egress, IssuerSelections};
 use mainstay_kube::external::Reviewer;
 use mainstay_kube::{authn, authz};
-use mainstay_net::pki::{PROXY_CLIENT, Pki};
+use mainstay_net::pki::{PROXY_CLIENT, Pki, bundle};
 use mainstay_net::tls::{Reloading, Rules};
 
 use super::{ServeError, ports};
@@ -50,6 +50,7 @@ pub(super) fn authentication(
     pki: Option<&Pki>,
     address: &str,
     egress: &Egress,
+    authorization: &authz::Settings,
 ) -> Result<(Settings, IssuerSelections), ServeError> {
     let own = &flags.authentication;
     let token_file = own
@@ -59,7 +60,7 @@ pub(super) fn authentication(
     for warning in token_file.iter().flatten().flat_map(TokenFile::warnings) {
         tracing::warn!("--token-auth-file: {warning}");
     }
-    let (providers, anonymous, selections) = providers(own, egress)?;
+    let (providers, anonymous, selections) = providers(own, egress, authorization)?;
     let keys_url = format!("https://{address}{KEYS_PATH}");
     let longest = own.service_account_max_token_expiration.as_secs();
     let settings = Settings {
@@ -85,12 +86,14 @@ pub(super) fn authentication(
 fn providers(
     flags: &AuthenticationFlags,
     egress: &Egress,
+    authorization: &authz::Settings,
 ) -> Result<(Vec<Arc<Authenticator>>, Anonymous, IssuerSelections), ServeError> {
     let own = &flags.providers;
-    let enabled = flags.anonymous_auth.unwrap_or(true);
-    let mut anonymous = Anonymous { enabled, paths: Default::default() };
+    let mut given =
+        flags.anonymous_auth.map(|enabled| Anonymous { enabled, paths: Default::default() });
     let Some(path) = &own.authentication_config else {
         let provider = provider(own)?.map(Arc::new);
+        let anonymous = anonymous(given, authorization)?;
         return Ok((provider.into_iter().collect(), anonymous, IssuerSelections::new()));
     };
     let issuers = &flags.service_account_issuer;
@@ -102,9 +105,30 @@ fn providers(
             let reason = "anonymous: Forbidden: --anonymous-auth flag cannot be set when anonymous field is configured in authentication configuration file";
             return Err(ServeError::Access(reason.to_owned()));
         }
-        anonymous = Anonymous { enabled, paths: paths.into_iter().collect() };
+        given = Some(Anonymous { enabled, paths: paths.into_iter().collect() });
     }
+    let anonymous = anonymous(given, authorization)?;
     Ok((configuration.authenticators.into_iter().map(Arc::new).collect(), anonymous, selections))
+}
+
+/// With `AlwaysAllow`, anonymous clients could do anything, so they get at most the paths that were `given`.
+fn anonymous(
+    given: Option<Anonymous>,
+    authorization: &authz::Settings,
+) -> Result<Anonymous, ServeError> {
+    let allows_all = authz::allows_all(&authorization.authorizers);
+    match given {
+        None => Ok(Anonymous { enabled: !allows_all, paths: Default::default() }),
+        Some(given) if allows_all && given.enabled && given.paths.is_empty() => {
+            Err(ServeError::Access(
+                "anonymous requests cannot be enabled with the authorizer AlwaysAllow, which would \
+                 let anyone do anything. Remove one of the two, or list the anonymous paths in \
+                 --authentication-config"
+                    .to_owned(),
+            ))
+        }
+        Some(given) => Ok(given),
+    }
 }
 
 /// The OIDC authenticator described by the `--oidc-*` flags.
@@ -227,6 +251,19 @@ pub(super) fn issuer(
 fn front_proxy(flags: &ServeConfig, pki: Option<&Pki>) -> Result<Option<FrontProxy>, ServeError> {
     let own = &flags.authentication.front_proxy;
     let Some(authority) = &own.requestheader_client_ca_file else { return Ok(None) };
+    // The verifiers below report a file that they cannot read.
+    let read = |path: &PathBuf| std::fs::read(path).unwrap_or_default();
+    let of_proxy = read(authority);
+    let is_shared = |path: &PathBuf| bundle::are_related(&of_proxy, &read(path));
+    if own.requestheader_allowed_names.is_empty()
+        && ports::client_authorities(flags, pki).iter().any(is_shared)
+    {
+        return Err(ServeError::Access(
+            "--requestheader-client-ca-file shares a CA with the clients, so every user could act \
+             as any other. Name the proxy in --requestheader-allowed-names, or give it a CA of its own"
+                .to_owned(),
+        ));
+    }
     let verifier = |whose, client_authorities: Vec<PathBuf>| {
         let files = ports::kubernetes_files(flags, pki, client_authorities);
         let rules = Rules { policy: flags.store.tls.policy(), ..Rules::default() };

@@ -108,8 +108,9 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
         Some(name) => format!("{name}:{}", address.port()),
         None => advertise_address.to_string(),
     };
+    let authorization = access::authorization(&flags.authorization)?;
     let (mut authentication, issuer_selections) =
-        access::authentication(flags, pki, &external_address, &egress)?;
+        access::authentication(flags, pki, &external_address, &egress, &authorization)?;
     let tracer = telemetry::kubernetes(flags.api.tracing_config_file.as_deref(), &egress);
     let deployment = DeploymentOptions {
         serving: Arc::default(),
@@ -146,7 +147,7 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
         authentication,
         terms: requests::serving_options(flags)?,
         fairness: requests::fairness(&flags.requests),
-        authorization: access::authorization(&flags.authorization)?,
+        authorization,
         audit: requests::audit(&flags.audit, &flags.store.data_dir)?,
         encryption: requests::encryption(&flags.encryption)?,
     };

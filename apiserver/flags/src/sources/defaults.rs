@@ -50,15 +50,6 @@ fn kube_apiserver(settings: &mut Settings) {
     if !settings.has("authorization-config") {
         settings.set_default("authorization-mode", "AlwaysAllow");
     }
-    // Otherwise anyone could do anything. A configuration file may define anonymous access itself.
-    let allows_all =
-        settings.elements("authorization-mode").iter().any(|mode| mode == "AlwaysAllow");
-    if allows_all && settings.text("anonymous-auth") != Some("false") {
-        settings.notices.push(
-            "anonymous requests are disabled, because the authorizer is AlwaysAllow".to_owned(),
-        );
-        settings.replace("anonymous-auth", "false");
-    }
 }
 
 /// Refuses to start an empty store beside the data that the same flags select in etcd.

@@ -176,7 +176,6 @@ fn the_name_kube_apiserver_brings_its_defaults() {
     assert!(flags.serving.bind_address.is_unspecified() && !flags.api.allow_privileged);
     assert!(!flags.certificates.generate_ca);
     assert_eq!(flags.controllers, ["-*"]);
-    assert_eq!(flags.authentication.anonymous_auth, Some(false));
 }
 
 #[test]

@@ -130,14 +130,16 @@ impl Peer {
         let presented = PresentedChain::of(connection);
         let chain = presented.unverified(connection);
         let is_valid = now <= self.ends_at && presented.is_valid(connection, now);
-        self.is_proxy = is_valid
-            && self.has_proxy_name
-            && proxy.is_some_and(|proxy| {
-                proxy.authorities.current().verify(&mut self.as_proxy, chain, now)
-            });
         self.is_user = is_valid
             && proxy.is_none_or(|proxy| {
                 proxy.client_authorities.current().verify(&mut self.as_user, chain, now)
+            });
+        // Both CA files are reloaded, and may come to share a CA. Only its name then marks a proxy.
+        self.is_proxy = is_valid
+            && self.has_proxy_name
+            && proxy.is_some_and(|proxy| {
+                !(self.is_user && proxy.allowed_names.is_empty())
+                    && proxy.authorities.current().verify(&mut self.as_proxy, chain, now)
             });
         self.checked_at = Some(now);
     }

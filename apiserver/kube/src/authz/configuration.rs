@@ -12,7 +12,7 @@ use mainstay_gate::configuration::authorization::Kind;
 
 use super::authorizers::{Authorizer, Verdict};
 use super::webhook::Webhook;
-use super::{Authorization, Settings};
+use super::{Authorization, Settings, allows_all};
 use crate::config_file;
 use crate::config_file::Shape;
 use crate::config_file::file_reload::{self, Refusal};
@@ -62,8 +62,14 @@ impl Authorization {
     ) {
         let Some(path) = &settings.file else { return };
         let apply = async |content: &[u8]| {
-            let authorizers = read(content, settings.policies.as_ref());
-            self.authorizers.replace(authorizers.map_err(Refusal::Invalid)?);
+            let authorizers =
+                read(content, settings.policies.as_ref()).map_err(Refusal::Invalid)?;
+            // Anonymous access was decided at startup, for the authorizers of that time.
+            if allows_all(&authorizers) && !allows_all(&settings.authorizers) {
+                let reason = "the authorizer AlwaysAllow can be added only by a restart";
+                return Err(Refusal::Invalid(reason.to_owned()));
+            }
+            self.authorizers.replace(authorizers);
             Ok(())
         };
         file_reload::follow(path, Some(Subject::Authorization), shutdown, logs_changes, apply)

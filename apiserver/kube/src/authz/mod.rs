@@ -58,6 +58,11 @@ pub struct Settings {
     pub policies: Option<Arc<Policies>>,
 }
 
+/// Whether the chain has `AlwaysAllow`.
+pub fn allows_all(authorizers: &[Authorizer]) -> bool {
+    authorizers.iter().any(|authorizer| matches!(authorizer, Authorizer::AlwaysAllow))
+}
+
 /// The attributes of a request: a verb on a resource or on a non-resource path.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Attributes<'a> {

@@ -72,6 +72,11 @@ pub fn overlap(one: &[u8], other: &[u8]) -> bool {
     certificates(one).iter().any(|der| other.contains(der))
 }
 
+/// Whether a chain can lead to CAs of both bundles: they share one, or one has signed one of the other.
+pub fn are_related(one: &[u8], other: &[u8]) -> bool {
+    overlap(one, other) || is_issued_by(one, other) || is_issued_by(other, one)
+}
+
 /// When a certificate expires.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]

@@ -10,3 +10,4 @@ mod oidc;
 mod rules;
 mod token_request;
 mod token_use;
+mod unnamed_clients;
