@@ -2,7 +2,6 @@
 
 pub(crate) mod cli;
 pub(crate) mod pages;
-pub(crate) mod results;
 
 pub(crate) mod catchup_measure {
     use crate::catchup::measure::{Outcome, measure_cluster};

@@ -1,9 +1,9 @@
 //! Reads the JSON files of `etcd`, `kube`, `compare` and `cluster`, and merges concurrent runs.
 
-use super::page::{distinct_labels, load_title};
-use crate::compat::results::{
+use super::old_results::{
     connection_settings, correct_shape_name, infer_settings, mark_unrecorded,
 };
+use super::page::{distinct_labels, load_title};
 use mainstay_generator::cluster::result::ClusterReport;
 use mainstay_generator::conditions::Record;
 use mainstay_generator::limits;
@@ -211,7 +211,7 @@ fn combine(named: Vec<(impl std::fmt::Display, ClusterReport)>) -> Result<Cluste
 
 /// The parameters in which the generators of one load may differ.
 const OF_A_GENERATOR: [&str; 13] = [
-    crate::compat::results::UNRECORDED,
+    super::old_results::UNRECORDED,
     "clients",
     "connections",
     "threads",

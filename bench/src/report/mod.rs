@@ -9,6 +9,7 @@ mod files;
 pub(crate) mod html;
 pub(crate) mod latency;
 pub(crate) mod members;
+mod old_results;
 pub(crate) mod output;
 pub(crate) mod page;
 pub(crate) mod plot;
