@@ -58,7 +58,6 @@ use plan::Plan;
 pub(crate) use remote::run_apiserver;
 
 use crate::cli::{self, Invocation, ServeConfig, StoreConfig};
-pub use crate::compat::serve::*;
 
 /// Why the server could not start.
 #[derive(Debug, thiserror::Error)]

@@ -49,6 +49,3 @@ fn report(what: &str, measure: impl Fn() -> Result<f64, Failure>) -> Result<(), 
     println!("  {what:<44}{median:>9.2} us ({min:.2}-{max:.2})");
     Ok(())
 }
-
-#[doc(hidden)]
-pub use crate::compat::floor::*;

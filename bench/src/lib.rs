@@ -10,7 +10,6 @@ pub mod catchup;
 pub mod cli;
 mod cluster;
 pub mod compare;
-mod compat;
 pub mod data;
 pub mod failover;
 pub mod floor;
@@ -27,9 +26,6 @@ pub use mainstay_generator::{interrupt, limits, proc, sys};
 pub mod kube {
     pub use mainstay_generator::kube::{client, config, mix, nodes, objects, protobuf, watchers};
     pub use mainstay_generator::servers::api_server;
-
-    #[doc(hidden)]
-    pub use crate::compat::kube::*;
 }
 
 /// The results of a run: as data, for a terminal, and in HdrHistogram's formats.

@@ -143,6 +143,3 @@ fn fill(api_server: &ApiServer, leases: u64) -> Result<Plan, String> {
     spinner.enable_steady_tick(Duration::from_millis(200));
     run::run(&plan, &mut NoObserver).map(|_| plan).map_err(|error| error.to_string())
 }
-
-#[doc(hidden)]
-pub use crate::compat::start::*;

@@ -13,7 +13,6 @@ pub mod auth_version;
 pub mod catch_up;
 pub mod cluster;
 mod compare_cache;
-mod compat;
 mod directories;
 pub mod durability;
 pub mod effect;

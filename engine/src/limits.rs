@@ -7,8 +7,6 @@ pub use mainstay_runtime::limits::{
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::limits::*;
 use crate::log::frame::BLOCK_BYTES;
 
 /// The largest request in bytes: the default of etcd's `--max-request-bytes`.

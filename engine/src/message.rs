@@ -6,8 +6,6 @@ use std::hash::{BuildHasherDefault, Hasher};
 use bytes::Bytes;
 
 use crate::cluster::{ClusterStatus, MemberChange, MemberInfo, MemberUpdate};
-#[doc(hidden)]
-pub use crate::compat::message::*;
 use crate::effect::{Change, Effect, SharedBatch};
 use crate::error::StoreError;
 use crate::log::replay::LogPosition;

@@ -2,8 +2,6 @@
 
 use bytes::Bytes;
 
-#[doc(hidden)]
-pub use crate::compat::request::*;
 use crate::error::StoreError;
 use crate::record::{LeaseId, Record, Revision};
 

@@ -17,8 +17,6 @@ use freeze::{Access, FreezeTable, Waiting};
 pub use restoring::Restoring;
 
 use crate::compare_cache::CompareCache;
-#[doc(hidden)]
-pub use crate::compat::shard::*;
 use crate::directories::DirectoryOwners;
 use crate::effect::{Change, Control, Effect};
 use crate::error::StoreError;

@@ -10,8 +10,6 @@ use crate::admission::Admission;
 use crate::alarms::Alarms;
 use crate::catch_up::CatchUp;
 use crate::compare_cache::CompareCache;
-#[doc(hidden)]
-pub use crate::compat::shared::*;
 use crate::directories::DirectoryOwners;
 use crate::durations::{DurationCounts, Durations};
 use crate::lease::LeaseClock;

@@ -67,7 +67,6 @@
 //! proposals and pending reads. Beyond that, a node holds one record per term and per membership in
 //! the log, and one per pending write.
 
-mod compat;
 mod election;
 mod error;
 mod follower_commit;
@@ -100,6 +99,3 @@ pub use types::{
     Config, Damage, EntriesWanted, Entry, EntryKind, HardState, Install, Peer, PeerState,
     ReadState, Ready, Role, Snapshot, SnapshotPart, SnapshotWanted,
 };
-
-#[doc(hidden)]
-pub use crate::compat::root::*;

@@ -11,8 +11,6 @@ use rustls::{ClientConnection, StreamOwned};
 use serde_json::Value;
 use tokio_util::compat::{FuturesAsyncReadCompatExt as _, TokioAsyncReadCompatExt as _};
 
-#[doc(hidden)]
-pub use crate::compat::api::*;
 use crate::process::Mainstay;
 use crate::tls::{self, Identity};
 use crate::wait::{TIMEOUT, wait_for};

@@ -5,9 +5,6 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::etcdctl::*;
-
 /// How long a line may take on a busy machine.
 const LINE_TIMEOUT: Duration = Duration::from_secs(20);
 

@@ -11,9 +11,6 @@ use prost::Message;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
 
-#[doc(hidden)]
-pub use crate::compat::grpc::*;
-
 /// The timeout of a response on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
 

@@ -4,9 +4,6 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::http::*;
-
 /// The timeout of a response on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(20);
 

@@ -6,8 +6,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde_json::{Value, json};
 
 use crate::api::ApiServer;
-#[doc(hidden)]
-pub use crate::compat::kube::*;
 use crate::process::{Directory, Mainstay};
 use crate::tls::{Authority, Identity};
 use crate::wait::wait_for;

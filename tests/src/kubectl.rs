@@ -10,9 +10,6 @@ use serde_json::Value;
 
 use crate::wait::wait_for;
 
-#[doc(hidden)]
-pub use crate::compat::kubectl::*;
-
 /// How long a line, or a state that is waited for, may take on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(30);
 

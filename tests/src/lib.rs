@@ -3,7 +3,6 @@
 pub mod api;
 pub mod cluster;
 pub mod collector;
-mod compat;
 #[doc(hidden)]
 pub mod cpu_time;
 pub mod etcd;
@@ -32,9 +31,6 @@ pub mod tunnel;
 pub mod users;
 pub mod webhook;
 
-#[doc(hidden)]
-#[deprecated(note = "use `api`")]
-pub use compat::kubernetes;
 pub use mainstay_simulation as simulation;
 pub use mainstay_simulation::{linearizability, watch_history};
 pub use mainstay_test_support::skip;

@@ -15,8 +15,6 @@ use mainstay_proto::lease::{
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_proto::{Event, KeyValue};
 
-#[doc(hidden)]
-pub use crate::compat::migration::*;
 use crate::grpc::{Client, Failure, block_on};
 use crate::process::mainstayctl;
 

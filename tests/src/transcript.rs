@@ -17,9 +17,6 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-#[doc(hidden)]
-pub use crate::compat::transcript::*;
-
 /// One command and its expected output.
 #[derive(Debug, PartialEq)]
 pub struct Step {

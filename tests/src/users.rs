@@ -4,8 +4,6 @@ use bytes::Bytes;
 use mainstay_proto::{auth as proto, kv};
 use prost::Message;
 
-#[doc(hidden)]
-pub use crate::compat::users::*;
 use crate::etcdctl::Etcdctl;
 use crate::grpc::{Client, Failure};
 use crate::process::Mainstay;

@@ -3,7 +3,6 @@
 //! [`reader`] and [`writer`] implement bbolt's page format: a B+ tree of buckets in one file.
 //! [`etcd`] implements etcd's schema on top. Both layers stream, and validate everything they read.
 
-mod compat;
 mod error;
 pub mod etcd;
 pub mod keys;

@@ -10,27 +10,24 @@ use futures_util::FutureExt as _;
 use mainstay_engine::Record;
 use mainstay_engine::effect::{self, Batch, Effect, Item};
 use mainstay_kube::authn::User;
+use mainstay_kube::catalog::Target;
 use mainstay_kube::encoding::{stored_message, stored_metadata_message};
-use mainstay_kube::lists;
-use mainstay_kube::lists::Style;
-use mainstay_kube::random::Random;
-use mainstay_kube::registry::catalog::Catalog;
-use mainstay_kube::registry::context::WriteContext;
+use mainstay_kube::reader::selection::Selection;
+use mainstay_kube::registry::GenericRegistry;
 use mainstay_kube::registry::patch::PatchKind;
-use mainstay_kube::registry::selection::Selection;
-use mainstay_kube::registry::{Registry, Target};
-use mainstay_kube::shape::IncludeObject;
+use mainstay_kube::response::lists;
+use mainstay_kube::response::lists::Style;
+use mainstay_kube::response::shape::IncludeObject;
 use mainstay_kube::storage::memory::Memory;
 use mainstay_kube::storage::{Change, Stored};
 use mainstay_kube::watch::{Feed, Interest};
+use mainstay_kube::write_context::WriteContext;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::codec::Format;
 use mainstay_machinery::codec::protobuf::put_watch_frame;
 use mainstay_machinery::request::negotiation::{Encoding, MetaVersion, Representation, Shape};
 use mainstay_machinery::request::options::{ListOptions, WriteOptions};
 use mainstay_machinery::request::query::Query;
-use mainstay_machinery::schema::Schema;
-use mainstay_resources::address_range::ServiceRanges;
 
 /// One iteration of a workload.
 pub(crate) type Work = Box<dyn FnMut()>;
@@ -84,7 +81,7 @@ pub(crate) const ALL: [(&str, Make); 26] = [
 const PODS: usize = 100;
 
 /// A cluster with one namespace.
-pub(crate) struct World(pub(crate) Rc<Registry>);
+pub(crate) struct World(pub(crate) Rc<GenericRegistry>);
 
 /// Runs a future that is always ready.
 pub(crate) fn ready<T>(future: impl Future<Output = T>) -> T {
@@ -97,23 +94,7 @@ pub(crate) fn at(seconds: u64) -> Now {
 
 impl World {
     pub(crate) fn new() -> World {
-        let registry = Registry {
-            storage: Rc::new(Memory::embedded()),
-            catalog: Catalog::new(Schema::builtin()),
-            random: Random::default(),
-            service_addresses: ServiceRanges::parse("10.0.0.0/24").expect("a range"),
-            choices: Default::default(),
-            policy: Default::default(),
-            admission: Default::default(),
-            extensions: Default::default(),
-            client: Default::default(),
-            authorizers: Default::default(),
-            vouched: Default::default(),
-            kept: Default::default(),
-            feeds: Default::default(),
-            by_node: None,
-            slices: Default::default(),
-        };
+        let registry = GenericRegistry::standalone(Rc::new(Memory::embedded()));
         let world = World(Rc::new(registry));
         world.create(&world.target("", "namespaces", ""), r#"{"metadata":{"name":"ns"}}"#);
         world
@@ -122,7 +103,7 @@ impl World {
     }
 
     pub(crate) fn target(&self, group: &str, plural: &str, name: &str) -> Target {
-        let entry = self.0.catalog.entry(group, "v1", plural).expect("a resource").clone();
+        let entry = self.0.reader.catalog.entry(group, "v1", plural).expect("a resource").clone();
         let namespace = if entry.resource.namespaced { "ns" } else { "" };
         Target { entry, namespace: namespace.into(), name: name.into(), subresource: "".into() }
     }
@@ -147,9 +128,10 @@ pub(crate) fn context(seconds: u64) -> WriteContext {
     }
 }
 
-pub(crate) fn response_body(registry: &Registry, target: &Target, stored: &Stored) -> Bytes {
+pub(crate) fn response_body(registry: &GenericRegistry, target: &Target, stored: &Stored) -> Bytes {
     let (representation, include) = (Representation::default(), IncludeObject::default());
-    let response = lists::stored(registry, &target.entry, stored, representation, include, at(0));
+    let response =
+        lists::stored(&registry.reader, &target.entry, stored, representation, include, at(0));
     let response = response.expect("it can be shown");
     Bytes::copy_from_slice(response.body().whole_bytes().expect("it is no stream"))
 }
@@ -200,7 +182,7 @@ fn update_lease(world: &World) -> Work {
 fn lease_protobuf(world: &World) -> Work {
     world.create(&world.target("coordination.k8s.io", "leases", ""), LEASE);
     let target = world.target("coordination.k8s.io", "leases", "node-1");
-    let stored = ready(world.0.get_stored(&target, None)).expect("it is there");
+    let stored = ready(world.0.reader.get_stored(&target, None)).expect("it is there");
     Box::new(move || {
         black_box(
             stored_message(&target.entry, &stored.value, stored.revision)
@@ -250,7 +232,7 @@ fn renew_node_status(world: &World) -> Work {
 
 fn patch_node(
     world: &World,
-    patch: fn(&Registry, &Target, &[u8], &WriteContext) -> Stored,
+    patch: fn(&GenericRegistry, &Target, &[u8], &WriteContext) -> Stored,
 ) -> Work {
     let resources = r#"{"cpu":"8","ephemeral-storage":"100Gi","memory":"32Gi","pods":"110"}"#;
     let node = format!(
@@ -322,9 +304,10 @@ fn read_pod(world: &World, encoding: Encoding) -> Work {
     let representation = Representation { encoding, ..Representation::default() };
     let include = IncludeObject::default();
     Box::new(move || {
-        let stored = ready(registry.get_stored(&target, None)).expect("it is there");
+        let stored = ready(registry.reader.get_stored(&target, None)).expect("it is there");
         let entry = &target.entry;
-        let response = lists::stored(&registry, entry, &stored, representation, include, at(0));
+        let response =
+            lists::stored(&registry.reader, entry, &stored, representation, include, at(0));
         black_box(response.expect("it can be shown"));
     })
 }
@@ -332,7 +315,7 @@ fn read_pod(world: &World, encoding: Encoding) -> Work {
 fn stored_pod(world: &World) -> (Target, Stored) {
     world.create(&world.target("", "pods", ""), &pod("one"));
     let target = world.target("", "pods", "one");
-    let stored = ready(world.0.get_stored(&target, None)).expect("it is there");
+    let stored = ready(world.0.reader.get_stored(&target, None)).expect("it is there");
     (target, stored)
 }
 
@@ -372,7 +355,8 @@ fn list_pods(world: &World, query: &'static str, encoding: Encoding, shape: Shap
         let query = &query.replace('#', &round.to_string());
         let style = Style { representation, include, gzip: false, now: at(0) };
         let options = ListOptions::read(&Query::parse(query), false).expect("options");
-        let response = ready(lists::list(registry.clone(), target.clone(), options, style));
+        let response =
+            ready(lists::collection(registry.reader.clone(), target.clone(), options, style));
         let body = response.expect("it can be listed").into_body();
         let body =
             ready(http_body_util::BodyExt::collect(body)).map(|whole| whole.to_bytes().len());
@@ -403,18 +387,19 @@ fn match_event(world: &World) -> Work {
             directory: target.entry.directory(""),
             everywhere: true,
         };
-        feed.join(interest, 0, &registry).expect("nothing is gone")
+        feed.join(interest, 0, &registry.reader).expect("nothing is gone")
     };
     let nodes = (0..NODES).map(|node| join(&format!("fieldSelector=spec.nodeName=node-{node}")));
     let watchers: Vec<_> = nodes.chain([join("")]).collect();
     world.create(&target, &pod("one"));
-    let stored = ready(registry.get_stored(&world.target("", "pods", "one"), None)).expect("a pod");
+    let stored =
+        ready(registry.reader.get_stored(&world.target("", "pods", "one"), None)).expect("a pod");
     let mut revision = 0;
     Box::new(move || {
         revision += 1;
         let (key, value) = (stored.key.clone(), Some(stored.value.clone()));
         let change = Change { key, revision, previous: value.clone(), value };
-        feed.add([change].into_iter(), &registry);
+        feed.add([change].into_iter(), &registry.reader);
         black_box(&watchers);
     })
 }

@@ -4,7 +4,7 @@
 use std::hint::black_box;
 
 use mainstay_json::{Value, json};
-use mainstay_kube::registry::Target;
+use mainstay_kube::catalog::Target;
 use mainstay_kube::registry::patch::PatchKind;
 use mainstay_machinery::codec::Format;
 use mainstay_machinery::object::into_object;
@@ -88,7 +88,7 @@ pub(crate) fn apply_custom(world: &World) -> Work {
     });
     let schema = json!({"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}});
     let names = json!({"plural": "widgets", "singular": "widget", "kind": "Widget"});
-    let catalog = &world.0.catalog;
+    let catalog = &world.0.reader.catalog;
     catalog.set_definition(&into_object(json!({
         "metadata": {"name": "widgets.example.com", "resourceVersion": "1"},
         "spec": {

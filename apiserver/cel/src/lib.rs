@@ -47,7 +47,6 @@
 
 mod ast;
 mod check;
-mod compat;
 mod cost;
 mod declared;
 mod environment;
@@ -77,6 +76,3 @@ pub use self::value::Value;
 
 #[cfg(test)]
 mod tests;
-
-#[doc(hidden)]
-pub use crate::compat::root::*;

@@ -44,8 +44,6 @@ pub(crate) const PATTERN_INSTRUCTIONS: u64 = (128 << 20) / 40;
 pub(crate) const PATTERN_NESTING: usize = 1000;
 /// The compiled patterns of a server. A usual one takes less than a kilobyte.
 pub(crate) const PATTERN_CACHE_BYTES: usize = 16 << 20;
-/// Memory of a pattern for the `regex` crate, in which `^\p{L}{1,1000}$` needs tens of megabytes.
-pub(crate) const REGEX_BYTES: usize = 64 * 1024 * 1024;
 
 /// Marks the errors of the limits on depth, which protect the stack. Kubernetes may have a result instead.
 #[doc(hidden)]

@@ -5,8 +5,9 @@
 //! Go, and all work is reported to a meter. The Unicode tables are those of `regex-syntax`.
 
 mod automaton;
-mod compat;
 mod parse;
+#[cfg(test)]
+mod reference;
 mod search;
 
 use std::hash::{BuildHasher as _, RandomState};
@@ -17,7 +18,6 @@ use mainstay_runtime::cache::Cache;
 use mainstay_runtime::context::ServerLocal;
 
 use self::automaton::Automaton;
-pub use self::compat::compile;
 pub(crate) use self::search::Search;
 use crate::error::EvaluationError;
 use crate::evaluate::Meter;
@@ -64,6 +64,7 @@ fn describe((problem, part): parse::SyntaxError<'_>) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::reference::compile;
     use super::*;
     use crate::{Budget, attempt};
 

@@ -9,8 +9,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use prost::Message as _;
 
 use crate::cipher::Cipher;
-#[doc(hidden)]
-pub use crate::compat::kms::*;
 use crate::envelope::{EncryptedObject, SourceKind};
 use crate::providers::Opened;
 use crate::seed::{SEED_BYTES, Seed};

@@ -9,7 +9,6 @@
 //! request to send ([`Opened::Asks`](providers::Opened)).
 
 pub mod cipher;
-mod compat;
 pub mod config;
 pub mod envelope;
 pub mod kms;
@@ -18,9 +17,6 @@ pub mod plugin;
 pub mod providers;
 pub mod secretbox;
 mod seed;
-
-#[doc(hidden)]
-pub use crate::compat::root::*;
 
 /// Fills a slice with random bytes.
 pub type RandomFill<'a> = &'a dyn Fn(&mut [u8]);

@@ -15,7 +15,6 @@ pub mod auto_compaction;
 pub mod backup;
 mod candidates;
 mod cluster;
-mod compat;
 mod convert;
 #[doc(hidden)]
 pub mod corruption;
@@ -73,7 +72,7 @@ use self::access::{AccessPolicy, Verdict};
 use self::alarm::Alarms;
 use self::errors::EtcdError;
 use self::unary::Unary;
-use crate::metrics::{CallGuard, CoreHandle, CoreMetrics};
+use crate::metrics::{CallGuard, CoreHandle};
 
 /// The etcd version reported to clients. kube-apiserver requires 3.5.13 or newer to request watch
 /// progress.
@@ -130,35 +129,7 @@ pub struct EtcdServer {
 }
 
 impl EtcdServer {
-    pub fn new(
-        store: Store,
-        options: EtcdServerOptions,
-        shutdown: Shutdown,
-        metrics: &'static CoreMetrics,
-    ) -> Rc<EtcdServer> {
-        EtcdServer::with_access(store, options, Arc::default(), shutdown, metrics)
-    }
-
-    /// Like [`new`](EtcdServer::new), for a listener with its own access rules.
-    pub fn with_access(
-        store: Store,
-        options: EtcdServerOptions,
-        access: Arc<AccessPolicy>,
-        shutdown: Shutdown,
-        metrics: &'static CoreMetrics,
-    ) -> Rc<EtcdServer> {
-        EtcdServer::start(
-            store,
-            options,
-            access,
-            shutdown,
-            Arc::default(),
-            CoreHandle::Static(metrics),
-        )
-    }
-
-    /// Like [`with_access`](EtcdServer::with_access), on core `number` of the calling thread's server.
-    #[doc(hidden)]
+    /// Starts the server of core `number` of the calling thread's server.
     pub fn on_core(
         store: Store,
         options: EtcdServerOptions,
@@ -167,17 +138,7 @@ impl EtcdServer {
         serving: Arc<Serving>,
         number: usize,
     ) -> Rc<EtcdServer> {
-        EtcdServer::start(store, options, access, shutdown, serving, CoreHandle::of(number))
-    }
-
-    fn start(
-        store: Store,
-        options: EtcdServerOptions,
-        access: Arc<AccessPolicy>,
-        shutdown: Shutdown,
-        serving: Arc<Serving>,
-        metrics: CoreHandle,
-    ) -> Rc<EtcdServer> {
+        let metrics = CoreHandle::of(number);
         let auth = Auth::new(store.clone(), options.auth.clone());
         spawn_local(auth.clone().notify_changes(shutdown.clone()));
         spawn_local(auth.clone().follow_logins(shutdown.clone()));

@@ -1,7 +1,5 @@
 //! Classifies requests into flows.
 
-#[doc(hidden)]
-pub use crate::compat::classify::*;
 use crate::config::{Distinguisher, FlowSchemaSpec, PathRule, ResourceRule, Rule, Subject};
 use crate::fingerprint;
 

@@ -7,7 +7,6 @@
 //! Work is measured in **seats**: most requests take one, and a large list takes several.
 
 pub mod classify;
-mod compat;
 pub mod config;
 mod dealer;
 pub mod demand;

@@ -1,8 +1,5 @@
 //! Limits and constants, with their reasons. The values are kube-apiserver's.
 
-#[doc(hidden)]
-pub use crate::compat::limits::*;
-
 /// The assumed duration of a request, in microseconds. A queue is charged this at dispatch and
 /// corrected when the request ends.
 pub const ASSUMED_SERVICE_US: u64 = 3_000;

@@ -93,7 +93,7 @@ impl AuthorizationFlags {
 
 #[cfg(test)]
 mod tests {
-    use crate::Cli;
+    use std::ffi::OsString;
 
     #[test]
     fn modes_are_checked() {
@@ -106,8 +106,8 @@ mod tests {
             (&["--authorization-webhook-config-file=x"], "without mode Webhook"),
             (&["--authorization-mode=RBAC,Node,RBAC"], "[\"RBAC\" \"Node\" \"RBAC\"]"),
         ] {
-            let arguments = ["mainstay"].iter().chain(flags);
-            let flags = Cli::try_read(arguments).expect("good flags").serve.authorization;
+            let arguments: Vec<_> = ["mainstay"].iter().chain(flags).map(OsString::from).collect();
+            let flags = crate::parse_serve(&arguments).expect("good flags").authorization;
             let error = flags.check().err().unwrap_or_default();
             assert_eq!(error.is_empty(), expected.is_empty(), "{error}");
             assert!(error.contains(expected), "{error}, not {expected}");

@@ -2,9 +2,6 @@
 //!
 //! This crate is compiled without optimization in every profile, because clap generates a megabyte of
 //! code that runs once. Nothing that a request runs belongs here.
-//!
-//! A new flag goes into a private group, or into a new one in `StoreConfig` or `ServeConfig`. The
-//! public groups are released, so only those marked `non_exhaustive` can gain fields.
 
 mod address_range;
 mod aggregation;
@@ -17,7 +14,6 @@ mod bounds;
 pub mod certificates;
 mod client_access;
 mod cluster;
-mod compat;
 #[doc(hidden)]
 pub mod corruption;
 #[doc(hidden)]
@@ -81,8 +77,6 @@ use storage::StorageFlags;
 pub use tls::TlsFlags;
 use without_effect::WithoutEffect;
 
-pub use crate::compat::*;
-
 /// Printed by `--version` after the name. etcd's tools parse the second line.
 pub(crate) const VERSION: &str = concat!(mainstay_version::version!(), "\netcd Version: 3.6.13");
 
@@ -104,11 +98,11 @@ struct CommandLine {
 pub fn read() -> Invocation {
     let arguments: Vec<OsString> = std::env::args_os().collect();
     let environment: Vec<_> = std::env::vars_os().collect();
-    sources::parse(&arguments, &environment).unwrap_or_else(|error| error.exit()).command
+    sources::parse(&arguments, &environment).unwrap_or_else(|error| error.exit())
 }
 
 /// All commands and flags, grouped by topic, for help, manual pages and completions.
-pub(crate) fn full_command() -> clap::Command {
+pub fn full_command() -> clap::Command {
     let group = |command, role| help::long(command, Program::Mainstay, role);
     let command = etcd::with_environment(group(CommandLine::command(), Role::Serve));
     command.mut_subcommands(|command| match command.get_name() {
@@ -123,7 +117,7 @@ pub(crate) fn parse(
     arguments: impl IntoIterator<Item = impl Into<OsString>>,
 ) -> Result<Invocation, clap::Error> {
     let arguments: Vec<OsString> = arguments.into_iter().map(Into::into).collect();
-    Ok(sources::parse(&arguments, &[])?.command)
+    sources::parse(&arguments, &[])
 }
 
 /// Parses a `mainstay serve` command line without reading the environment.

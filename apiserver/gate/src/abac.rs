@@ -3,8 +3,6 @@
 
 use mainstay_json::Value;
 
-#[doc(hidden)]
-pub use crate::compat::abac::*;
 use crate::{User, names};
 
 const ALL: &str = "*";

@@ -3,9 +3,6 @@
 
 use mainstay_json::Value;
 
-#[doc(hidden)]
-pub use crate::compat::distributed::*;
-
 /// An endpoint that serves a claim in a separate token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClaimSource {

@@ -6,7 +6,6 @@
 pub mod abac;
 pub mod bootstrap_token;
 mod claims;
-mod compat;
 pub mod configuration;
 pub mod discovery;
 pub mod distributed;

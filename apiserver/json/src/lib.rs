@@ -9,7 +9,6 @@
 
 mod access;
 mod compare;
-mod compat;
 mod convert;
 pub mod copy;
 mod error;
@@ -28,8 +27,6 @@ pub use serde_json::Number;
 pub use smol_str::SmolStr as Text;
 
 pub use crate::access::ValueIndex;
-#[doc(hidden)]
-pub use crate::compat::root::*;
 pub use crate::convert::{from_value, to_value};
 pub use crate::error::DecodeError;
 pub use crate::intern::intern;

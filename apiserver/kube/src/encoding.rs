@@ -18,10 +18,6 @@ use memchr::memmem::Finder;
 
 use crate::catalog::Entry;
 
-#[doc(hidden)]
-#[allow(deprecated)]
-pub use crate::compat::{cbor_patch_as_json, decode_patch_yaml};
-
 /// The format that a body's `Content-Type` declares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BodyFormat {
@@ -62,9 +58,7 @@ pub fn decode_value(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> 
         BodyFormat::Yaml => codec::yaml::parse(body).map(|document| document.node.into_value()),
         BodyFormat::Cbor => codec::cbor::parse(body).map(Node::into_value),
         BodyFormat::Protobuf => {
-            return Err(ApiError::unsupported_media_type(&body_types(
-                Gates::default().unless_chosen(),
-            )));
+            return Err(ApiError::unsupported_media_type(&body_types(Gates::default())));
         }
     };
     read.map_err(|error| ApiError::bad_request(error.to_string()))

@@ -15,9 +15,6 @@ use crate::lister::Lister;
 use crate::storage::informers::Informers;
 use crate::storage::{Change, Stored, informer};
 
-#[doc(hidden)]
-pub use crate::compat::controllers::{read_all, run_informers as run};
-
 /// Namespaces and names.
 pub type Names = BTreeSet<(String, String)>;
 

@@ -20,14 +20,9 @@ const ORDER: &str = "
     proxy aggregation handlers filters
     bootstrap tasks";
 
-/// The imports against that order, all of which released fields need: `RequestContext::{trail, turn}`,
-/// `Kube::registry` and `admission::Settings::charges`.
-const EXCEPTIONS: [(&str, &str); 4] = [
-    ("request_context.rs", "audit"),
-    ("request_context.rs", "fairness"),
-    ("server.rs", "compat"),
-    ("admission/settings.rs", "compat"),
-];
+/// The imports against that order, which `RequestContext::{trail, turn}` need.
+const EXCEPTIONS: [(&str, &str); 2] =
+    [("request_context.rs", "audit"), ("request_context.rs", "fairness")];
 
 /// These see the cluster only through `lister` and `client`.
 const WITHOUT_STORAGE: [&str; 5] = ["authn", "authz", "admission", "allocator", "controllers"];
@@ -37,21 +32,19 @@ struct Patterns {
     import: Regex,
     group: Regex,
     storage: Regex,
-    facade: Regex,
 }
 
 impl Patterns {
     fn new() -> Patterns {
-        let [ignored, import, group, storage, facade] = [
-            // Comments, unit tests, and the released names that a module passes on from `compat`.
-            r"(?m)^\s*//.*|(?s:^#\[cfg\(test\)\]\n(?:pub\(super\) )?mod tests \{.*)|pub use crate::compat::[^;]*;",
+        let [ignored, import, group, storage] = [
+            // Comments and unit tests.
+            r"(?m)^\s*//.*|(?s:^#\[cfg\(test\)\]\n(?:pub\(super\) )?mod tests \{.*)",
             r"\b(crate::|(?:super::)+)(\w+|\{[^;]*\})",
             r"::\{[^{}]*\}",
             r"\bStorage\b",
-            r"\b(kube|self)\s*\.registry\b",
         ]
         .map(|pattern| Regex::new(pattern).unwrap());
-        Patterns { ignored, import, group, storage, facade }
+        Patterns { ignored, import, group, storage }
     }
 
     /// The top-level modules that the code of a module names. `depth` is 1 for a top-level module.
@@ -90,10 +83,6 @@ impl Patterns {
         if WITHOUT_STORAGE.contains(&path[0]) && self.storage.is_match(&code) {
             violations.push(format!("{file} uses `Storage`; use `Lister` or `Client`"));
         }
-        if rank("server").is_some_and(|server| own >= server) && self.facade.is_match(&code) {
-            violations
-                .push(format!("{file} uses the released `Kube::registry`; use one of its parts"));
-        }
         violations
     }
 }
@@ -112,12 +101,7 @@ fn files(root: &Path, directory: &Path) -> Vec<String> {
 fn modules_import_only_lower_ones() {
     let (root, patterns) = (Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), Patterns::new());
     let mut files = files(&root, &root);
-    files.retain(|file| {
-        file.ends_with(".rs")
-            && !file.ends_with("tests.rs")
-            && file != "lib.rs"
-            && !file.starts_with("compat")
-    });
+    files.retain(|file| file.ends_with(".rs") && !file.ends_with("tests.rs") && file != "lib.rs");
     assert!(files.len() > 200, "only {} files in {}", files.len(), root.display());
     let check =
         |file: &String| patterns.violations(file, &fs::read_to_string(root.join(file)).unwrap());
@@ -135,10 +119,8 @@ fn each_kind_of_violation_is_found() {
         ("authz/rbac.rs", "use super::super::registry;", 1),
         ("reader/list.rs", "use crate::{storage::{keys, Page}, handlers,\n watch::Feeds};", 2),
         ("registry/edit.rs", "fn f() { crate::server::g(); }", 1),
-        ("registry/edit.rs", "use crate::compat::Registry;", 1),
         ("registry/edit.rs", "use crate::Kube;", 1),
         ("controllers/pods.rs", "use crate::storage::{Storage, StorageError};", 1),
-        ("handlers/get.rs", "let registry = &self.kube.registry;", 1),
         ("unknown.rs", "", 1),
     ] {
         assert_eq!(patterns.violations(file, code).len(), count, "{file}: {code}");

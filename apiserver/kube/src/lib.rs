@@ -16,7 +16,6 @@ pub mod bootstrap;
 pub mod catalog;
 mod client;
 pub mod compaction;
-mod compat;
 pub mod config_file;
 pub mod controllers;
 pub mod crd;
@@ -63,9 +62,4 @@ pub mod watch;
 pub mod webhook;
 pub mod write_context;
 
-#[doc(hidden)]
-pub use compat::{
-    allocate as released_allocator, callout, chain, cors, deadline, dispatch, documents, external,
-    health, lists, shape, slices, time_slicer,
-};
 pub use server::{Kube, KubeOptions};

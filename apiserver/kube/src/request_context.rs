@@ -41,7 +41,7 @@ impl RequestContext {
         gates: Gates,
     ) -> RequestContext {
         // The default needs no allocation.
-        if gates != Gates::default().unless_chosen() {
+        if gates != Gates::default() {
             head.extensions.insert(gates);
         }
         let query = head.uri.query().map(Query::parse).unwrap_or_default();
@@ -65,8 +65,7 @@ impl RequestContext {
 
     /// The feature gates of the server that received the request.
     pub(crate) fn gates(&self) -> Gates {
-        let own = self.head.extensions.get().copied();
-        own.unwrap_or_else(|| Gates::default().unless_chosen())
+        self.head.extensions.get().copied().unwrap_or_default()
     }
 
     pub(crate) fn audit_id(&self, random: &Random) -> HeaderValue {

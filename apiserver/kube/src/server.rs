@@ -32,7 +32,6 @@ use crate::authz::Authorization;
 use crate::authz::authorizers::Authorizers;
 use crate::catalog::Catalog;
 use crate::client::Client;
-use crate::compat::registry::Registry;
 use crate::controllers::ControllerOptions;
 use crate::controllers::leader_election::Lead;
 use crate::discovery::Discovery;
@@ -122,8 +121,6 @@ struct Discovered {
 
 /// The Kubernetes API server of one core.
 pub struct Kube {
-    /// The released view of the parts below. The server does not use it.
-    pub registry: Rc<Registry>,
     pub(crate) reader: Rc<ObjectReader>,
     /// The storage beneath the reader's codec.
     undecoded: Rc<dyn Storage>,
@@ -180,8 +177,7 @@ fn decoded(
 }
 
 impl Kube {
-    /// Like [`on`](Kube::on), with the settings that [`KubeOptions`] lacks.
-    #[doc(hidden)]
+    /// Creates a server on any storage.
     pub fn with_api(
         storage: Rc<dyn Storage>,
         store: Option<Store>,
@@ -240,7 +236,6 @@ impl Kube {
             RefCell::new(Discovered { generation: (0, 0), documents, custom: Rc::default() });
         let kubelets = Kubelets::new(options.kubelets.clone());
         Rc::new(Kube {
-            registry: Rc::new(Registry::of(&generic_registry, &feeds, options.registry_options())),
             authorization: generic_registry.admission.authorization.clone(),
             admission: generic_registry.admission.clone(),
             generic_registry,

@@ -37,8 +37,7 @@ impl Kube {
             .set_syncing(kube.reader.catalog.entry(crd::GROUP, "v1", crd::PLURAL).is_some());
         spawn_local(async move {
             let (parsed, informers) = (&kube.shared.definitions, &kube.shared.informers);
-            controllers::crd::run_sharing(kube.client(), parsed, informers, &kube.shutdown, first)
-                .await;
+            controllers::crd::run(kube.client(), parsed, informers, &kube.shutdown, first).await;
         });
         self.admission.extensions.expect_sync(!first);
         let (extensions, shutdown) = (self.admission.extensions.share(), self.shutdown.clone());

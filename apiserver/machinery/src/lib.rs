@@ -4,7 +4,6 @@
 
 pub mod clock;
 pub mod codec;
-mod compat;
 pub mod gates;
 pub mod go_format;
 pub mod limits;

@@ -1,8 +1,5 @@
 //! The limits of metadata and selectors, each with its reason.
 
-#[doc(hidden)]
-pub use crate::compat::limits::*;
-
 /// The bytes of all annotations of an object, keys and values.
 pub const ANNOTATION_BYTES: usize = 256 * 1024;
 

@@ -27,8 +27,6 @@ pub use reservation::{Requester, Reservation};
 pub(crate) use reservation::{may_admit, wait_for};
 
 use super::limits;
-#[doc(hidden)]
-pub use crate::compat::client_memory::*;
 use crate::metrics::Encoder;
 
 /// What all clients of one server hold.

@@ -13,7 +13,6 @@ pub mod bounds;
 pub mod build_info;
 pub mod client;
 pub mod client_memory;
-mod compat;
 #[doc(hidden)]
 pub mod disk_room;
 pub mod grpc;
@@ -63,9 +62,6 @@ pub mod websocket;
 pub use body::{BoxError, BoxedBody, GoAway, RequestBody};
 pub use bounds::Bounds;
 pub use http::{ConnectionInfo, Server};
-
-#[doc(hidden)]
-pub use crate::compat::root::*;
 
 /// Like `Box::pin(make())`, but constructs the future in its allocation. A new future is mostly
 /// uninitialized space, kilobytes that need not be copied.

@@ -2,9 +2,6 @@
 
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::limits::*;
-
 /// The default of `--max-connections`: connections per listener, across all cores. Further ones get
 /// an error. At some tens of kilobytes each this is a few gigabytes, and far more than a large
 /// cluster's clients.

@@ -5,9 +5,6 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{GroupVersionKind, Schema};
 
-#[doc(hidden)]
-pub use crate::compat::paths::convert::*;
-
 /// Normalizes a converted object to the schema of its new version.
 pub(crate) fn canonicalize(object: &mut Object, group: &str, version: &str) {
     let kind = GroupVersionKind {

@@ -13,20 +13,19 @@ pub struct Features {
 
 thread_local! {
     /// Those of the thread's server, unless [`Features::apply_to`] is running.
-    static OF_CALLER: Cell<Option<crate::Features>> = const { Cell::new(None) };
+    static OF_CALLER: Cell<Option<Features>> = const { Cell::new(None) };
 }
 
-impl Default for crate::Features {
-    fn default() -> crate::Features {
-        crate::Features { gates: Gates::default(), allow_privileged: true }.unless_chosen()
+impl Default for Features {
+    fn default() -> Features {
+        Features { gates: Gates::default(), allow_privileged: true }
     }
 }
 
-impl crate::Features {
-    /// Calls hooks of a [`Strategy`](crate::Strategy) with these features. The hooks are function
-    /// pointers, whose released signatures have no parameter for them.
+impl Features {
+    /// Calls hooks of a [`Kind`](crate::kind::Kind) with these features.
     pub fn apply_to<T>(self, hooks: impl FnOnce() -> T) -> T {
-        struct Restore(Option<crate::Features>);
+        struct Restore(Option<Features>);
         impl Drop for Restore {
             fn drop(&mut self) {
                 OF_CALLER.set(self.0);
@@ -45,7 +44,7 @@ impl crate::Features {
 
     /// The features that the running hook was called with. A job on another thread has those of its request.
     #[doc(hidden)]
-    pub fn of_caller() -> crate::Features {
+    pub fn of_caller() -> Features {
         let of_request =
             || mainstay_request::with_owner(|owner| owner?.features()?.downcast_ref().copied());
         OF_CALLER.get().or_else(of_request).unwrap_or_default()
@@ -54,17 +53,18 @@ impl crate::Features {
 
 /// Whether a feature is on for the running hook.
 pub(crate) fn is_on(feature: Feature) -> bool {
-    crate::Features::of_caller().gates.has(feature)
+    Features::of_caller().gates.has(feature)
 }
 
 #[cfg(test)]
 mod tests {
+    use super::*;
 
     #[test]
     fn features_end_with_their_call() {
-        let strict = crate::Features { allow_privileged: false, ..crate::Features::default() };
-        assert_eq!(strict.apply_to(crate::Features::of_caller), strict);
+        let strict = Features { allow_privileged: false, ..Features::default() };
+        assert_eq!(strict.apply_to(Features::of_caller), strict);
         assert!(std::panic::catch_unwind(|| strict.apply_to(|| panic!("in a hook"))).is_err());
-        assert_eq!(crate::Features::of_caller(), crate::Features::default());
+        assert_eq!(Features::of_caller(), Features::default());
     }
 }

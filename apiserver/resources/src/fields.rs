@@ -4,9 +4,6 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-#[doc(hidden)]
-pub use crate::compat::paths::fields::*;
-
 /// Formats a value the way field selectors compare it.
 pub fn text(value: Option<&Value>) -> String {
     match value {

@@ -18,8 +18,8 @@ const GENERIC: [&str; 6] = [
     "kube/src/registry",
 ];
 
-/// A path with one of these parts is not generic: it defines kinds, subresources or released names.
-const NOT_GENERIC: [&str; 4] = ["/kinds", "/subresources/", "/catalog/scale.rs", "/compat"];
+/// A path with one of these parts is not generic: it defines kinds or subresources.
+const NOT_GENERIC: [&str; 3] = ["/kinds", "/subresources/", "/catalog/scale.rs"];
 
 /// Texts that do not select a kind's behaviour, by the end of the file's path.
 const EXCEPTIONS: &[(&str, &[&str])] = &[

@@ -10,9 +10,6 @@ use crate::validation::common;
 use crate::validation::common::IMMUTABLE;
 use crate::validation::field_ref::{Errors, FieldRef};
 
-#[doc(hidden)]
-pub use crate::compat::paths::immutable::*;
-
 /// Requires the spec to be unchanged. Errors format it as the Go type `kind`.
 pub(crate) fn spec_is_fixed(kind: &'static str, new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();

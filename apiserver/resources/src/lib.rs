@@ -6,7 +6,6 @@
 pub mod address_range;
 #[doc(hidden)]
 pub mod changes;
-mod compat;
 pub mod convert;
 mod defaulting;
 mod disabled;
@@ -39,5 +38,3 @@ pub mod warnings;
 pub use self::features::Features;
 pub use self::qos::quality_of_service;
 pub use self::selector::{selector_matches, selector_text};
-#[doc(hidden)]
-pub use crate::compat::paths::root::*;

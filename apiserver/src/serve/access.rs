@@ -17,7 +17,7 @@ use mainstay_kube::authz::authorizers::{Authorizer, Verdict};
 use mainstay_kube::authz::configuration;
 use mainstay_kube::authz::webhook::Webhook;
 use mainstay_kube::egress::{Egress, IssuerSelections};
-use mainstay_kube::external::Reviewer;
+use mainstay_kube::webhook::Reviewer;
 use mainstay_kube::{authn, authz};
 use mainstay_net::pki::{PROXY_CLIENT, Pki, bundle};
 use mainstay_net::tls::{Reloading, Rules};

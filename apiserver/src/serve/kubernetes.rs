@@ -33,7 +33,7 @@ pub(super) fn api_options(flags: &ServeConfig) -> Result<(ApiOptions, Vec<Notice
     let runtime_config =
         RuntimeConfig::parse(&flags.api.runtime_config).map_err(ServeError::RuntimeConfig)?;
     let object_bytes = Some(flags.store.bounds.max_request_bytes);
-    let (features, profiling) = (features.unless_chosen(), flags.api.profiling);
+    let profiling = flags.api.profiling;
     Ok((ApiOptions { features, runtime_config, profiling, object_bytes }, notices))
 }
 

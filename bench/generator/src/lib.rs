@@ -10,7 +10,6 @@
 pub mod claim;
 #[doc(hidden)]
 pub mod cluster;
-mod compat;
 #[doc(hidden)]
 pub mod conditions;
 pub mod duration;

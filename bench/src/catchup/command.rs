@@ -99,9 +99,6 @@ fn plan(options: &CatchUpArgs, workload: &[&str]) -> Result<Plan, String> {
     cli::parse::<EtcdArgs>(words)?.plan()
 }
 
-#[doc(hidden)]
-pub use crate::compat::catchup_command::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

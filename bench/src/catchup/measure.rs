@@ -6,8 +6,6 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use crate::cli::catchup::CatchUpArgs;
-#[doc(hidden)]
-pub use crate::compat::catchup_measure::*;
 use crate::report::members::Members;
 use mainstay_generator::load::etcd_client::check_key_count;
 use mainstay_generator::load::grpc::Endpoint;

@@ -27,8 +27,6 @@ pub(crate) use given::Given;
 pub use mainstay_generator::duration::parse_duration;
 pub(crate) use peers::check_peer_flags;
 
-#[doc(hidden)]
-pub use crate::compat::cli::*;
 use mainstay_generator::limits;
 
 /// Parses the options of one command from `words` alone, without the environment.

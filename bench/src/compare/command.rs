@@ -334,9 +334,6 @@ pub(crate) fn jobs(
     Ok(jobs)
 }
 
-#[doc(hidden)]
-pub use crate::compat::compare_command::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

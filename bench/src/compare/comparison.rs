@@ -3,8 +3,6 @@
 use serde::Serialize;
 
 use super::statistics::Spread;
-#[doc(hidden)]
-pub use crate::compat::compare_comparison::*;
 use mainstay_generator::result::figures::Figures;
 use mainstay_generator::result::identity::distinct;
 pub use mainstay_generator::result::unit::Unit;

@@ -9,9 +9,3 @@ mod results;
 pub mod statistics;
 
 pub use mainstay_generator::servers::{fleet, machine, peer, server};
-
-#[doc(hidden)]
-pub use crate::compat::pages::*;
-
-#[doc(hidden)]
-pub use crate::compat::compare::*;

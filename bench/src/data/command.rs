@@ -98,9 +98,6 @@ fn plan(options: &DataArgs, workload: &str, keys: u64) -> Result<Plan, String> {
     cli::parse::<EtcdArgs>(words.concat())?.plan()
 }
 
-#[doc(hidden)]
-pub use crate::compat::data_command::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -57,6 +57,3 @@ pub(crate) fn execute(options: &FailoverArgs) -> Result<ExitCode, String> {
     output::write_json(&options.json, &json)?;
     Ok(ExitCode::SUCCESS)
 }
-
-#[doc(hidden)]
-pub use crate::compat::failover_command::*;

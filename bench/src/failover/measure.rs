@@ -180,9 +180,6 @@ fn wait_for_ack(fleet: &Fleet, prober: &Prober, since: Instant) -> Result<Instan
     Err(format!("no write was acknowledged within {:?}", limits::GAP_MAX))
 }
 
-#[doc(hidden)]
-pub use crate::compat::failover_measure::*;
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -237,6 +237,3 @@ fn bar(plan: &Plan, quiet: bool) -> ProgressBar {
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     bar
 }
-
-#[doc(hidden)]
-pub use crate::compat::load_command::*;

@@ -8,7 +8,7 @@ use crate::compare::statistics::Spread;
 use mainstay_generator::result::unit::Unit;
 
 /// Bars of several peers for one label, for example one client count.
-pub struct BarGroup {
+pub(crate) struct BarGroup {
     /// What the bars have in common; may be empty.
     pub label: String,
     /// One value per peer; `None` where it was not measured.
@@ -24,7 +24,7 @@ const GROUP_GAP: f64 = 10.0;
 /// Horizontal bars with the range over the rounds as a whisker and the median written beside.
 /// Each group has a scale of its own: numbers of 1 and of 1,000 clients do not share one.
 #[must_use]
-pub fn bars(title: &str, unit: Unit, names: &[&str], groups: &[BarGroup]) -> String {
+pub(crate) fn bars(title: &str, unit: Unit, names: &[&str], groups: &[BarGroup]) -> String {
     let label_height =
         |group: &BarGroup| if group.label.is_empty() { 0.0 } else { GROUP_LABEL_HEIGHT };
     let height: f64 = groups
@@ -111,7 +111,7 @@ impl Bar<'_> {
 
 /// Formats a ratio with about three significant digits.
 #[must_use]
-pub fn ratio_text(ratio: f64) -> String {
+pub(crate) fn ratio_text(ratio: f64) -> String {
     if ratio >= 100.0 {
         format!("{ratio:.0}×")
     } else if ratio >= 10.0 {

@@ -11,13 +11,13 @@ pub(crate) const COLOURS: usize = 8;
 
 /// Text made safe for HTML.
 #[must_use]
-pub fn escape(text: &str) -> String {
+pub(crate) fn escape(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 /// The page up to its first section: the title, the machine, and each server with its colour.
 #[must_use]
-pub fn head(title: &str, machine: &MachineInfo, peers: &[PeerInfo]) -> String {
+pub(crate) fn head(title: &str, machine: &MachineInfo, peers: &[PeerInfo]) -> String {
     let mut out = format!(
         "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\
@@ -50,7 +50,7 @@ pub(crate) fn conditions(out: &mut String, record: Option<&Record>) {
 }
 
 /// What is needed to repeat the measurement, and the end of the page.
-pub fn foot(out: &mut String, machine: &MachineInfo, peers: &[PeerInfo]) {
+pub(crate) fn foot(out: &mut String, machine: &MachineInfo, peers: &[PeerInfo]) {
     heading(out, "Machine and commands");
     let rows = [
         ("Memory", Unit::Bytes.format(machine.memory_bytes as f64)),

@@ -2,7 +2,7 @@
 //! that they follow light and dark.
 
 use super::html::{COLOURS, Card, escape};
-use super::scale::{LogScale, halvings, percentile_ticks};
+use super::scale::{halvings, logarithmic_ticks, percentile_ticks};
 use mainstay_generator::result::summary::grouped;
 use std::fmt::Write;
 
@@ -114,7 +114,7 @@ impl Axis {
             values.fold((f64::INFINITY, 0.0f64), |(min, max), at| (min.min(at), max.max(at)));
         let ticks = match scale {
             Scale::Linear { unit } => linear_ticks(max / unit).map(|tick| tick * unit).collect(),
-            Scale::Logarithmic => LogScale::new(min, max).ticks,
+            Scale::Logarithmic => logarithmic_ticks(min, max),
             Scale::Percentile => {
                 let last = halvings(max).max(1.0);
                 let labels = percentile_ticks(last).into_iter();

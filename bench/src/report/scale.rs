@@ -3,13 +3,13 @@
 /// The position of a percentile on an axis where each halving of the distance to 100 % has the same
 /// length: 0 at 0 %, 1 at 50 %, 2 at 75 %. The maximum (100 %) is at infinity.
 #[must_use]
-pub fn halvings(percentile: f64) -> f64 {
+pub(crate) fn halvings(percentile: f64) -> f64 {
     -(1.0 - percentile / 100.0).log2()
 }
 
 /// The common percentiles, as ticks up to `end` halvings.
 #[must_use]
-pub fn percentile_ticks(end: f64) -> Vec<(f64, &'static str)> {
+pub(crate) fn percentile_ticks(end: f64) -> Vec<(f64, &'static str)> {
     [
         (0.0, "0"),
         (50.0, "50"),
@@ -26,38 +26,20 @@ pub fn percentile_ticks(end: f64) -> Vec<(f64, &'static str)> {
     .collect()
 }
 
-/// A logarithmic axis.
-#[derive(Clone, Debug, PartialEq)]
-pub struct LogScale {
-    low: f64,
-    high: f64,
-    /// Values with a line and a label.
-    pub ticks: Vec<f64>,
-}
-
-impl LogScale {
-    /// An axis for values from `min` to `max` (both over 0), ending at ticks of 1, 2 and 5.
-    #[must_use]
-    pub fn new(min: f64, max: f64) -> Self {
-        let min = if min.is_finite() && min > 0.0 { min } else { 1.0 };
-        let max = if max.is_finite() { max.max(min) } else { min };
-        let fine = max / min < 2_000.0;
-        let mantissas: &[f64] = if fine { &[1.0, 2.0, 5.0] } else { &[1.0] };
-        let candidates: Vec<f64> = (-12..=18)
-            .flat_map(|power| mantissas.iter().map(move |mantissa| mantissa * 10f64.powi(power)))
-            .collect();
-        let low = candidates.iter().rev().find(|tick| **tick <= min).copied().unwrap_or(min);
-        let high = candidates.iter().find(|tick| **tick >= max && **tick > low).copied();
-        let high = high.unwrap_or(max * 2.0);
-        let ticks = candidates.into_iter().filter(|tick| (low..=high).contains(tick)).collect();
-        Self { low, high, ticks }
-    }
-
-    /// 0 at the low end, 1 at the high end.
-    #[must_use]
-    pub fn position(&self, value: f64) -> f64 {
-        ((value.max(self.low) / self.low).ln() / (self.high / self.low).ln()).clamp(0.0, 1.0)
-    }
+/// The ticks of a logarithmic axis for values from `min` to `max` (both over 0), ending at 1, 2 or 5.
+#[must_use]
+pub(crate) fn logarithmic_ticks(min: f64, max: f64) -> Vec<f64> {
+    let min = if min.is_finite() && min > 0.0 { min } else { 1.0 };
+    let max = if max.is_finite() { max.max(min) } else { min };
+    let fine = max / min < 2_000.0;
+    let mantissas: &[f64] = if fine { &[1.0, 2.0, 5.0] } else { &[1.0] };
+    let candidates: Vec<f64> = (-12..=18)
+        .flat_map(|power| mantissas.iter().map(move |mantissa| mantissa * 10f64.powi(power)))
+        .collect();
+    let low = candidates.iter().rev().find(|tick| **tick <= min).copied().unwrap_or(min);
+    let high = candidates.iter().find(|tick| **tick >= max && **tick > low).copied();
+    let high = high.unwrap_or(max * 2.0);
+    candidates.into_iter().filter(|tick| (low..=high).contains(tick)).collect()
 }
 
 #[cfg(test)]
@@ -81,16 +63,11 @@ mod tests {
             (0.0, 3.0, &[1.0, 2.0, 5.0]),
             (1.5, 20_000.0, &[1.0, 10.0, 100.0, 1000.0, 10_000.0, 100_000.0]),
         ] {
-            let scale = LogScale::new(min, max);
-            assert_eq!(scale.ticks.len(), ticks.len(), "{min} to {max}: {:?}", scale.ticks);
-            for (tick, expected) in scale.ticks.iter().zip(ticks) {
+            let found = logarithmic_ticks(min, max);
+            assert_eq!(found.len(), ticks.len(), "{min} to {max}: {:?}", found);
+            for (tick, expected) in found.iter().zip(ticks) {
                 assert!((tick / expected - 1.0).abs() < 1e-9, "{tick} {expected}");
             }
-            assert!(scale.position(ticks[0]) < 1e-9);
-            assert!(scale.position(ticks[ticks.len() - 1]) > 1.0 - 1e-9);
         }
-        let scale = LogScale::new(1.0, 100.0);
-        assert!((scale.position(10.0) - 0.5).abs() < 1e-9);
-        assert_eq!((scale.position(0.0), scale.position(1e9)), (0.0, 1.0), "stays on the page");
     }
 }

@@ -4,8 +4,7 @@
 //! A module names its part of the context with a [`ServerLocal`], which holds no value itself. The parts
 //! are dropped when the last thread of their server has ended.
 //!
-//! The context belongs to the thread because many released functions have no parameter for it. A
-//! thread that was given none is in the process's, as is the only server of a program.
+//! A thread that was given no context is in the process's, as is the only server of a program.
 
 use std::any::Any;
 use std::cell::OnceCell;
@@ -101,11 +100,6 @@ impl<T: Send + Sync + 'static> ServerLocal<T> {
     pub fn get(&'static self) -> Arc<T> {
         let part = with_current(|context| self.part(context).clone());
         part.downcast().expect("an index belongs to one type")
-    }
-
-    /// The value in the process's context, for released functions that return a `'static` reference.
-    pub fn of_process(&'static self) -> &'static T {
-        self.value(&PROCESS)
     }
 }
 

@@ -3,9 +3,6 @@
 
 use rustix::thread::disable_transparent_huge_pages;
 
-#[doc(hidden)]
-pub use crate::compat::huge_pages::*;
-
 /// Resident size at which huge pages are enabled: a third above an idle server. With 128 MiB,
 /// updates and lists used a fifth more CPU until it was reached.
 const THRESHOLD_BYTES: u64 = 48 << 20;

@@ -16,7 +16,6 @@ pub mod busy_time;
 pub mod cache;
 #[doc(hidden)]
 pub mod classes;
-mod compat;
 #[doc(hidden)]
 pub mod context;
 pub mod counters;

@@ -32,8 +32,6 @@
 //! so no block can pass for another.
 
 use super::frame::seed;
-#[doc(hidden)]
-pub use crate::compat::log_key_index::*;
 use crate::record::Revision;
 
 /// A change in an entry: the key's hash and the revision.

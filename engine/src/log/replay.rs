@@ -14,8 +14,6 @@ use super::raw::RawBatch;
 use super::scan::{BufferedFrame, CutTail, LogEnd, Scanner};
 use super::segment::{Restart, SegmentBytes};
 use super::terms::Terms;
-#[doc(hidden)]
-pub use crate::compat::log_replay::*;
 use crate::effect::Batch;
 use crate::limits;
 use crate::record::Revision;

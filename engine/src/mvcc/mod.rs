@@ -25,6 +25,3 @@ pub use version::Visible;
 
 #[cfg(test)]
 pub(crate) mod tests;
-
-#[doc(hidden)]
-pub use crate::compat::mvcc::*;

@@ -8,8 +8,6 @@ use bytes::Bytes;
 use super::index::Mvcc;
 use super::order::Order;
 use super::version::{FETCHED_AHEAD, Handle, Versions, Visible, fetching_ahead};
-#[doc(hidden)]
-pub use crate::compat::mvcc_range::*;
 use crate::record::{Record, Revision};
 use crate::request::{KeyRange, RangeRequest, RangeResponse, SortDirection, SortTarget};
 

@@ -9,8 +9,6 @@ use smallvec::SmallVec;
 
 use super::index::check_revision;
 use super::range::build_response;
-#[doc(hidden)]
-pub use crate::compat::mvcc_transaction::*;
 use crate::effect::Change;
 use crate::error::StoreError;
 use crate::limits::{DELETE_KEY_BYTES, DELETE_OVERHEAD_BYTES, RESPONSE_RECORD_BYTES};

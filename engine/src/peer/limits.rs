@@ -1,8 +1,6 @@
 //! The limits of the peer protocol, each with its reason.
 
 use super::frame::HEADER_BYTES;
-#[doc(hidden)]
-pub use crate::compat::peer_limits::*;
 use crate::limits::LOG_PAYLOAD_BYTES;
 
 /// Payload bytes per frame. Longer messages are split, so that an urgent one waits for at most one

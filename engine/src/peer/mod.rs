@@ -29,9 +29,6 @@ pub use outbox::Outbox;
 pub use release::PeerReleaseCondition;
 pub use session::{Event, PeerInfo, Roster, Session, SessionError};
 
-#[doc(hidden)]
-pub use crate::compat::peer::*;
-
 /// The oldest and the newest version of the protocol that this program speaks.
 pub const LEAST_VERSION: u16 = 1;
 pub const NEWEST_VERSION: u16 = 5;

@@ -13,9 +13,6 @@ use super::message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, Refusa
 use super::wire::{self, WireError};
 use super::{LEADER_REPORT_VERSION, LEAST_VERSION, NEWEST_VERSION};
 
-#[doc(hidden)]
-pub use crate::compat::peer_session::*;
-
 /// Removed members that are remembered, so that they can be refused as removed.
 const MAX_REMOVED_MEMBERS: usize = 1024;
 

@@ -50,8 +50,6 @@ pub use write::offloaded::{OffloadedEvaluation, OffloadedResult};
 use write::responses::PendingResponse;
 
 use crate::auth_version::AuthVersion;
-#[doc(hidden)]
-pub use crate::compat::replica::*;
 use crate::effect::{Control, Deleted, Effect, Item, SharedBatch};
 use crate::error::StoreError;
 use crate::log::key_index::ChangedKey;

@@ -16,8 +16,6 @@ use super::start::{self, CoreSetup};
 use super::stop;
 use super::store::Store;
 use super::{affinity, recycling, scheduler};
-#[doc(hidden)]
-pub use crate::compat::runtime_executor::*;
 use crate::durability::Classes;
 use crate::placement::Placement;
 use crate::snapshot::policy::SnapshotPolicy;

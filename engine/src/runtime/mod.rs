@@ -49,6 +49,3 @@ pub use mainstay_runtime::{
     backoff, cache, classes, context, counters, free_space, kernel, memory, meter, pacer,
     poller::is_executor, polling, thread, timing, watchdog,
 };
-
-#[doc(hidden)]
-pub use crate::compat::runtime::*;

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::compat::snapshot_policy::*;
 use crate::limits;
 use crate::record::Revision;
 

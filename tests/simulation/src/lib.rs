@@ -10,7 +10,6 @@ pub mod bugs;
 mod checks;
 mod clients;
 pub mod cluster;
-mod compat;
 mod drills;
 mod host;
 pub mod linearizability;

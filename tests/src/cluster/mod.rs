@@ -21,8 +21,6 @@ use member::{Launch, Member};
 pub use network::{Network, NetworkKind};
 use prost::Message;
 
-#[doc(hidden)]
-pub use crate::compat::cluster::*;
 use crate::grpc::{Client, Failure, block_on};
 use crate::process::Directory;
 use crate::wait::{TIMEOUT, wait_for};

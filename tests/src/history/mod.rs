@@ -20,8 +20,6 @@ use mainstay_proto::watch::WatchResponse;
 pub use watchers::{Watched, Watchers};
 
 use crate::cluster::Cluster;
-#[doc(hidden)]
-pub use crate::compat::history::*;
 use crate::grpc::{Client, block_on};
 
 /// All keys of a history begin with this.

@@ -7,8 +7,6 @@ use prost::Message;
 use super::Member;
 use super::message::{Role, StoredLease, User};
 use super::{Auth, FIRST_REVISION, Lease, RevisionKey, bucket, name};
-#[doc(hidden)]
-pub use crate::compat::etcd_read::*;
 use crate::error::Error;
 use crate::reader::{Cursor, Database, Source, Value};
 

@@ -8,8 +8,6 @@ use serde_json::json;
 
 use super::message::StoredLease;
 use super::{Auth, FIRST_REVISION, Lease, Member, RevisionKey, bucket, name};
-#[doc(hidden)]
-pub use crate::compat::etcd_write::*;
 use crate::error::Error;
 use crate::writer::{KEY_BYTES_MAX, Plan, Writer};
 

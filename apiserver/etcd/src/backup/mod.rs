@@ -5,7 +5,6 @@
 //! stay, and `expiry` deletes the others. The location is used only from a thread of its own, so a
 //! slow or broken one delays nothing else.
 
-mod compat;
 mod expiry;
 mod history;
 mod identity;
@@ -28,7 +27,6 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_location::Folder;
 use mainstay_net::serving::Serving;
 
-pub use self::compat::Schedule;
 #[doc(hidden)]
 pub use self::history::{HISTORY_METRIC, History, follow_history, settle_forced};
 #[doc(hidden)]

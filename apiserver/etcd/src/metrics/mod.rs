@@ -5,14 +5,12 @@
 
 mod archive;
 mod client_versions;
-mod compat;
 mod page;
 mod peers;
 mod registry;
 mod server;
 
 pub(crate) use archive::archive;
-pub use compat::{Gauge, of_core, server};
 pub use mainstay_engine::runtime::counters::Counter;
 pub use mainstay_net::METRICS_CONTENT_TYPE as CONTENT_TYPE;
 pub use page::render;

@@ -450,11 +450,11 @@ fn code_label(code: Code) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metrics::of_core;
+    use crate::metrics::CoreHandle;
 
     #[test]
     fn the_page_is_well_formed() {
-        of_core(0).call(Method::Range).end(Code::OutOfRange);
+        CoreHandle::of(0).call(Method::Range).end(Code::OutOfRange);
         let status = StoreStatus { revision: 7, member_id: 0xabc, ..StoreStatus::default() };
         let page = render(&status, 5 << 20);
         assert!(page.contains("\netcd_debugging_mvcc_current_revision 7\n"), "{page}");

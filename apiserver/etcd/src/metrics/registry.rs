@@ -100,27 +100,21 @@ impl CoreMetrics {
 pub(super) static OF_CORES: ServerLocal<[OnceLock<Arc<CoreMetrics>>; CORES]> =
     ServerLocal::new(|| [const { OnceLock::new() }; CORES]);
 
-/// The counters of one core. Released functions pass a reference to those of the process's server.
+/// The counters of one core.
 #[derive(Debug, Clone)]
-pub(crate) enum CoreHandle {
-    Owned(Arc<CoreMetrics>),
-    Static(&'static CoreMetrics),
-}
+pub(crate) struct CoreHandle(Arc<CoreMetrics>);
 
 impl Deref for CoreHandle {
     type Target = CoreMetrics;
 
     fn deref(&self) -> &CoreMetrics {
-        match self {
-            CoreHandle::Owned(metrics) => metrics,
-            CoreHandle::Static(metrics) => metrics,
-        }
+        &self.0
     }
 }
 
 impl CoreHandle {
     pub(crate) fn of(number: usize) -> CoreHandle {
-        CoreHandle::Owned(OF_CORES.get()[number].get_or_init(|| CoreMetrics::new().into()).clone())
+        CoreHandle(OF_CORES.get()[number].get_or_init(|| CoreMetrics::new().into()).clone())
     }
 
     /// Starts counting a call.
@@ -210,12 +204,11 @@ impl Drop for CallGuard {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Gauge, of_core};
     use super::*;
 
     #[test]
     fn a_call_is_handled_once() {
-        let metrics = of_core(CORES - 1);
+        let metrics = CoreHandle::of(CORES - 1);
         let counts = || {
             let call = &metrics.calls[Method::Hash as usize];
             let handled = |code: Code| call.handled[code as usize].get();
@@ -233,10 +226,10 @@ mod tests {
 
     #[test]
     fn a_gauge_goes_down_again() {
-        let counter = &of_core(CORES - 2).watchers;
-        let gauges = [Gauge::up(counter), Gauge::up(counter)];
-        assert_eq!(counter.get(), 2);
+        let metrics = CoreHandle::of(CORES - 2);
+        let gauges = [(); 2].map(|()| metrics.count(|core| &core.watchers));
+        assert_eq!(metrics.watchers.get(), 2);
         drop(gauges);
-        assert_eq!(counter.get(), 0);
+        assert_eq!(metrics.watchers.get(), 0);
     }
 }

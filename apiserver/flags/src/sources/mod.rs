@@ -48,13 +48,6 @@ pub(super) enum Role {
 /// The flags that have an `ETCD_*` variable and follow etcd's rules.
 static STORE_FLAGS: LazyLock<clap::Command> = LazyLock::new(|| definitions(Role::Store));
 
-/// A parsed command line.
-pub(crate) struct Parsed {
-    pub(crate) command: Invocation,
-    /// False for `mainstay FLAGS`, which means `mainstay serve FLAGS`.
-    pub(crate) is_explicit: bool,
-}
-
 impl Program {
     fn of(path: &Path) -> Program {
         match path.file_name().and_then(|name| name.to_str()) {
@@ -70,7 +63,7 @@ impl Program {
 pub(crate) fn parse(
     arguments: &[OsString],
     environment: &[(OsString, OsString)],
-) -> Result<Parsed, clap::Error> {
+) -> Result<Invocation, clap::Error> {
     let program = arguments.first().map_or(Program::Mainstay, |path| Program::of(path.as_ref()));
     let (role, skipped) = match (program, arguments.get(1).and_then(|word| word.to_str())) {
         (Program::Etcd, _) => (Role::Store, 1),
@@ -80,6 +73,7 @@ pub(crate) fn parse(
         (_, Some("apiserver")) => (Role::Apiserver, 2),
         _ => (Role::Serve, 1),
     };
+    // False for `mainstay FLAGS`, which means `mainstay serve FLAGS`.
     let is_explicit = program != Program::Mainstay || skipped == 2;
     // Only one role's flags are defined, because defining all takes milliseconds.
     let mut command = help::named(definitions(role), program, role);
@@ -133,7 +127,7 @@ pub(crate) fn parse(
             Invocation::Apiserver(flags)
         }
     };
-    Ok(Parsed { command, is_explicit })
+    Ok(command)
 }
 
 /// All flags of a role.

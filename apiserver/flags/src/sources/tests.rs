@@ -4,7 +4,7 @@ fn read(line: &str, environment: &[(&str, &str)]) -> Result<Invocation, String> 
     let arguments: Vec<OsString> = line.split_whitespace().map(OsString::from).collect();
     let environment: Vec<_> =
         environment.iter().map(|(name, value)| (name.into(), value.into())).collect();
-    parse(&arguments, &environment).map(|parsed| parsed.command).map_err(|error| error.to_string())
+    parse(&arguments, &environment).map_err(|error| error.to_string())
 }
 
 fn store(line: &str, environment: &[(&str, &str)]) -> StoreConfig {

@@ -57,11 +57,6 @@ use crate::write_context::WriteContext;
 
 pub(crate) use self::namespace_lifecycle::ActiveNamespace;
 pub use self::settings::Settings;
-#[doc(hidden)]
-pub use crate::compat::admission::{
-    admit_unstored, bind, check_create, check_delete, check_update, connect, create, delete, evict,
-    ignores_heartbeats, update,
-};
 pub use crate::write_context::Deletion;
 
 /// The admission chain of one core. It only reads: what must be written, it returns to the registry.

@@ -13,7 +13,6 @@ use super::plugins::{Enabled, Plugin};
 use super::pod_security::PodSecurity;
 use super::quota::limited::LimitedResources;
 use super::webhook::credentials::WebhookCredentials;
-use crate::compat::charges::Charges;
 
 /// The admission configuration, shared by all cores.
 #[derive(Debug, Clone)]
@@ -32,8 +31,6 @@ pub struct Settings {
     pub(super) mutating_credentials: WebhookCredentials,
     pub(super) validating_credentials: WebhookCredentials,
     pub(super) manifests: Vec<Manifests>,
-    #[doc(hidden)]
-    pub charges: Charges,
 }
 
 impl Default for Settings {
@@ -52,7 +49,6 @@ impl Default for Settings {
             limited_resources: LimitedResources::default(),
             mutating_credentials: WebhookCredentials::default(),
             validating_credentials: WebhookCredentials::default(),
-            charges: Charges::default(),
         }
     }
 }
@@ -103,7 +99,6 @@ impl Settings {
                 .parse(Plugin::MutatingAdmissionWebhook, WebhookCredentials::read)?,
             validating_credentials: of_plugins
                 .parse(Plugin::ValidatingAdmissionWebhook, WebhookCredentials::read)?,
-            charges: Charges::default(),
         })
     }
 }

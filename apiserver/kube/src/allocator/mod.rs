@@ -28,9 +28,6 @@ use crate::storage::{SharedKey, SideWrite, Stored, keys};
 
 pub use crate::options::port_range::PortRange;
 
-#[doc(hidden)]
-pub use crate::compat::allocate::{other_ranges, prepare, taken_addresses};
-
 const SERVICE: Named<'_> = Named { group: "", kind: "Service" };
 /// The name of the `ServiceCIDR` that is made from the flags.
 pub(crate) const DEFAULT_RANGE: &str = "kubernetes";

@@ -6,8 +6,6 @@ use mainstay_machinery::request::path::RequestInfo;
 use serde::Deserialize;
 
 use crate::authn::User;
-#[doc(hidden)]
-pub use crate::compat::audit_policy::*;
 use crate::config_file::{self, Shape};
 
 const SHAPE: Shape = Shape::Struct(&[

@@ -16,9 +16,6 @@ use crate::projection::{Projection, WHOLE};
 use crate::random::Random;
 use crate::write_context::WriteContext;
 
-#[doc(hidden)]
-pub use crate::compat::access::request_token;
-
 const REQUEST: Named<'_> = Named { group: "authentication.k8s.io", kind: "TokenRequest" };
 const REQUEST_TYPE: &str = "io.k8s.api.authentication.v1.TokenRequest";
 const EXPIRATION_SECONDS: i64 = 3600;

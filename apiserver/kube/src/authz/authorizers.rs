@@ -19,9 +19,6 @@ use super::{Attributes, Authorization, metrics, node};
 use crate::limits::{NODE_RELATION_BYTES, WEBHOOK_DECISION_BYTES};
 use crate::webhook::DecisionCache;
 
-#[doc(hidden)]
-pub use crate::compat::access::{decide, decide_at_once, decide_on, list_rules as list};
-
 /// An authorizer.
 #[derive(Debug, Clone)]
 pub enum Authorizer {
@@ -72,16 +69,6 @@ impl Authorizers {
     /// Uses the index of volumes that all cores share.
     pub(crate) fn sharing(self, volume_secrets: Arc<VolumeSecrets>) -> Authorizers {
         Authorizers { volume_secrets, ..self }
-    }
-
-    /// Another handle of the same chain.
-    pub(crate) fn share(&self) -> Authorizers {
-        Authorizers {
-            authorizers: self.authorizers.clone(),
-            webhook_cache: self.webhook_cache.clone(),
-            related: self.related.clone(),
-            volume_secrets: self.volume_secrets.clone(),
-        }
     }
 
     pub fn replace(&self, authorizers: Vec<Authorizer>) {

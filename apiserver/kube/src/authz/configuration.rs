@@ -19,9 +19,6 @@ use crate::config_file::file_reload::{self, Refusal};
 use crate::config_file::reload_metrics::Subject;
 use crate::webhook::Reviewer;
 
-#[doc(hidden)]
-pub use crate::compat::access::reload;
-
 /// Reads an `AuthorizationConfiguration`. `policies` is the ABAC policy file, if there is one.
 pub fn read(content: &[u8], policies: Option<&Arc<Policies>>) -> Result<Vec<Authorizer>, String> {
     let document = config_file::parse(content, Shape::Any)?;

@@ -16,9 +16,6 @@ use super::{Attributes, Authorization};
 use crate::catalog::Target;
 use crate::limits::COVERAGE_STEPS;
 
-#[doc(hidden)]
-pub use crate::compat::access::check_escalation as check;
-
 impl Authorization {
     /// Rejects a role or binding that grants more than the user holds.
     pub(crate) async fn check_escalation(

@@ -14,9 +14,6 @@ use mainstay_machinery::status::ApiError;
 
 use super::{Attributes, Authorization, metrics, refusal};
 
-#[doc(hidden)]
-pub use crate::compat::access::impersonate as become_user;
-
 const AUTHENTICATION: &str = "authentication.k8s.io";
 const NODES_GROUP: &str = "system:nodes";
 const NODE_NAME: &str = "authentication.kubernetes.io/node-name";

@@ -36,9 +36,6 @@ pub use authorizers::Decision;
 pub use bootstrap::objects as bootstrap_objects;
 pub(crate) use bootstrap::objects_with as bootstrap_objects_with;
 
-#[doc(hidden)]
-pub use crate::compat::access::{authorize, decide, decide_on};
-
 /// Authorizes the requests of one core.
 pub(crate) struct Authorization {
     pub(crate) authorizers: Authorizers,

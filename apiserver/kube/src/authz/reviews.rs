@@ -17,9 +17,6 @@ use crate::write_context::WriteContext;
 
 pub use super::user_info::user_info;
 
-#[doc(hidden)]
-pub use crate::compat::access::review;
-
 impl Authorization {
     /// Evaluates a review of the target's kind.
     pub(crate) async fn review(

@@ -7,9 +7,6 @@ use super::Authorization;
 use crate::informer::Event;
 use crate::storage::informers::Informers;
 
-#[doc(hidden)]
-pub use crate::compat::access::sync_policy as run;
-
 pub const GROUP: &str = "rbac.authorization.k8s.io";
 const PLURALS: [&str; 4] = ["clusterroles", "clusterrolebindings", "roles", "rolebindings"];
 

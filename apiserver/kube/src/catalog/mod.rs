@@ -26,9 +26,9 @@ use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
 use mainstay_machinery::status::{ApiError, Named};
 use mainstay_machinery::value::Splice;
 use mainstay_machinery::{codec, object};
+use mainstay_resources::Features;
 use mainstay_resources::kind::{Generation, Kind};
 use mainstay_resources::kinds::CUSTOM;
-use mainstay_resources::{Features, Strategy};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::crd;
@@ -44,8 +44,6 @@ pub use self::target::Target;
 pub struct Entry {
     pub resource: Arc<Resource>,
     pub(crate) kind: &'static Kind,
-    /// The released form of `kind`. The server does not use it.
-    pub strategy: Strategy,
     /// `apps/v1`
     pub api_version: String,
     stored_api_version: String,
@@ -73,7 +71,6 @@ impl Entry {
         Entry {
             resource,
             kind,
-            strategy: kind.into(),
             api_version,
             stored_api_version,
             splice,
@@ -86,8 +83,7 @@ impl Entry {
     }
 
     fn of_builtin(schema: &Schema, resource: Arc<Resource>, features: Features) -> Entry {
-        let entry =
-            Entry { features, ..features.apply_to(|| Entry::new(kinds::of(&resource), resource)) };
+        let entry = Entry { features, ..Entry::new(kinds::of(&resource), resource) };
         let pulse =
             HeartbeatFields::of(schema, entry.resource.type_id, entry.kind.heartbeat.renewed);
         let stencils = || Box::new(RefCell::new(EncodingTemplates::new(entry.resource.type_id)));
@@ -449,18 +445,6 @@ impl Catalog {
             ordered,
             custom,
             generation,
-        }
-    }
-
-    /// Another handle of the same catalog.
-    pub(crate) fn share(&self) -> Catalog {
-        Catalog {
-            scale: self.scale.clone(),
-            entries: self.entries.clone(),
-            ordered: self.ordered.clone(),
-            custom: self.custom.clone(),
-            generation: self.generation.clone(),
-            ..*self
         }
     }
 

@@ -38,9 +38,6 @@ use crate::storage::keys::ROOT;
 use crate::storage::{StorageError, informer, storage_error};
 use crate::webhook::Network;
 
-#[doc(hidden)]
-pub use crate::compat::controllers::{ControllerManager, run};
-
 /// The pause before relisting after a failure.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// The earliest relisting after the queue has dropped tasks, which lets the others make room.

@@ -15,9 +15,6 @@ use super::json_path::JsonPath;
 use super::schema::{Compiled, CustomSchema, Shared};
 use super::{CLEANUP_FINALIZER, CustomType, Row, ScalePaths, defaults, flag, str_field, types};
 
-#[doc(hidden)]
-pub use crate::compat::kinds::definition_strategy as strategy;
-
 /// In the order of upstream's discovery documents.
 const VERBS: [&str; 8] =
     ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];

@@ -33,9 +33,6 @@ pub use decode::decode;
 pub(crate) use decode::decode_tree;
 use mainstay_json::Value;
 
-#[doc(hidden)]
-pub use crate::compat::controllers::crd_informer as informer;
-
 /// The API group of CRDs.
 pub const GROUP: &str = "apiextensions.k8s.io";
 pub const PLURAL: &str = "customresourcedefinitions";

@@ -13,8 +13,7 @@ use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_json::Value;
 use mainstay_machinery::schema::Schema;
 
-use super::validate::Patterns;
-use super::{cel, embedded, flag, types, validate, walk};
+use super::{cel, embedded, flag, types, walk};
 use crate::interruption::shared_value;
 use crate::limits::{INLINE_SCHEMA_BYTES, SCHEMA_BUDGET_PARTS};
 
@@ -99,7 +98,6 @@ pub(super) struct Compiled {
 #[derive(Debug, Default)]
 struct Released {
     value: OnceLock<Value>,
-    patterns: OnceLock<Patterns>,
     rules: OnceLock<Arc<Option<cel::Rules>>>,
 }
 
@@ -184,15 +182,6 @@ impl CustomSchema {
         &self.own.types.get_or_init(|| Holding::measure(OWNER, make)).0
     }
 
-    /// The compiled patterns. The server uses its cache of patterns instead.
-    pub fn patterns(&self) -> &Patterns {
-        self.own.released.patterns.get_or_init(|| {
-            let mut patterns = Patterns::new();
-            validate::compile_patterns(&self.tree(), &mut patterns);
-            patterns
-        })
-    }
-
     /// The compiled CEL rules, if there are any. They stay in memory for as long as this schema.
     pub fn rules(&self) -> Option<&cel::Rules> {
         Option::as_ref(self.own.released.rules.get_or_init(|| self.cached_rules()))
@@ -272,7 +261,6 @@ mod tests {
             custom.tree()["properties"]["field0"],
             json!({"type": "string", "pattern": "^[a-z]+$"})
         );
-        assert_eq!(custom.patterns().len(), 1);
         assert!(custom.rules().is_none());
     }
 }

@@ -3,11 +3,10 @@
 mod list_types;
 mod numbers;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
 use mainstay_cel::{EvaluationError, pattern, string_format};
 use mainstay_json::{Map, Number, Value};
-use regex::Regex;
 
 pub use self::list_types::lists;
 use super::cel::correlation::{OldElements, Pair};
@@ -15,57 +14,16 @@ use super::walk::{self, Path};
 use super::{flag, formats, str_field};
 use mainstay_machinery::status::{FieldError, quoted};
 
-/// Compiled patterns, by their text.
-pub type Patterns = HashMap<String, Regex>;
-
 /// Validates a value. `prefix` is its field path, which appears in an error's field but not in its
 /// message. Values unchanged from `old` are accepted (ratcheting, KEP-4008).
-pub fn validate(
-    value: &Value,
-    old: Option<&Value>,
-    schema: &Value,
-    patterns: &Patterns,
-    prefix: &str,
-) -> Vec<FieldError> {
-    let matches = |pattern: &str, text: &str| {
-        Ok(patterns.get(pattern).is_none_or(|compiled| compiled.is_match(text)))
-    };
-    check_with(value, old, schema, &matches, prefix)
-}
-
-/// Like [`validate`], with the server's cache of patterns.
 pub(super) fn check(
     value: &Value,
     old: Option<&Value>,
     schema: &Value,
     prefix: &str,
 ) -> Vec<FieldError> {
-    let matches = |pattern: &str, text: &str| match pattern::is_match(pattern, text) {
-        // A CRD that was created through `v1beta1` may have an invalid pattern.
-        Err(_) if pattern::validate(pattern).is_err() => Ok(true),
-        result => result,
-    };
-    check_with(value, old, schema, &matches, prefix)
-}
-
-/// Whether a pattern matches a text. It fails if the search was stopped.
-type Matcher<'a> = &'a dyn Fn(&str, &str) -> Result<bool, EvaluationError>;
-
-fn check_with(
-    value: &Value,
-    old: Option<&Value>,
-    schema: &Value,
-    matches: Matcher<'_>,
-    prefix: &str,
-) -> Vec<FieldError> {
-    let mut validator = Validator {
-        matches,
-        stopped: None,
-        prefix,
-        path: Path::default(),
-        errors: Vec::new(),
-        checks: 0,
-    };
+    let mut validator =
+        Validator { stopped: None, prefix, path: Path::default(), errors: Vec::new(), checks: 0 };
     validator.ratcheted(value, schema, old.map(|old| Pair { new: value, old, schema }));
     if let Some(error) = validator.stopped {
         return vec![error];
@@ -76,27 +34,16 @@ fn check_with(
     validator.errors
 }
 
-/// Compiles the patterns of a schema and of all its subschemas. Invalid ones are left out.
-pub(super) fn compile_patterns(schema: &Value, patterns: &mut Patterns) {
-    let text = str_field(schema, "pattern");
-    if !text.is_empty()
-        && !patterns.contains_key(text)
-        && let Ok(compiled) = pattern::compile(text)
-    {
-        patterns.insert(text.to_owned(), compiled);
-    }
-    let properties = schema.get("properties").and_then(Value::as_object);
-    let single =
-        ["items", "additionalProperties", "not"].into_iter().filter_map(|key| schema.get(key));
-    let alternatives =
-        ["allOf", "anyOf", "oneOf"].into_iter().flat_map(|key| walk::list(schema, key));
-    for child in properties.into_iter().flat_map(Map::values).chain(single).chain(alternatives) {
-        compile_patterns(child, patterns);
+/// Whether a pattern matches a text. It fails if the search was stopped.
+fn is_match(pattern: &str, text: &str) -> Result<bool, EvaluationError> {
+    match pattern::is_match(pattern, text) {
+        // A CRD that was created through `v1beta1` may have an invalid pattern.
+        Err(_) if pattern::validate(pattern).is_err() => Ok(true),
+        result => result,
     }
 }
 
 struct Validator<'a> {
-    matches: Matcher<'a>,
     /// The error of a search that was stopped. Neither `not` nor ratcheting may discard it.
     stopped: Option<FieldError>,
     prefix: &'a str,
@@ -277,7 +224,7 @@ impl Validator<'_> {
         } else if let Some(min) = bound(schema, "minLength").filter(|min| length() < *min) {
             self.invalid(text, &format!("should be at least {min} chars long"));
         } else if !pattern.is_empty() && self.stopped.is_none() {
-            match (self.matches)(pattern, text) {
+            match is_match(pattern, text) {
                 Ok(true) => {}
                 Ok(false) => self.invalid(text, &format!("should match '{pattern}'")),
                 Err(error) => {
@@ -380,9 +327,7 @@ mod tests {
     use super::*;
 
     fn messages(value: Value, schema: Value) -> Vec<String> {
-        let pattern = str_field(&schema["properties"]["a"], "pattern").to_owned();
-        let patterns = HashMap::from([(pattern.clone(), Regex::new(&pattern).unwrap())]);
-        let mut errors = validate(&value, None, &schema, &patterns, "");
+        let mut errors = check(&value, None, &schema, "");
         errors.extend(lists(&value, &schema));
         errors.iter().map(|error| format!("{}: {}", error.field, error.message())).collect()
     }

@@ -38,8 +38,6 @@ use self::level::{Level, Pass, Schema};
 use self::report::Report;
 use self::shared::{Counted, Shared, Watchers};
 use crate::authn::User;
-#[doc(hidden)]
-pub use crate::compat::fairness::*;
 use crate::reader::ObjectReader;
 use crate::request_context::RequestContext;
 use crate::response;

@@ -7,8 +7,6 @@ use mainstay_machinery::status::quoted;
 use mainstay_net::readiness::Condition;
 use mainstay_net::request::call_timeout;
 
-#[doc(hidden)]
-pub use crate::compat::handlers_health::*;
 use crate::limits::STORAGE_CHECK_TIMEOUT;
 use crate::reader::ObjectReader;
 use crate::storage::cache::Fault;

@@ -11,7 +11,7 @@ use crate::limits::CACHED_LENGTH_BYTES;
 use crate::storage::Stored;
 
 /// Lengths by 64-bit hash. Callers must check their sum against the bytes actually written.
-pub struct Lengths {
+pub(crate) struct Lengths {
     known: RefCell<Cache<usize>>,
     hasher: RandomState,
 }
@@ -27,7 +27,7 @@ impl Default for Lengths {
 
 impl Lengths {
     /// The length of this revision in this `variant`. Calls `measure` on a miss.
-    pub fn get_or(
+    pub(crate) fn get_or(
         &self,
         stored: &Stored,
         variant: impl Hash,
@@ -43,7 +43,7 @@ impl Lengths {
     }
 
     /// Empties the cache.
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.known.borrow_mut().clear();
     }
 }

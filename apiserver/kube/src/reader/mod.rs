@@ -21,6 +21,7 @@ use std::cell::OnceCell;
 use std::rc::{Rc, Weak};
 
 use mainstay_machinery::object::Object;
+use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::value;
 use mainstay_request::Lazy;
@@ -35,13 +36,12 @@ use crate::random::Random;
 use crate::storage::{Storage, Stored, storage_error};
 
 pub(crate) use self::cache::ObjectCache;
-pub(crate) use self::lengths::Lengths;
 
 /// Reads and decodes the objects of all resources, on one core.
 #[doc(hidden)]
 pub struct ObjectReader {
     pub(crate) storage: Rc<dyn Storage>,
-    pub(crate) catalog: Catalog,
+    pub catalog: Catalog,
     pub(crate) random: Random,
     /// The ranges of Service cluster IPs, which give old Services their IP family.
     pub(crate) service_addresses: ServiceRanges,
@@ -58,6 +58,22 @@ pub struct ObjectReader {
 }
 
 impl ObjectReader {
+    /// A reader of the built-in resources outside any server, for tests and benchmarks.
+    pub(crate) fn standalone(storage: Rc<dyn Storage>) -> Rc<ObjectReader> {
+        Rc::new_cyclic(|own| ObjectReader {
+            role: OnceCell::new(),
+            own: own.clone(),
+            storage,
+            catalog: Catalog::new(Schema::builtin()),
+            random: Random::default(),
+            service_addresses: ServiceRanges::parse("10.0.0.0/24").expect("a valid range"),
+            http: Default::default(),
+            routes_to_endpoints: false,
+            cache: Default::default(),
+            indexes: None,
+        })
+    }
+
     /// The object as stored, in the version of the request, or 404.
     pub(crate) async fn load(&self, target: &Target) -> Result<(Object, Stored), ApiError> {
         match self.find(target).await? {

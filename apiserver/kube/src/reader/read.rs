@@ -11,7 +11,7 @@ use crate::storage::{Storage, StorageError, Stored, storage_error};
 
 impl ObjectReader {
     /// The stored bytes of one object, not older than `min_revision`. With 0 the read needs no quorum.
-    pub(crate) async fn get_stored(
+    pub async fn get_stored(
         &self,
         target: &Target,
         min_revision: Option<i64>,

@@ -26,7 +26,7 @@ pub use crate::metadata::new_object::check_namespace;
 
 impl GenericRegistry {
     /// Creates `object`, as decoded from a request, in the namespace of `target`.
-    pub(crate) async fn create(
+    pub async fn create(
         &self,
         target: &Target,
         mut object: Object,

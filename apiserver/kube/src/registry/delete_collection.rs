@@ -5,7 +5,6 @@ use std::cell::Cell;
 use futures_util::{StreamExt as _, stream};
 use http::StatusCode;
 use mainstay_machinery::clock::Now;
-use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::{DeleteOptions, ListOptions};
 use mainstay_machinery::status::ApiError;
 
@@ -18,27 +17,6 @@ use crate::storage::Stored;
 use crate::write_context::Deletion;
 
 impl GenericRegistry {
-    /// Deletes the objects that `list` selects and passes each one's last state to `deleted`, since a
-    /// collection may not fit in memory. Returns the list's revision.
-    pub(crate) async fn delete_collection(
-        &self,
-        target: &Target,
-        list: ListOptions,
-        options: &DeleteOptions,
-        deletion: Deletion<'_>,
-        now: Now,
-        deleted: &mut dyn FnMut(Object),
-    ) -> Result<i64, ApiError> {
-        let mut reader = ListReader::start(self.reader.clone(), target.clone(), list).await?;
-        while let Some(chunk) = reader.next_chunk().await? {
-            self.delete_chunk(target, &chunk, options, deletion, now).await?;
-            for stored in &chunk {
-                deleted(self.reader.decode_for_write(&target.entry, stored).await?);
-            }
-        }
-        Ok(reader.revision())
-    }
-
     /// Deletes the objects of an unread list, which then still yields them for the response.
     ///
     /// An external etcd is read again. The embedded store would have to find each deleted object in

@@ -45,13 +45,11 @@ use crate::storage::Storage;
 use crate::storage::informers::{Informers, Progress};
 
 pub use self::heartbeat::{FastUpdate, ValidatedRevisions};
-#[doc(hidden)]
-pub use crate::compat::registry_paths::*;
 
 /// Writes the objects of all resources, on one core.
-pub(crate) struct GenericRegistry {
+pub struct GenericRegistry {
     pub(crate) storage: Rc<dyn Storage>,
-    pub(crate) reader: Rc<ObjectReader>,
+    pub reader: Rc<ObjectReader>,
     pub(crate) admission: Rc<Admission>,
     pub(crate) allocator: Rc<Allocator>,
     /// Revisions that qualify for the heartbeat fast path.
@@ -119,6 +117,11 @@ impl GenericRegistry {
             informers: None,
             absences: Rc::default(),
         }
+    }
+
+    /// A registry with the default settings outside any server, for benchmarks.
+    pub fn standalone(storage: Rc<dyn Storage>) -> GenericRegistry {
+        GenericRegistry::new(ObjectReader::standalone(storage), Setup::default())
     }
 
     /// Another handle, which completes writes of any size on the calling executor.

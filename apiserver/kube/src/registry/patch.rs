@@ -45,7 +45,7 @@ impl PatchKind {
 
 impl GenericRegistry {
     /// Applies a patch of any kind.
-    pub(crate) async fn patch(
+    pub async fn patch(
         &self,
         target: &Target,
         kind: PatchKind,

@@ -11,9 +11,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::{DeleteOptions, ListOptions, Propagation, WriteOptions};
 use mainstay_machinery::request::query::Query;
-use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
-use mainstay_resources::address_range::ServiceRanges;
 
 use super::GenericRegistry;
 use super::Setup;
@@ -21,8 +19,7 @@ use super::delete::Deleted;
 use super::patch::PatchKind;
 use super::update::Change;
 use crate::admission::plugins::Enabled;
-use crate::catalog::{Catalog, Target};
-use crate::random::Random;
+use crate::catalog::Target;
 use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;
 use crate::storage::memory::Memory;
@@ -58,19 +55,7 @@ impl World {
     }
 
     fn with(storage: Rc<dyn crate::storage::Storage>, setup: Setup) -> World {
-        let reader = |own: &std::rc::Weak<_>| ObjectReader {
-            role: Default::default(),
-            own: own.clone(),
-            storage,
-            catalog: Catalog::new(Schema::builtin()),
-            random: Random::default(),
-            service_addresses: ServiceRanges::parse("10.0.0.0/24").unwrap(),
-            http: Default::default(),
-            routes_to_endpoints: false,
-            cache: Default::default(),
-            indexes: None,
-        };
-        let registry = GenericRegistry::new(Rc::new_cyclic(reader), setup);
+        let registry = GenericRegistry::new(ObjectReader::standalone(storage), setup);
         let world = World(Rc::new(registry));
         world.create("", "namespaces", json!({"metadata": {"name": "ns"}})).unwrap();
         world
@@ -429,7 +414,7 @@ fn node_ports_of_services_that_were_not_stored_are_free() {
 
 #[test]
 fn a_collection_is_deleted_object_by_object() {
-    let world = World::new();
+    let world = World::on(Rc::new(Memory::embedded()));
     for name in ["a", "b", "c"] {
         world.create("", "configmaps", config_map(name)).unwrap();
     }
@@ -437,12 +422,17 @@ fn a_collection_is_deleted_object_by_object() {
     let query = Query::parse("fieldSelector=metadata.name!=b");
     let list = ListOptions::read(&query, false).unwrap();
     let options = DeleteOptions::default();
-    let mut names = Vec::new();
-    let mut keep = |object: Object| names.push(object::name(&object).to_owned());
     let (user, notes) = (crate::authn::User::server(), Default::default());
     let deletion = Deletion { user: &user, notes: &notes, of_collection: true };
-    let deleted = world.0.delete_collection(&target, list, &options, deletion, now(), &mut keep);
-    assert_eq!(done(deleted), Ok(4));
+    let mut listed = done(ListReader::start(world.0.reader.clone(), target.clone(), list)).unwrap();
+    done(listed.head()).unwrap();
+    done(world.0.delete_and_keep_listed(&target, &mut listed, &options, deletion, now())).unwrap();
+    assert_eq!(listed.revision(), 4);
+    let mut names = Vec::new();
+    while let Some(chunk) = done(listed.next_chunk()).unwrap() {
+        let objects = chunk.iter().map(|one| world.0.reader.decode(&target.entry, one).unwrap());
+        names.extend(objects.map(|object| object::name(&object).to_owned()));
+    }
     assert_eq!(names, ["a", "c"]);
     assert_eq!(world.list("").unwrap().0, ["b"]);
 }

@@ -52,7 +52,7 @@ pub(super) enum Change {
 
 impl GenericRegistry {
     /// Replaces the object with `object`, as decoded from a request.
-    pub(crate) async fn update(
+    pub async fn update(
         &self,
         target: &Target,
         object: Object,

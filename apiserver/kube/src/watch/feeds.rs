@@ -104,11 +104,6 @@ impl Feeds {
         Feeds { table, partition: Cell::new(None), can_backfill }
     }
 
-    /// Another handle of the same feeds, for the same core.
-    pub(crate) fn share(&self) -> Feeds {
-        Feeds { table: self.table.clone(), partition: self.partition.clone(), ..*self }
-    }
-
     fn lock(&self) -> LockGuard<'_, Table> {
         self.table.lock()
     }

@@ -26,6 +26,3 @@ pub(crate) use feeds::FeedTable;
 pub use feeds::Feeds;
 pub use stream::WatchRequest;
 pub(crate) use stream::start;
-
-#[doc(hidden)]
-pub use crate::compat::reads::watch as open;

@@ -22,10 +22,6 @@ pub(crate) use self::decision_cache::DecisionCache;
 pub(crate) use self::network::Network;
 pub use self::network::ServiceAddress;
 pub use self::reviewer::Reviewer;
-pub use crate::compat::review_cache::ReviewCache;
-
-#[doc(hidden)]
-pub use crate::compat::webhook::*;
 
 /// A webhook's `clientConfig`: its location and CA bundle.
 #[derive(Debug, Clone)]

@@ -11,8 +11,6 @@ pub use self::table::Feature;
 use mainstay_request::Lazy;
 
 use self::table::{Row, Stage, WORDS, rows};
-#[doc(hidden)]
-pub use crate::compat::{Gate, is_on};
 use crate::release::Release;
 
 /// The gates that set all gates of a stage.

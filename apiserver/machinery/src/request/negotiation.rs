@@ -1,7 +1,5 @@
 //! Content negotiation: the `Accept` header, with kube-apiserver's parameters.
 
-#[doc(hidden)]
-pub use crate::compat::{bodies, negotiate};
 use crate::feature;
 use crate::gates::Gates;
 use crate::status::ApiError;
@@ -236,6 +234,10 @@ fn shape(range: &MediaRange<'_>, offer: Offer) -> Option<Shape> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn negotiate(accept: &str, offer: Offer) -> Result<Representation, ApiError> {
+        representation(accept, offer, Gates::default())
+    }
 
     #[test]
     fn best_acceptable_type_is_chosen() {

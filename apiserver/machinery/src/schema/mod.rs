@@ -294,12 +294,7 @@ impl Schema {
     pub fn builtin() -> &'static Schema {
         static BUILTIN: OnceLock<Schema> = OnceLock::new();
         BUILTIN.get_or_init(|| {
-            let schema = Schema::parse(&TYPES, RESOURCES)
-                .expect("the embedded table is tested to be readable");
-            match crate::compat::RUNTIME_CONFIG.get() {
-                Some(config) => config.apply(&schema),
-                None => schema,
-            }
+            Schema::parse(&TYPES, RESOURCES).expect("the embedded table is tested to be readable")
         })
     }
 

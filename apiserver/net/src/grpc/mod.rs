@@ -23,6 +23,3 @@ pub use replies::Replies;
 pub use status::{Code, Status};
 #[doc(hidden)]
 pub use unix::unary_unix;
-
-#[doc(hidden)]
-pub use crate::compat::call_unix;

@@ -5,7 +5,6 @@
 //! costs several times the CPU.
 
 mod body;
-mod compat;
 pub mod connection;
 mod date;
 pub mod driver;
@@ -26,11 +25,6 @@ pub use body::ReceivedBody;
 pub use connection::{Connection, Event};
 pub use error::{ErrorCode, Fault};
 pub use stream::StreamKey;
-
-#[doc(hidden)]
-pub mod client {
-    pub use super::compat::{Call, Response};
-}
 
 /// The client connection preface.
 pub const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";

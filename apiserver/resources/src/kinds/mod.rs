@@ -147,7 +147,6 @@ mod tests {
     use mainstay_machinery::schema::Schema;
 
     use super::*;
-    use crate::compat::by_name::{cells, column_definitions};
     use crate::validation::field_ref::Errors;
 
     /// The field paths of the errors for a new object.
@@ -170,7 +169,7 @@ mod tests {
 
     /// The column definitions of a resource.
     fn columns_of(group: &str, plural: &str) -> Vec<Value> {
-        column_definitions(group, plural).as_array().cloned().unwrap_or_default()
+        find(group, "", plural).table.column_definitions().as_array().cloned().unwrap_or_default()
     }
 
     #[test]
@@ -286,7 +285,7 @@ mod tests {
         let object = into_object(json!({"metadata": {"name": "x"}}));
         for row in Schema::builtin().resources() {
             let columns = columns_of(&row.group, &row.plural);
-            let cells = cells(&row.group, &row.plural, &object, 0);
+            let cells = find(&row.group, "", &row.plural).table.cells(&object);
             // An IPAddress has one more cell than columns.
             let surplus = usize::from(row.plural == "ipaddresses");
             assert_eq!(columns.len() + surplus, cells.len(), "{}", row.plural);
@@ -355,6 +354,67 @@ mod tests {
             let index = columns.as_array().unwrap().iter().position(|one| one["name"] == column);
             let cell = table.cells(&into_object(object)).remove(index.unwrap()).at(0);
             assert_eq!(cell, expected, "{resource} {column}");
+        }
+    }
+
+    #[test]
+    fn values_of_fields() {
+        let object = into_object(json!({
+            "metadata": {"name": "p"}, "spec": {"nodeName": "n"}, "type": "Opaque",
+            "status": {"podIPs": [{"ip": "10.0.0.1"}, {"ip": "10.0.0.2"}], "succeeded": 2},
+        }));
+        for (group, plural, field, expected) in [
+            ("", "pods", "metadata.name", "p"),
+            ("", "pods", "spec.nodeName", "n"),
+            ("", "pods", "spec.hostNetwork", "false"),
+            ("", "pods", "status.podIPs", "10.0.0.1,10.0.0.2"),
+            ("", "pods", "status.phase", ""),
+            ("", "secrets", "type", "Opaque"),
+            ("batch", "jobs", "status.successful", "2"),
+        ] {
+            assert_eq!(find(group, "", plural).field_value(&object, field), expected, "{field}");
+        }
+    }
+
+    #[test]
+    fn statuses_are_checked() {
+        let condition = |reason: &str| json!([{"type": "T", "status": "True", "reason": reason, "lastTransitionTime": "2024-01-02T03:04:05Z"}]);
+        let cases: Vec<(&str, &str, Value, &[&str])> = vec![
+            ("apps", "deployments", json!({"replicas": 1, "readyReplicas": 1}), &[]),
+            (
+                "apps",
+                "deployments",
+                json!({"availableReplicas": 1}),
+                &["status.availableReplicas", "status.availableReplicas"],
+            ),
+            ("apps", "daemonsets", json!({"numberReady": -1}), &["status.numberReady"]),
+            ("", "namespaces", json!({"phase": "Terminating"}), &["status.Phase"]),
+            ("", "persistentvolumeclaims", json!({"capacity": {"storage": "1"}}), &[]),
+            (
+                "",
+                "persistentvolumeclaims",
+                json!({"allocatedResources": {"cpu": "1"}}),
+                &["status.allocatedResources"],
+            ),
+            ("policy", "poddisruptionbudgets", json!({"conditions": condition("R")}), &[]),
+            (
+                "policy",
+                "poddisruptionbudgets",
+                json!({"conditions": condition("R:")}),
+                &["status.conditions[0].reason"],
+            ),
+            (
+                "certificates.k8s.io",
+                "certificatesigningrequests",
+                json!({"conditions": [{"type": "Approved", "status": "False"}]}),
+                &["status.conditions[0].status", "status.conditions"],
+            ),
+        ];
+        for (group, plural, status, expected) in cases {
+            let object = into_object(json!({"status": status}));
+            let errors = (find(group, "", plural).status.validate)(&object, &Default::default());
+            let fields: Vec<&str> = errors.iter().map(|error| error.field.as_str()).collect();
+            assert_eq!(fields, expected, "{plural} {status}");
         }
     }
 }

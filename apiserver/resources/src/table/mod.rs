@@ -7,6 +7,4 @@ mod column;
 #[doc(hidden)]
 pub use self::column::Table;
 pub(crate) use self::column::{AGE, CREATED, Cell, Column, NAME};
-#[doc(hidden)]
-pub use crate::compat::paths::table::*;
 pub use age::{RowCell, age, age_of_time, duration_text};

@@ -15,7 +15,7 @@ pub(crate) const VOLUME_MODES: [&str; 2] = ["Block", "Filesystem"];
 const MAX_DRIVER_NAME_BYTES: usize = 63;
 
 /// Validates the spec of a claim or claim template.
-pub fn claim_spec(spec: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn claim_spec(spec: &FieldRef<'_>, errors: &mut Errors) {
     let modes = spec.child("accessModes");
     if modes.is_empty() {
         errors.push(modes.required("at least 1 access mode is required"));
@@ -65,7 +65,7 @@ fn data_source(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the name of a CSI driver.
-pub fn driver_name(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn driver_name(field: &FieldRef<'_>, errors: &mut Errors) {
     if field.is_empty() {
         errors.push(field.required(""));
         if changes::DECLARATIVE_ERRORS.applies() {

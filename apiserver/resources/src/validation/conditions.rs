@@ -13,7 +13,7 @@ const MAX_MESSAGE_BYTES: usize = 32 * 1024;
 const REASON: &str = "a condition reason must start with alphabetic character, optionally followed by a string of alphanumeric characters or '_,:', and must end with an alphanumeric character or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName',  or 'ReasonA,ReasonB',  or 'ReasonA:ReasonB', regex used for validation is '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?')";
 
 /// Validates a list of `metav1.Condition`.
-pub fn conditions(list: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn conditions(list: &FieldRef<'_>, errors: &mut Errors) {
     let mut seen: HashSet<&str> = HashSet::new();
     for condition in list.items() {
         let kind = condition.child("type");

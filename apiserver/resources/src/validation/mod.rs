@@ -31,9 +31,6 @@ pub mod windows;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-#[doc(hidden)]
-pub use crate::compat::paths::validation::*;
-
 /// Whether two specs are equal except for these fields.
 pub(crate) fn same_except(new: &Object, old: &Object, fields: &[&str]) -> bool {
     let empty = Object::new();

@@ -24,13 +24,13 @@ const MAX_HOST_NAME_BYTES: usize = 64;
 
 /// What a spec belongs to: a pod with this name (possibly still empty), or a template.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Owner<'a> {
+pub(crate) enum Owner<'a> {
     Pod(&'a str),
     Template,
 }
 
 /// Validates a pod template.
-pub fn template(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn template(field: &FieldRef<'_>, errors: &mut Errors) {
     let metadata = field.child("metadata");
     selectors::labels(
         &metadata.child("labels").with_path(format!("{}.labels", field.path())),
@@ -50,7 +50,7 @@ pub fn template(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the pod spec of a workload whose pods always restart.
-pub fn restarted(spec: &FieldRef<'_>, kind: &str, errors: &mut Errors) {
+pub(crate) fn restarted(spec: &FieldRef<'_>, kind: &str, errors: &mut Errors) {
     let policy = spec.child("restartPolicy");
     if policy.text() != "Always" {
         errors.push(policy.unsupported(&["Always"]));
@@ -373,11 +373,11 @@ fn host_names(spec: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// The labels of a template.
-pub fn labels_of_template(template: &FieldRef<'_>) -> Object {
+pub(crate) fn labels_of_template(template: &FieldRef<'_>) -> Object {
     template.descend(&["metadata", "labels"]).map().cloned().unwrap_or_default()
 }
 
 /// The labels of a template as an error value: null if there are none.
-pub fn shown_labels(template: &FieldRef<'_>) -> Value {
+pub(crate) fn shown_labels(template: &FieldRef<'_>) -> Value {
     template.descend(&["metadata", "labels"]).value().clone()
 }

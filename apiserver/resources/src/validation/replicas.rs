@@ -21,7 +21,7 @@ pub(crate) const REPLICA_COUNTS: Counts = Counts {
 };
 
 /// Requires a valid, non-empty selector.
-pub fn selector(spec: &FieldRef<'_>, kind: &str, errors: &mut Errors) {
+pub(crate) fn selector(spec: &FieldRef<'_>, kind: &str, errors: &mut Errors) {
     let field = spec.child("selector");
     if !field.is_set() {
         errors.push(field.required(""));
@@ -48,7 +48,11 @@ pub(crate) fn template(spec: &FieldRef<'_>, kind: &str, errors: &mut Errors) {
 }
 
 /// Requires a valid selector to match the template's labels.
-pub fn matching_labels(selector: &FieldRef<'_>, template: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn matching_labels(
+    selector: &FieldRef<'_>,
+    template: &FieldRef<'_>,
+    errors: &mut Errors,
+) {
     let everything = selector.is_set() && selectors::selects_everything(selector);
     if !everything && !selectors::matches(selector, &pod_spec::labels_of_template(template)) {
         let field = template.descend(&["metadata", "labels"]);
@@ -56,7 +60,7 @@ pub fn matching_labels(selector: &FieldRef<'_>, template: &FieldRef<'_>, errors:
     }
 }
 
-pub fn selector_change(new: &Object, old: &Object) -> Errors {
+pub(crate) fn selector_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let selector = |object| FieldRef::of(object, "spec").child("selector");
     let kind = "?metav1.LabelSelector";

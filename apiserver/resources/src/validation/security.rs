@@ -7,8 +7,6 @@ use mainstay_machinery::feature;
 use super::field_ref::{Errors, FieldRef};
 use super::{common, windows};
 use crate::Features;
-#[doc(hidden)]
-pub use crate::compat::refuse_privileged;
 use crate::features::is_on;
 
 const MAX_ID: i64 = i32::MAX as i64;

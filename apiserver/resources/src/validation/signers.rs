@@ -78,7 +78,7 @@ pub(crate) fn chain_error(pem: &[u8]) -> Option<String> {
 }
 
 /// Requires `domain/path`, with at least two labels in the domain.
-pub fn signer_name(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn signer_name(field: &FieldRef<'_>, errors: &mut Errors) {
     let text = field.text();
     if text.is_empty() {
         errors.push(field.required(""));

@@ -5,9 +5,6 @@ pub(crate) mod templates;
 pub(crate) mod volumes;
 pub(crate) mod workloads;
 
-#[doc(hidden)]
-pub use crate::compat::paths::warnings::*;
-
 /// A port or path is compared with at most this many earlier ones. Each pair can be a warning, so the work and the
 /// result would otherwise grow with the square of the request's size.
 const COMPARED_ITEMS: usize = 64;

@@ -421,9 +421,6 @@ pub(crate) fn tolerate<T>(
     }
 }
 
-#[doc(hidden)]
-pub use crate::compat::kube_client::*;
-
 /// Orders members as client `number` tries them. Like a load balancer, this spreads the clients
 /// over all members, and those of a failed member over all the others.
 fn order_for_client<T>(members: &mut [T], number: usize) {

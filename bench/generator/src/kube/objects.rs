@@ -5,9 +5,6 @@ use std::ops::Range;
 use time::OffsetDateTime;
 use time::macros::format_description;
 
-#[doc(hidden)]
-pub use crate::compat::kube_objects::*;
-
 /// Where pods and ConfigMaps of the load live.
 pub const NAMESPACE: &str = "mainstay-bench";
 /// Where the Leases of nodes live.
@@ -125,19 +122,9 @@ mod tests {
 
     #[test]
     fn objects_are_json() {
-        for text in [
-            namespace("a"),
-            service_account(),
-            node(1),
-            node_status_patch(OffsetDateTime::UNIX_EPOCH),
-            lease(2),
-            config_map(3),
-            pod("p", None),
-            pod("p", Some("node")),
-            event("e", "p"),
-            binding("p", "n"),
-            pod_status_patch(),
-        ] {
+        for text in
+            [namespace("a"), service_account(), node_status_patch(OffsetDateTime::UNIX_EPOCH)]
+        {
             let parsed: Result<Value, _> = serde_json::from_str(&text);
             assert!(parsed.is_ok(), "{text}");
         }

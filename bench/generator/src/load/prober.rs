@@ -13,8 +13,6 @@ use bytes::BytesMut;
 use super::grpc::{Channel, Endpoint, Method};
 use super::recorder::Metrics;
 use super::template::{self, KeyShape, Template};
-#[doc(hidden)]
-pub use crate::compat::failover_prober::*;
 use crate::limits;
 use crate::result::endpoints::ByEndpoint;
 

@@ -7,8 +7,6 @@ use std::time::Duration;
 
 use hdrhistogram::Histogram;
 
-#[doc(hidden)]
-pub use crate::compat::load_recorder::*;
 use crate::limits::{ERROR_KINDS_MAX, LATENCY_DIGITS, LATENCY_NS_MAX};
 
 /// The kind of failure of an open-loop request that was due in the window and never sent.

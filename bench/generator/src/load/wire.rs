@@ -5,9 +5,6 @@
 use mainstay_machinery::codec::protobuf::wire::{put_raw_varint, take_varint};
 use thiserror::Error;
 
-#[doc(hidden)]
-pub use crate::compat::load_wire::*;
-
 /// Bytes that are not a protobuf message.
 #[derive(Clone, Copy, Debug, Error, PartialEq, Eq)]
 #[error("the response is not a valid protobuf message")]

@@ -7,8 +7,6 @@ use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
 use super::curve::{self, Point};
-#[doc(hidden)]
-pub use crate::compat::result_figures::*;
 use crate::load::run::{End, Finished, Kind, Plan};
 
 /// Latencies in microseconds.

@@ -7,9 +7,6 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
-#[doc(hidden)]
-pub use crate::compat::compare_machine::*;
-
 /// Timeout of `--version`.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -3,8 +3,6 @@
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
-#[doc(hidden)]
-pub use crate::compat::compare_peer::*;
 use crate::conditions::tuning::add_defaults;
 
 /// How a server is started.

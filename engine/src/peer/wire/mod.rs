@@ -33,8 +33,6 @@ use rkyv::util::AlignedVec;
 use super::compression::{Compressor, may_compress};
 use super::frame::{ALIGNMENT, Kind, Received, open, seal, seal_compressed};
 use super::{COMPRESSION_VERSION, PeerMessage, limits};
-#[doc(hidden)]
-pub use crate::compat::peer_wire::*;
 
 /// Bytes before the archive.
 const PREFIX_BYTES: usize = 16;

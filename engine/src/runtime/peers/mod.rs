@@ -32,8 +32,6 @@ pub use metrics::{PeerCounters, PeerCounts, PeerMetrics};
 use super::spawn_local;
 use super::timer::sleep;
 use crate::cluster::MemberInfo;
-#[doc(hidden)]
-pub use crate::compat::runtime_peers::*;
 use crate::error::StoreError;
 use crate::peer::outbox::Pushed;
 use crate::peer::session::removed;

@@ -9,8 +9,6 @@ use std::collections::{BTreeMap, HashMap};
 
 use bytes::Bytes;
 
-#[doc(hidden)]
-pub use crate::compat::watch_history::*;
 use crate::linearizability::history::{Keys, Revision, Seen, Version};
 
 /// The changes at each revision, from the most trusted source: a log, or a watcher of all keys.

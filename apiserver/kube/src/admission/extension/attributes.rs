@@ -14,9 +14,6 @@ use crate::authn::User;
 use crate::catalog::{Entry, Target};
 use crate::write_context::Warnings;
 
-#[doc(hidden)]
-pub use crate::compat::admission::Attributes;
-
 pub const NAMESPACES: Named<'static> = Named { group: "", kind: "namespaces" };
 
 /// The admission operation.

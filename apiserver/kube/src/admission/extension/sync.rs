@@ -14,9 +14,6 @@ use crate::admission::Admission;
 use crate::informer::Event;
 use crate::storage::informers::Informers;
 
-#[doc(hidden)]
-pub use crate::compat::admission::sync_extensions as run;
-
 const PLURALS: [&str; 6] = [
     "mutatingadmissionpolicies",
     "mutatingadmissionpolicybindings",

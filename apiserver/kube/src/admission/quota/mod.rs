@@ -28,8 +28,6 @@ use crate::storage::{Stored, is_pending};
 use crate::write_context::{WriteContext, server_context};
 
 pub(crate) use self::count::Counts;
-#[doc(hidden)]
-pub use crate::compat::charges;
 
 /// A write and the quotas that it adds usage to.
 #[derive(Clone, Copy)]

@@ -28,9 +28,6 @@ use super::{Attributes, Authorization, bootstrap_objects_with};
 
 pub(crate) use relations::{Related, build_index};
 
-#[doc(hidden)]
-pub use crate::compat::access::authorize_node as authorize;
-
 const NODES_GROUP: &str = "system:nodes";
 const NODE_PREFIX: &str = "system:node:";
 pub(crate) const LEASE_NAMESPACE: &str = "kube-node-lease";

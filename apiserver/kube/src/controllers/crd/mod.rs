@@ -33,13 +33,7 @@ const IDLE: Duration = Duration::from_secs(60);
 
 /// Watches CRDs until shutdown. `reconciles` is set on the one core that writes their status and
 /// finalizes them.
-pub async fn run(client: &dyn Client, shutdown: &Shutdown, reconciles: bool) {
-    run_sharing(client, &ParsedDefinitions::default(), &Informers::default(), shutdown, reconciles)
-        .await;
-}
-
-/// Like [`run`], as one of several cores.
-pub(crate) async fn run_sharing(
+pub(crate) async fn run(
     client: &dyn Client,
     parsed: &ParsedDefinitions,
     informers: &Informers,

@@ -8,8 +8,6 @@ mod fragments;
 mod gnostic;
 mod paths;
 
-#[doc(hidden)]
-pub use crate::compat::discovery_openapi::*;
 mod schemas;
 mod streamed;
 #[cfg(test)]

@@ -108,7 +108,7 @@ impl ResourceRequest<'_> {
 
 #[cfg(test)]
 mod tests {
-    use mainstay_resources::table;
+    use mainstay_resources::kinds;
 
     use super::*;
 
@@ -118,7 +118,9 @@ mod tests {
             (true, ["Healthy", "ok", ""]),
             (false, ["Unhealthy", "the store does not respond", "storage is unavailable"]),
         ] {
-            let cells = table::cells("", "componentstatuses", &status(STORE, &of_store(works)), 0);
+            let table = &kinds::find("", "", "componentstatuses").table;
+            let cells = table.cells(&status(STORE, &of_store(works)));
+            let cells: Vec<Value> = cells.into_iter().map(|cell| cell.at(0)).collect();
             assert_eq!(cells[0], STORE);
             assert_eq!(cells[1..], expected);
         }

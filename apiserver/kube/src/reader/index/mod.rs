@@ -106,15 +106,6 @@ impl Indexes {
         Indexes { table, reader: Rc::new(reader), shutdown }
     }
 
-    /// Another handle of the same indexes.
-    pub(crate) fn share(&self) -> Indexes {
-        Indexes {
-            table: self.table.clone(),
-            reader: self.reader.clone(),
-            shutdown: self.shutdown.clone(),
-        }
-    }
-
     fn queues(&self) -> LockGuard<'_, Queues> {
         self.table.queues.lock()
     }

@@ -67,7 +67,7 @@ impl GenericRegistry {
     /// Recognizes a heartbeat with the previous one's fingerprint. Returns the write, and the
     /// protobuf response if it can be copied from the request. Other updates go to
     /// [`renew`](GenericRegistry::renew).
-    pub(crate) async fn recognize(
+    pub async fn recognize(
         &self,
         target: &Target,
         format: Format,
@@ -94,7 +94,7 @@ impl GenericRegistry {
     }
 
     /// Like [`renew`](GenericRegistry::renew), for a patch.
-    pub(crate) async fn renew_by_patch(
+    pub async fn renew_by_patch(
         &self,
         target: &Target,
         kind: PatchKind,
@@ -169,7 +169,7 @@ impl GenericRegistry {
 
     /// Stores an update on the fast path and returns the new record. `None` means that nothing was
     /// written and the ordinary path applies.
-    pub(crate) async fn renew(
+    pub async fn renew(
         &self,
         target: &Target,
         format: Format,
@@ -242,7 +242,7 @@ impl GenericRegistry {
     }
 
     /// Returns the new record, or `None` on a conflict. Safe to cancel.
-    pub(crate) async fn store_fast_update(
+    pub async fn store_fast_update(
         &self,
         entry: &Entry,
         update: &FastUpdate,

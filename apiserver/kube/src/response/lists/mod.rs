@@ -32,9 +32,6 @@ use crate::response::HttpResponse;
 use crate::storage::Stored;
 use crate::{encoding, response};
 
-#[doc(hidden)]
-pub use crate::compat::reads::list;
-
 /// How a list is written.
 #[derive(Clone, Copy)]
 pub struct Style {
@@ -185,7 +182,7 @@ pub fn unstored(
 }
 
 /// Serves a list request.
-pub(crate) async fn collection(
+pub async fn collection(
     reader: Rc<ObjectReader>,
     target: Target,
     options: ListOptions,

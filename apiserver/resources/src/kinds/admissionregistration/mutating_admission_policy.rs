@@ -27,7 +27,7 @@ const COLUMNS: &[Column] = &[
 ];
 
 /// Validates a MutatingAdmissionPolicy.
-pub fn validate(policy: &Object) -> Errors {
+pub(crate) fn validate(policy: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(policy, "spec");
     policy_basics(&spec, &mut errors);

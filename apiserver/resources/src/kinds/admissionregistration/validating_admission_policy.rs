@@ -50,7 +50,7 @@ fn compiles(
 }
 
 /// Validates a ValidatingAdmissionPolicy.
-pub fn validate(policy: &Object) -> Errors {
+pub(crate) fn validate(policy: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(policy, "spec");
     policy_basics(&spec, &mut errors);

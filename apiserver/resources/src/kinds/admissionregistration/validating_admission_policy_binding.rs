@@ -26,7 +26,7 @@ const COLUMNS: &[Column] = &[
 ];
 
 /// Validates a ValidatingAdmissionPolicyBinding.
-pub fn validate(binding: &Object) -> Errors {
+pub(crate) fn validate(binding: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(binding, "spec");
     binding_basics(&spec, &mut errors);

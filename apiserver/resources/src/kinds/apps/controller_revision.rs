@@ -26,14 +26,14 @@ const COLUMNS: &[Column] = &[
     AGE,
 ];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     common::non_negative(&FieldRef::of(object, "revision"), &mut errors);
     errors
 }
 
 /// The data of a ControllerRevision must be a JSON object.
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     let data = FieldRef::of(object, "data");
     match data.value() {
         Value::Object(_) => Errors::new(),

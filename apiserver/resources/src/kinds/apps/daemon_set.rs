@@ -119,7 +119,7 @@ fn template_warnings(set: &Object, old: Option<&Object>) -> Vec<String> {
     }
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let selector = spec.child("selector");

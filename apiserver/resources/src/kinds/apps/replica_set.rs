@@ -50,7 +50,7 @@ fn defaults(object: &mut Object) {
     default_template(spec);
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     common::non_negative(&spec.child("replicas"), &mut errors);

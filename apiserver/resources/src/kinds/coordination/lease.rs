@@ -40,7 +40,7 @@ fn drop_election(lease: &mut Object, old: &Object) {
     }
 }
 
-pub fn validate(lease: &Object) -> Errors {
+pub(crate) fn validate(lease: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(lease, "spec");
     let duration = spec.child("leaseDurationSeconds");

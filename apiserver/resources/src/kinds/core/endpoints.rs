@@ -40,7 +40,7 @@ fn defaults(object: &mut Object) {
     }
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     for subset in FieldRef::of(object, "subsets").items() {
         let lists = ["addresses", "notReadyAddresses"].map(|name| subset.child(name));

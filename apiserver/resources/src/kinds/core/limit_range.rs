@@ -52,7 +52,7 @@ fn defaults(object: &mut Object) {
     }
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let mut seen: HashSet<&str> = HashSet::new();
     for limit in FieldRef::of(object, "spec").child("limits").items() {

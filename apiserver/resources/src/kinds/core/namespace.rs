@@ -104,7 +104,7 @@ fn mark_terminating(old: &Object, options: &DeleteOptions, now: Now) -> Object {
 }
 
 /// Validates the finalizers of a Namespace.
-pub fn validate(namespace: &Object) -> Errors {
+pub(crate) fn validate(namespace: &Object) -> Errors {
     let mut errors = Errors::new();
     let list = FieldRef::of(namespace, "spec").child("finalizers");
     for finalizer in list.items().iter().map(|one| one.with_path(list.path())) {

@@ -61,7 +61,7 @@ fn defaults(object: &mut Object) {
     defaulting::default_labels(object);
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     common::non_negative(&spec.child("minReadySeconds"), &mut errors);

@@ -101,7 +101,7 @@ fn covers(scope: &str, resource: &str) -> bool {
     }
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     amounts(&spec.child("hard"), &mut errors);
@@ -113,7 +113,7 @@ pub fn validate(object: &Object) -> Errors {
 }
 
 /// Validates a quota's resource list, the standard resources first.
-pub fn amounts(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn amounts(field: &FieldRef<'_>, errors: &mut Errors) {
     let (known, others): (Vec<_>, Vec<_>) =
         field.entries().into_iter().partition(|(name, _)| is_quota_resource(name));
     for (name, amount) in known.into_iter().chain(others) {
@@ -189,7 +189,7 @@ fn selector(spec: &FieldRef<'_>, resources: &[&str], errors: &mut Errors) {
 }
 
 /// The scopes are immutable.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let scopes = |object| FieldRef::of(object, "spec").child("scopes");
     let sorted = |object| {

@@ -64,7 +64,7 @@ fn drop_topology(slice: &mut Object) {
     each(slice, "endpoints", |endpoint| drop(endpoint.remove("deprecatedTopology")));
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let kind = FieldRef::of(object, "addressType");
     common::one_of(&kind, &["FQDN", "IPv4", "IPv6"], &mut errors);
@@ -73,7 +73,7 @@ pub fn validate(object: &Object) -> Errors {
 }
 
 /// Validates the endpoints of a slice.
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let kind = FieldRef::of(object, "addressType");
     let list = FieldRef::of(object, "endpoints");
@@ -183,7 +183,7 @@ fn hints(field_ref: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates an update. Unchanged endpoints are not validated again.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = match object::same(new.get("endpoints"), old.get("endpoints")) {
         true => Errors::new(),
         false => validate_new(new),

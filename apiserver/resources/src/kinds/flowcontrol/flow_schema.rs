@@ -43,7 +43,7 @@ const COLUMNS: &[Column] = &[
     Column::string("MissingPL", Cell::Computed(flow_schema_dangling)).about("references a broken or non-existent PriorityLevelConfiguration"),
 ];
 
-pub fn validate(schema: &Object) -> Errors {
+pub(crate) fn validate(schema: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(schema, "spec");
     let precedence = spec.child("matchingPrecedence");

@@ -57,7 +57,7 @@ fn defaults(level: &mut Object) {
     }
 }
 
-pub fn validate(level: &Object) -> Errors {
+pub(crate) fn validate(level: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(level, "spec");
     let (kind, limited, exempt) = (spec.child("type"), spec.child("limited"), spec.child("exempt"));

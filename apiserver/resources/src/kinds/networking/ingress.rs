@@ -43,7 +43,7 @@ const COLUMNS: &[Column] = &[
     AGE,
 ];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let (rules, default) = (spec.child("rules"), spec.child("defaultBackend"));
@@ -71,7 +71,7 @@ pub fn validate(object: &Object) -> Errors {
 }
 
 /// The class annotation of a new Ingress must match `ingressClassName`.
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let annotations = FieldRef::of(object, "metadata").child("annotations");
     let own = annotations.child(INGRESS_CLASS).with_path(format!("annotations.{INGRESS_CLASS}"));
@@ -164,7 +164,7 @@ fn service_backend(field: &FieldRef<'_>, service: &FieldRef<'_>, errors: &mut Er
     }
 }
 
-pub fn validate_status(object: &Object) -> Errors {
+pub(crate) fn validate_status(object: &Object) -> Errors {
     let mut errors = Errors::new();
     for point in FieldRef::of(object, "status").descend(&["loadBalancer", "ingress"]).items() {
         if !point.child("ip").is_empty() {

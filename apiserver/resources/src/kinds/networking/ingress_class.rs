@@ -39,7 +39,7 @@ const COLUMNS: &[Column] = &[
     AGE,
 ];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let controller = spec.child("controller");

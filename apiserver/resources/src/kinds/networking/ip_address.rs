@@ -24,7 +24,7 @@ const COLUMNS: &[Column] = &[
     Column::string("", Cell::Age),
 ];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let parent = FieldRef::of(object, "spec").child("parentRef");
     if !parent.is_set() {
@@ -39,7 +39,7 @@ pub fn validate(object: &Object) -> Errors {
 }
 
 /// The name of an IPAddress is the address in canonical form.
-pub fn address_name(name: &str) -> Vec<String> {
+pub(crate) fn address_name(name: &str) -> Vec<String> {
     let value = name.into();
     let mut errors = Errors::new();
     addresses::strict_address(&FieldRef::at("", &value), &mut errors);

@@ -23,7 +23,7 @@ fn reference(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Whether a CIDR is IPv6; `None` if it is invalid.
-pub fn family(range: &str) -> Option<bool> {
+pub(crate) fn family(range: &str) -> Option<bool> {
     let address: IpAddr = range.split_once('/')?.0.parse().ok()?;
     Some(address.is_ipv6())
 }

@@ -43,7 +43,7 @@ fn defaults(policy: &mut Object) {
     }
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     selectors::label_selector(&spec.child("podSelector"), &mut errors);

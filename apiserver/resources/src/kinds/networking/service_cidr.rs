@@ -37,7 +37,7 @@ fn field_filter(subresource: &str) -> Option<&'static FieldFilter> {
     (subresource == "status" && !changes::CIDR_STATUS_OWNERSHIP.applies()).then_some(&EVERYTHING)
 }
 
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     ranges(&FieldRef::of(object, "spec").child("cidrs"), &mut errors);
     errors
@@ -70,7 +70,7 @@ fn ranges(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// The only allowed change is adding a second CIDR.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let now = FieldRef::of(new, "spec").child("cidrs");
     let before = FieldRef::of(old, "spec").child("cidrs").texts();

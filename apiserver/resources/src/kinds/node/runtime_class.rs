@@ -38,7 +38,7 @@ const COLUMNS: &[Column] = &[
     AGE,
 ];
 
-pub fn validate(class: &Object) -> Errors {
+pub(crate) fn validate(class: &Object) -> Errors {
     let mut errors = Errors::new();
     let (handler, is_declarative) =
         (FieldRef::of(class, "handler"), changes::DECLARATIVE_ERRORS.applies());

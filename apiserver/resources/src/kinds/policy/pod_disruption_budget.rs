@@ -31,7 +31,7 @@ const COLUMNS: &[Column] = &[
     AGE,
 ];
 
-pub fn validate(budget: &Object) -> Errors {
+pub(crate) fn validate(budget: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(budget, "spec");
     let fields = ["minAvailable", "maxUnavailable"].map(|name| spec.child(name));

@@ -16,7 +16,7 @@ pub(crate) static KIND: Kind = Kind {
     ..Kind::new("rbac.authorization.k8s.io", "clusterroles")
 };
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     for rule in FieldRef::of(object, "rules").items() {
         policy_rule(&rule, false, &mut errors);

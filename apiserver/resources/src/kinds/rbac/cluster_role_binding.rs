@@ -27,6 +27,6 @@ const COLUMNS: &[Column] = &[
     Column::string("ServiceAccounts", Cell::Computed(|binding| subjects(binding, "ServiceAccount"))).wide().about("ServiceAccounts in the clusterRoleBinding"),
 ];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     binding(object, &["ClusterRole"], false)
 }

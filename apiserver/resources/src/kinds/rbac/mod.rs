@@ -84,7 +84,7 @@ fn one_subject(subject: &FieldRef<'_>, namespaced: bool, errors: &mut Errors) {
 }
 
 /// `roleRef` is immutable.
-pub fn binding_change(new: &Object, old: &Object) -> Errors {
+pub(crate) fn binding_change(new: &Object, old: &Object) -> Errors {
     let (now, before) = (FieldRef::of(new, "roleRef"), FieldRef::of(old, "roleRef"));
     if now.value() == before.value() {
         return Errors::new();

@@ -22,7 +22,7 @@ pub(crate) static KIND: Kind = Kind {
 
 const COLUMNS: &[Column] = &[NAME, AGE];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     each(&spec.child("selectors"), MAX_SELECTORS, &mut errors, selector);

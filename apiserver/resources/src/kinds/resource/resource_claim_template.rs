@@ -28,7 +28,7 @@ pub(crate) static KIND: Kind = Kind {
 
 const COLUMNS: &[Column] = &[NAME, AGE];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     selectors::template_metadata(&spec.child("metadata"), &mut errors);
@@ -36,6 +36,6 @@ pub fn validate(object: &Object) -> Errors {
     errors
 }
 
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     spec_change("resource.ResourceClaimTemplateSpec", new, old)
 }

@@ -80,7 +80,7 @@ fn with_v1(object: &mut Object, change: impl FnOnce(&mut Object)) {
 }
 
 /// From this version to `v1`.
-pub fn to_v1(object: &mut Object) {
+pub(crate) fn to_v1(object: &mut Object) {
     each(
         object,
         |request| move_into(request, "exactly", |name| EXACTLY.contains(&name)),
@@ -93,7 +93,7 @@ pub fn to_v1(object: &mut Object) {
 }
 
 /// From `v1` to this version.
-pub fn from_v1(object: &mut Object) {
+pub(crate) fn from_v1(object: &mut Object) {
     each(
         object,
         |request| {
@@ -143,7 +143,6 @@ mod tests {
     use mainstay_machinery::object::into_object;
 
     use super::*;
-    use crate::compat::by_name::strategy_of_version;
 
     #[test]
     fn requests_and_devices_round_trip() {
@@ -169,20 +168,20 @@ mod tests {
 
     #[test]
     fn rules_are_those_of_the_later_version() {
-        let strategy = strategy_of_version("resourceclaims");
+        let kind = crate::kinds::find("resource.k8s.io", "v1beta1", "resourceclaims");
         let mut claim = into_object(json!({
             "kind": "ResourceClaim",
             "spec": {"devices": {"requests": [{"name": "r", "deviceClassName": "c"}]}},
         }));
-        (strategy.defaults)(&mut claim);
+        (kind.defaults)(&mut claim);
         let request = &claim["spec"]["devices"]["requests"][0];
         assert_eq!(
             (&request["allocationMode"], &request["count"]),
             (&json!("ExactCount"), &json!(1))
         );
-        assert!((strategy.validate_new)(&claim).is_empty());
+        assert!((kind.create.validate)(&claim).is_empty());
         claim["spec"]["devices"]["requests"][0]["count"] = (-1).into();
-        let errors = (strategy.validate_new)(&claim);
+        let errors = (kind.create.validate)(&claim);
         assert_eq!(errors[0].field, "spec.devices.requests[0].exactly.count");
     }
 }

@@ -32,7 +32,7 @@ const COLUMNS: &[Column] = &[
     Column::string("PreemptionPolicy", Cell::Text(&["preemptionPolicy"], "")).like("io.k8s.api.scheduling.v1.PriorityClass", "preemptionPolicy"),
 ];
 
-pub fn validate_new(class: &Object) -> Errors {
+pub(crate) fn validate_new(class: &Object) -> Errors {
     let mut errors = Errors::new();
     let (name, value) = (object::name(class), FieldRef::of(class, "value"));
     if name.starts_with(SYSTEM) {
@@ -66,7 +66,7 @@ fn known_class(name: &str, value: i64, class: &Object) -> Result<(), String> {
     Ok(())
 }
 
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let value = |class| FieldRef::of(class, "value").number_or_zero();
     if value(new) != value(old) {

@@ -51,7 +51,7 @@ fn defaults(driver: &mut Object) {
     }
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let policy = spec.child("fsGroupPolicy");
@@ -88,7 +88,7 @@ pub fn validate(object: &Object) -> Errors {
 }
 
 /// `attachRequired` and `volumeLifecycleModes` are immutable.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     for (field, name) in
         [("attachRequired", "attachedRequired"), ("volumeLifecycleModes", "volumeLifecycleModes")]

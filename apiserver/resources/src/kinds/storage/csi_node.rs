@@ -30,7 +30,7 @@ const COLUMNS: &[Column] = &[
     AGE,
 ];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let mut seen: HashSet<&str> = HashSet::new();
     for driver in FieldRef::of(object, "spec").child("drivers").items() {
@@ -61,7 +61,7 @@ pub fn validate(object: &Object) -> Errors {
 }
 
 /// The existing drivers of a CSINode are immutable, except for `allocatable`.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let drivers = |object| FieldRef::of(object, "spec").child("drivers").items();
     let by_name: HashMap<&str, FieldRef<'_>> =

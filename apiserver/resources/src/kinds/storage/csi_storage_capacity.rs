@@ -15,7 +15,7 @@ pub(crate) static KIND: Kind = Kind {
     ..Kind::new("storage.k8s.io", "csistoragecapacities")
 };
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     selectors::label_selector(&FieldRef::of(object, "nodeTopology"), &mut errors);
     common::named(&FieldRef::of(object, "storageClassName"), names::dns_subdomain, &mut errors);
@@ -24,7 +24,7 @@ pub fn validate(object: &Object) -> Errors {
 }
 
 /// The topology and storage class are immutable.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "nodeTopology"));
     common::immutable_formatted("?metav1.LabelSelector", &now, &before, &mut errors);

@@ -65,7 +65,7 @@ const COLUMNS: &[Column] = &[
     AGE,
 ];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     provisioner(&FieldRef::of(object, "provisioner"), &mut errors);
     parameters(&FieldRef::of(object, "parameters"), &mut errors);
@@ -116,17 +116,17 @@ mod tests {
     use mainstay_machinery::object::into_object;
 
     use super::*;
-    use crate::compat::by_name;
     use crate::validation::testing::fields;
 
     #[test]
     fn immutable_fields_cannot_change() {
         let class = |provisioner: &str| into_object(json!({"provisioner": provisioner}));
-        let group = "storage.k8s.io";
-        assert!(
-            by_name::check_immutable(group, "storageclasses", &class("a"), &class("a")).is_empty()
-        );
-        let errors = by_name::check_immutable(group, "storageclasses", &class("b"), &class("a"));
+        let change_to = |provisioner: &str| -> Vec<_> {
+            let fields = KIND.update.immutable.iter();
+            fields.filter_map(|field| field.check(&class(provisioner), &class("a"))).collect()
+        };
+        assert!(change_to("a").is_empty());
+        let errors = change_to("b");
         assert_eq!(errors[0].message(), "Invalid value: \"b\": field is immutable");
     }
 

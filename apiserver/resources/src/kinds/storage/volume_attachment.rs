@@ -53,7 +53,7 @@ fn validate_status(status: &FieldRef<'_>) -> Errors {
     errors
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let checks_names = changes::ATTACHMENT_NAMES_ON_UPDATE.applies();
@@ -93,7 +93,7 @@ fn validate_new(object: &Object) -> Errors {
 }
 
 /// The spec is immutable.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec"));
     common::immutable_formatted("storage.VolumeAttachmentSpec", &now, &before, &mut errors);

@@ -30,7 +30,7 @@ const COLUMNS: &[Column] = &[
     AGE,
 ];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     provisioner(&FieldRef::of(object, "driverName"), &mut errors);
     let field = FieldRef::of(object, "parameters");

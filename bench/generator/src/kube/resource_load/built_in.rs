@@ -117,6 +117,7 @@ mod tests {
     use super::super::template::{Template, Values};
     use super::*;
     use crate::kube::objects;
+    use crate::kube::resource_load::expected_bodies as expected;
     use crate::kube::scope::Scope;
     use crate::load::random::Random;
     use time::OffsetDateTime;
@@ -142,7 +143,7 @@ mod tests {
 
     /// Figures of different versions are comparable only while the bytes stay the same.
     #[test]
-    fn mixes_send_the_released_bodies() {
+    fn mixes_send_the_same_bodies_in_every_version() {
         let scope = Scope::default();
         let without_times = |text: String| {
             let is_time = |piece: &str| piece.ends_with('Z') && piece.contains(':');
@@ -151,15 +152,15 @@ mod tests {
         let (node, pod) = (objects::node_name(61), "bench-0000061");
         let owner = objects::owner_reference("Node", &node, "5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11");
         let patch = objects::node_status_patch(OffsetDateTime::now_utc());
-        let life = [objects::binding("x", &node), objects::pod_status_patch()];
+        let life = [expected::binding("x", &node), expected::pod_status_patch()];
         for (mix, name, object, requests) in [
-            ("lease", &node[..], objects::lease(61), &[][..]),
-            ("node-status", &node, objects::node(61), &[patch]),
-            ("configmap", pod, objects::config_map(61), &[]),
-            ("get", pod, objects::pod(pod, Some(&objects::node_of_pod(61))), &[]),
-            ("events", "x", objects::event("x", pod), &[]),
-            ("event-repeats", pod, objects::event(pod, pod), &[objects::event_patch(1)]),
-            ("pods", "x", objects::pod("x", None), &life),
+            ("lease", &node[..], expected::lease(61), &[][..]),
+            ("node-status", &node, expected::node(61), &[patch]),
+            ("configmap", pod, expected::config_map(61), &[]),
+            ("get", pod, expected::pod(pod, Some(&expected::node_of_pod(61))), &[]),
+            ("events", "x", expected::event("x", pod), &[]),
+            ("event-repeats", pod, expected::event(pod, pod), &[expected::event_patch(1)]),
+            ("pods", "x", expected::pod("x", None), &life),
         ] {
             let load = ResourceLoad::of_mix(&Mix::find(mix).unwrap());
             let namespace =
@@ -167,6 +168,9 @@ mod tests {
             let values = Values { name, namespace, owner: &owner, ..Values::of(&scope, 61) };
             let render =
                 |template: &Template| without_times(template.render(&values, &mut Random::new(1)));
+            for text in requests.iter().chain([&object]) {
+                assert!(serde_json::from_str::<serde_json::Value>(text).is_ok(), "{text}");
+            }
             assert_eq!(render(&load.sets[0].object), without_times(object), "{mix}");
             let operation = &load.operations[0];
             for (index, body) in requests.iter().enumerate() {

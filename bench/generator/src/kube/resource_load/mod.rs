@@ -5,6 +5,8 @@
 //! `worker` is one client.
 
 mod built_in;
+#[cfg(test)]
+mod expected_bodies;
 mod file;
 pub mod generator;
 mod load;

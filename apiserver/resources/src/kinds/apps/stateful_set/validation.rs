@@ -11,14 +11,14 @@ use crate::validation;
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{annotations, claims, common, pod_spec, replicas, selectors};
 
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     spec_rules(&FieldRef::of(object, "spec"), Scope::New, &mut errors);
     errors
 }
 
 /// Validates an update of a StatefulSet.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     const MUTABLE_FIELDS: [&str; 7] = [
         "minReadySeconds",
         "ordinals",

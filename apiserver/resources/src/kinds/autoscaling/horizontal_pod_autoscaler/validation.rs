@@ -12,12 +12,12 @@ const SOURCES: [&str; 5] = ["ContainerResource", "External", "Object", "Pods", "
 const MAX_PERIOD_SECONDS: i64 = 1800;
 const MAX_WINDOW_SECONDS: i64 = 3600;
 
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     autoscaler(object, false)
 }
 
 /// Validates an update. An unchanged target reference is exempt from the API version check.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let target = |object, field: &str| {
         FieldRef::of(object, "spec").descend(&["scaleTargetRef", field]).text().to_owned()
     };
@@ -242,7 +242,7 @@ fn scaling_rules(rules: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the status.
-pub fn validate_status(object: &Object) -> Errors {
+pub(crate) fn validate_status(object: &Object) -> Errors {
     let mut errors = Errors::new();
     for field in ["currentReplicas", "desiredReplicas"] {
         common::non_negative(&FieldRef::of(object, "status").child(field), &mut errors);

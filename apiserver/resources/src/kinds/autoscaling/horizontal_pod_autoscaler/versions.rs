@@ -12,7 +12,7 @@ const CURRENT_METRICS: &str = "autoscaling.alpha.kubernetes.io/current-metrics";
 const CONDITIONS: &str = "autoscaling.alpha.kubernetes.io/conditions";
 const BEHAVIOR: &str = "autoscaling.alpha.kubernetes.io/behavior";
 /// The annotations that hold `autoscaling/v2` fields in `v1`.
-pub const CARRIED: [&str; 4] = [METRICS, CURRENT_METRICS, CONDITIONS, BEHAVIOR];
+pub(crate) const CARRIED: [&str; 4] = [METRICS, CURRENT_METRICS, CONDITIONS, BEHAVIOR];
 const PERCENTAGE: &str = "targetCPUUtilizationPercentage";
 const CURRENT_PERCENTAGE: &str = "currentCPUUtilizationPercentage";
 const DEFAULT_PERCENTAGE: i64 = 80;
@@ -134,7 +134,7 @@ pub(super) fn to_v1(autoscaler: &mut Object) {
 }
 
 /// From `autoscaling/v1` to `autoscaling/v2`.
-pub fn to_v2(autoscaler: &mut Object) {
+pub(crate) fn to_v2(autoscaler: &mut Object) {
     let mut metrics =
         into_list(Some(read_annotation(autoscaler, METRICS, "[]autoscaling.v1.MetricSpec")));
     metrics.iter_mut().for_each(infer_target_type);

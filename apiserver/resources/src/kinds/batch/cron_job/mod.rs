@@ -75,7 +75,7 @@ fn spec_warnings(cron_job: &Object, old: Option<&Object>) -> Vec<String> {
     warnings
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let schedule = spec.child("schedule");
@@ -110,7 +110,7 @@ pub fn validate(object: &Object) -> Errors {
 }
 
 /// Validates the name length of a new CronJob.
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     let name = object::name(object);
     if name.len() <= MAX_CRON_JOB_NAME_BYTES {
         return Errors::new();

@@ -22,7 +22,7 @@ const FIELDS: [Bounds; 5] = [
 ];
 
 /// Validates a schedule.
-pub fn check(schedule: &str) -> Result<(), String> {
+pub(crate) fn check(schedule: &str) -> Result<(), String> {
     if schedule.is_empty() {
         return Err("empty spec string".to_owned());
     }

@@ -12,7 +12,7 @@ use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
 /// Whether the condition of this type is true.
-pub fn is_true(status: &FieldRef<'_>, kind: &str) -> bool {
+pub(crate) fn is_true(status: &FieldRef<'_>, kind: &str) -> bool {
     let conditions = status.child("conditions").items();
     conditions
         .iter()
@@ -48,7 +48,7 @@ impl<'a> State<'a> {
 
 /// Validates a status update. Most rules apply only to fields that change, so an older status that
 /// breaks them can stay.
-pub fn change(new: &Object, old: &Object) -> Errors {
+pub(crate) fn change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let (now, before) = (State::of(new), State::of(old));
     let spec = FieldRef::of(new, "spec");
@@ -290,7 +290,7 @@ fn monotonic(
 }
 
 /// Counts the indexes in a list such as `1,3-5`. Each must be below `completions`.
-pub fn count_indexes(text: &str, completions: i64) -> Result<i64, String> {
+pub(crate) fn count_indexes(text: &str, completions: i64) -> Result<i64, String> {
     let mut total = 0;
     let mut last: Option<i64> = None;
     for part in text.split(',').filter(|_| !text.is_empty()) {

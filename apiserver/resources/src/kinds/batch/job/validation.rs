@@ -12,7 +12,7 @@ use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, pod_spec, selectors};
 
 /// Validates a Job.
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     generated_selector(object, &spec, &mut errors);
@@ -79,7 +79,7 @@ fn generated_selector(object: &Object, spec: &FieldRef<'_>, errors: &mut Errors)
 }
 
 /// Validates an update of a Job.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
     // kube-apiserver validates the spec a second time on update.

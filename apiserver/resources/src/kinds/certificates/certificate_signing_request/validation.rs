@@ -45,7 +45,7 @@ const LEGACY_SIGNER: &str = "kubernetes.io/legacy-unknown";
 const MIN_SECONDS: i64 = 600;
 
 /// Validates a new CertificateSigningRequest.
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let pem = spec.child("request");
@@ -92,7 +92,7 @@ fn request_error(pem: &[u8]) -> Option<String> {
 }
 
 /// Validates the conditions and certificate of a CertificateSigningRequest.
-pub fn validate_status(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_status(new: &Object, old: &Object) -> Errors {
     let mut errors = request_conditions(new, old);
     let list = FieldRef::of(new, "status").child("conditions");
     for kind in ["Approved", "Denied"] {

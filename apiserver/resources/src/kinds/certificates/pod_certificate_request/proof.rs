@@ -10,12 +10,12 @@ use x509_parser::public_key::PublicKey;
 use x509_parser::x509::SubjectPublicKeyInfo;
 
 const REQUEST_BYTES_MAX: usize = 10 * 1024;
-pub const NOT_PROVEN: &str = "could not verify proof-of-possession signature";
+pub(crate) const NOT_PROVEN: &str = "could not verify proof-of-possession signature";
 const NO_KEY: &str = "must be a valid PKIX-serialized public key";
 const UNKNOWN_KEY: &str = "unknown public key type; supported types are Ed25519, ECDSA, and RSA";
 
 /// Validates a PKCS #10 request in DER, including its signature.
-pub fn check(der: &[u8]) -> Result<(), &'static str> {
+pub(crate) fn check(der: &[u8]) -> Result<(), &'static str> {
     if der.len() > REQUEST_BYTES_MAX {
         return Err("may not be more than 10240 bytes");
     }
@@ -41,7 +41,7 @@ fn is_ed25519(key: &SubjectPublicKeyInfo<'_>) -> bool {
 }
 
 /// Verifies that `proof` is a signature of `message` under `key` (PKIX, DER).
-pub fn prove(key: &[u8], message: &[u8], proof: &[u8]) -> Result<(), &'static str> {
+pub(crate) fn prove(key: &[u8], message: &[u8], proof: &[u8]) -> Result<(), &'static str> {
     let (_, key) = SubjectPublicKeyInfo::from_der(key).map_err(|_| NO_KEY)?;
     check_size(&key)?;
     let algorithms: &[&'static dyn signature::VerificationAlgorithm] = match key.parsed() {
@@ -62,20 +62,20 @@ pub fn prove(key: &[u8], message: &[u8], proof: &[u8]) -> Result<(), &'static st
 
 /// A certificate's validity period, in Unix seconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Leaf {
+pub(crate) struct Leaf {
     pub not_before: i64,
     pub not_after: i64,
 }
 
 impl Leaf {
-    pub fn seconds(self) -> i64 {
+    pub(crate) fn seconds(self) -> i64 {
         self.not_after - self.not_before
     }
 }
 
 /// Validates a PEM chain and returns its leaf's validity. The leaf must certify the key in
 /// `request`, or `key` if `request` is empty.
-pub fn issued(chain: &str, request: &[u8], key: &[u8]) -> Result<Leaf, &'static str> {
+pub(crate) fn issued(chain: &str, request: &[u8], key: &[u8]) -> Result<Leaf, &'static str> {
     const ONLY: &str = "issued certificate chain must consist entirely of CERTIFICATE PEM blocks";
     const OTHER: &str = "leaf certificate was not issued to the requested public key";
     let mut blocks = Pem::iter_from_buffer(chain.as_bytes()).filter_map(Result::ok);

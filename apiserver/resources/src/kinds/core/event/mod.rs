@@ -86,7 +86,7 @@ mod tests {
     use mainstay_json::json;
     use mainstay_machinery::object::into_object;
 
-    use crate::compat::by_name;
+    use super::KIND;
 
     #[test]
     fn events_round_trip() {
@@ -96,12 +96,12 @@ mod tests {
             "reportingComponent": "", "reportingInstance": "",
         }));
         let mut event = core.clone();
-        by_name::convert(&mut event, "v1", "events.k8s.io/v1");
+        KIND.convert(&mut event, "v1", "events.k8s.io/v1");
         assert_eq!(event["note"], "m");
         assert_eq!(event["regarding"]["kind"], "Pod");
         assert!(!event.contains_key("reportingController"));
         assert_eq!(event["apiVersion"], "events.k8s.io/v1");
-        by_name::convert(&mut event, "events.k8s.io/v1", "v1");
+        KIND.convert(&mut event, "events.k8s.io/v1", "v1");
         assert_eq!(event, core);
     }
 }

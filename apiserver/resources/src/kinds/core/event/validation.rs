@@ -11,21 +11,21 @@ const MAX_NAME_CHARACTERS: usize = 128;
 const MAX_NOTE_CHARACTERS: usize = 1024;
 
 /// Validates a core `v1` Event.
-pub fn core_event(event: &Object) -> Errors {
+pub(crate) fn core_event(event: &Object) -> Errors {
     let mut errors = Errors::new();
     basics(event, "involvedObject", "reportingComponent", "message", &mut errors);
     errors
 }
 
 /// Validates an `events.k8s.io` Event on create and update.
-pub fn event(event: &Object) -> Errors {
+pub(crate) fn event(event: &Object) -> Errors {
     let mut errors = Errors::new();
     basics(event, "regarding", "reportingController", "note", &mut errors);
     errors
 }
 
 /// Additional validation of a new `events.k8s.io` Event.
-pub fn new_event(event: &Object) -> Errors {
+pub(crate) fn new_event(event: &Object) -> Errors {
     let mut errors = Errors::new();
     series(event, &mut errors);
     if !FieldRef::of(event, "eventTime").is_set() {
@@ -98,7 +98,7 @@ fn at_most(field: &FieldRef<'_>, characters: usize, errors: &mut Errors) {
 }
 
 /// Everything in an `events.k8s.io` Event except its series is immutable.
-pub fn event_change(new: &Object, old: &Object) -> Errors {
+pub(crate) fn event_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     if !object::same(new.get("series"), old.get("series")) {
         series(new, &mut errors);

@@ -12,7 +12,7 @@ use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{addresses, annotations, common, compute, scheduling};
 
 /// Validates a new Node.
-pub fn validate(node: &Object) -> Errors {
+pub(crate) fn validate(node: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(node, "spec");
     node_annotations(node, &mut errors);
@@ -46,7 +46,7 @@ pub fn validate(node: &Object) -> Errors {
 }
 
 /// Validates an update of a Node.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     node_annotations(new, &mut errors);
     compute::node_resources(&FieldRef::of(new, "status"), &mut errors);

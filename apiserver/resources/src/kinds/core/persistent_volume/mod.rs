@@ -69,7 +69,7 @@ const COLUMNS: &[Column] = &[
 ];
 
 /// Sets `lastPhaseTransitionTime` when a PersistentVolume's phase changes.
-pub fn stamp_phase(new: &mut Object, old: &Object, now: &str) {
+pub(crate) fn stamp_phase(new: &mut Object, old: &Object, now: &str) {
     const TIME: &str = "lastPhaseTransitionTime";
     let at = |object: &Object, name: &str| object::at(object, &["status", name]).cloned();
     let (phase, time) = (at(new, "phase") == at(old, "phase"), at(new, TIME));

@@ -68,7 +68,7 @@ const RENAMED_LABELS: [(&str, &str); 5] = [
     ("beta.kubernetes.io/instance-type", "node.kubernetes.io/instance-type"),
 ];
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     volume_spec(&spec, object::name(object), &mut errors);
@@ -211,7 +211,7 @@ pub(crate) fn inline_volume(spec: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates an update of a PersistentVolume. Its source is immutable.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     const EXPAND: &str = "controllerExpandSecretRef";
     let mut errors = Errors::new();
     let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));

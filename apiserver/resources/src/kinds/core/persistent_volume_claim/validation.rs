@@ -60,7 +60,7 @@ fn claimed_resource(name: &str, field: &FieldRef<'_>, errors: &mut Errors) -> bo
     is_readable
 }
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     claim_spec(&FieldRef::of(object, "spec"), &mut errors);
     errors
@@ -68,7 +68,7 @@ pub fn validate(object: &Object) -> Errors {
 
 /// Validates an update of a claim. Its volume and class may be set once, and a bound claim may be
 /// resized.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     const SIZE: [&str; 3] = ["resources", "requests", "storage"];
     let mut errors = Errors::new();
     let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));

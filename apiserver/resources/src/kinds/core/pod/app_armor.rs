@@ -8,7 +8,7 @@ use crate::validation::annotations::APP_ARMOR;
 
 /// Sets the profile of each container that has an annotation and no field, unless the pod-level
 /// profile is the same. Returns deprecation warnings.
-pub fn annotations_to_fields(pod: &mut Object) -> Vec<String> {
+pub(crate) fn annotations_to_fields(pod: &mut Object) -> Vec<String> {
     let mut warnings = Vec::new();
     if object::text_at(pod, &["spec", "os", "name"]) == "windows" {
         return warnings;

@@ -19,7 +19,7 @@ const MUTABLE_FIELDS: &str = "pod updates may not change fields other than `spec
 const CONTAINERS: [&str; 2] = ["containers", "initContainers"];
 
 /// Validates an update of the main resource.
-pub fn change(new: &Object, old: &Object) -> Errors {
+pub(crate) fn change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     annotation_change(new, old, &mut errors);
     let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
@@ -174,7 +174,7 @@ fn elements<'a>(spec: &'a mut Object, field: &str) -> impl Iterator<Item = &'a m
 }
 
 /// Validates an update through `/ephemeralcontainers`, which may only add containers.
-pub fn ephemeral_change(new: &Object, old: &Object) -> Errors {
+pub(crate) fn ephemeral_change(new: &Object, old: &Object) -> Errors {
     if is_static(old) {
         return vec![FieldError::forbidden(
             "[]",
@@ -213,7 +213,7 @@ fn is_static(pod: &Object) -> bool {
 }
 
 /// Validates an update through `/resize`, which may only change CPU and memory.
-pub fn resize(new: &Object, old: &Object) -> Errors {
+pub(crate) fn resize(new: &Object, old: &Object) -> Errors {
     const ONLY_THESE: &str = "only cpu and memory resources are mutable";
     let mut errors = validation::validate(new);
     if is_static(old) {
@@ -399,7 +399,7 @@ fn without_resizes(pod: &Object, old: &Object) -> Value {
 }
 
 /// Validates a status update.
-pub fn status(new: &Object, old: &Object) -> Errors {
+pub(crate) fn status(new: &Object, old: &Object) -> Errors {
     status::update(new, old)
 }
 

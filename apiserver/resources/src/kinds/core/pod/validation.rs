@@ -7,7 +7,7 @@ use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::pod_spec::{Owner, spec_rules, trimmed_image};
 
 /// Validates a Pod on create and update.
-pub fn validate(pod: &Object) -> Errors {
+pub(crate) fn validate(pod: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(pod, "spec");
     annotations::pod(&FieldRef::of(pod, "metadata").child("annotations"), &spec, &mut errors);
@@ -38,7 +38,7 @@ pub fn validate(pod: &Object) -> Errors {
 }
 
 /// Additional validation of a new Pod.
-pub fn validate_new(pod: &Object) -> Errors {
+pub(crate) fn validate_new(pod: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(pod, "spec");
     if !spec.child("ephemeralContainers").is_empty() {

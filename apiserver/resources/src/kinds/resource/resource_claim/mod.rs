@@ -87,14 +87,14 @@ fn label_of_allocation(new: &Object, old: &Object) -> Option<RequiredLabel> {
     Some(admin_access(format!("status.allocation.devices.results[{index}].adminAccess")))
 }
 
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     claim_spec(&FieldRef::of(object, "spec"), &mut errors);
     errors
 }
 
 /// The spec is immutable.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = spec_change("resource.ResourceClaimSpec", new, old);
     if !changes::DECLARATIVE_ERRORS.applies() {
         errors.extend(validate_new(new));

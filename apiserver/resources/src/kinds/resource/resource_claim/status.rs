@@ -20,7 +20,7 @@ const MAX_CONDITIONS: usize = 8;
 const MAX_ADDRESSES: usize = 16;
 
 /// Validates an update of the status.
-pub fn validate(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [status, old_status] = [new, old].map(|claim| FieldRef::of(claim, "status"));
     let (consumers, allocation) = (status.child("reservedFor"), status.child("allocation"));

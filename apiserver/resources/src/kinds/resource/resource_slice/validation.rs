@@ -23,7 +23,7 @@ const MAX_VALUE_BYTES: usize = 64;
 /// A domain, a slash and an identifier.
 const MAX_KEY_BYTES: usize = 63 + 1 + 32;
 
-pub fn validate_new(object: &Object) -> Errors {
+pub(crate) fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     driver_and_pool(object, &mut errors);
     contents(object, &mut errors);
@@ -31,7 +31,7 @@ pub fn validate_new(object: &Object) -> Errors {
 }
 
 /// The driver, pool and node of a slice are immutable.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     driver_and_pool(new, &mut errors);
     for path in [&["pool", "name"][..], &["driver"], &["nodeName"]] {

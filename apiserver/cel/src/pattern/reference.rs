@@ -1,16 +1,18 @@
-//! The released translation into a `Regex`. The server does not use it.
+//! The translation into a `Regex`, with which the tests compare our own search.
 
 use regex::{Regex, RegexBuilder};
 
 use super::describe;
 use super::parse::{Token, parse};
-use crate::limits::REGEX_BYTES;
+
+/// `^\p{L}{1,1000}$` needs tens of megabytes.
+const REGEX_BYTES: usize = 64 << 20;
 
 /// Compiles a pattern for the `regex` crate.
 ///
 /// # Errors
 /// The pattern is invalid or too large. The text is that of Go's `regexp.Compile`.
-pub fn compile(text: &str) -> Result<Regex, String> {
+pub(super) fn compile(text: &str) -> Result<Regex, String> {
     let mut out = String::new();
     let mut write = |token: Token<'_>| match token {
         Token::Literal(literal) => out += &format!(r"\x{{{:X}}}", u32::from(literal)),

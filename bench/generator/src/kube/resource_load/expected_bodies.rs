@@ -1,29 +1,17 @@
-//! The released functions that make the objects of the built-in mixes. The generator reads load
-//! files instead, and a test holds those to these bytes.
+//! The bodies that the built-in mixes send, spelled out. A test holds the load files to these bytes.
 
 use crate::kube::objects::{
     CONDITIONS, LEASE_NAMESPACE, NAMESPACE, STAMP_DIGITS, micro_time, node_name, time,
 };
 use time::OffsetDateTime;
 
-/// Path of the ConfigMaps.
-pub const CONFIG_MAPS: &str = "/api/v1/namespaces/mainstay-bench/configmaps";
-/// Path of the pods.
-pub const PODS: &str = "/api/v1/namespaces/mainstay-bench/pods";
-/// Path of the events.
-pub const EVENTS: &str = "/api/v1/namespaces/mainstay-bench/events";
-/// Path of the service accounts.
-pub const SERVICE_ACCOUNTS: &str = "/api/v1/namespaces/mainstay-bench/serviceaccounts";
-
 /// The node of pod `number`: 30 share one, as in Kubernetes' own tests of scale.
-#[must_use]
-pub fn node_of_pod(number: u64) -> String {
+pub(super) fn node_of_pod(number: u64) -> String {
     node_name(number / 30)
 }
 
 /// A node as a kubelet registers it, but cordoned, so that a live cluster sends it no pods.
-#[must_use]
-pub fn node(number: u64) -> String {
+pub(super) fn node(number: u64) -> String {
     let (name, now) = (node_name(number), time(OffsetDateTime::now_utc()));
     let resources = r#"{"cpu":"8","ephemeral-storage":"100Gi","memory":"32Gi","pods":"110"}"#;
     format!(
@@ -42,8 +30,7 @@ fn conditions(now: &str) -> String {
 }
 
 /// A node's Lease. The holder's identity and the times are what a kubelet writes.
-#[must_use]
-pub fn lease(number: u64) -> String {
+pub(super) fn lease(number: u64) -> String {
     let uid = "5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11";
     owned_lease(number, LEASE_NAMESPACE, Some(["Node", &node_name(number), uid]))
 }
@@ -60,8 +47,7 @@ fn owned_lease(number: u64, namespace: &str, owner: Option<[&str; 3]>) -> String
 }
 
 /// A ConfigMap of 512 bytes of data with a stamp of nanoseconds.
-#[must_use]
-pub fn config_map(number: u64) -> String {
+pub(super) fn config_map(number: u64) -> String {
     let filling = "x".repeat(512);
     let stamp = stamp(0);
     format!(
@@ -70,15 +56,13 @@ pub fn config_map(number: u64) -> String {
 }
 
 /// A fixed-width timestamp.
-#[must_use]
-pub fn stamp(nanoseconds: u64) -> String {
+fn stamp(nanoseconds: u64) -> String {
     format!("{nanoseconds:0STAMP_DIGITS$}")
 }
 
 /// A typical pod: two containers, requests and limits, a few labels. A bound pod also has its
 /// node's name as the label `set`.
-#[must_use]
-pub fn pod(name: &str, node: Option<&str>) -> String {
+pub(super) fn pod(name: &str, node: Option<&str>) -> String {
     let member = |name| node.map(|node| format!(r#""{name}":"{node}","#)).unwrap_or_default();
     let (label, bound) = (member("set"), member("nodeName"));
     let container = |name: &str| {
@@ -94,8 +78,7 @@ pub fn pod(name: &str, node: Option<&str>) -> String {
 }
 
 /// The Event that a kubelet posts when it has started a container.
-#[must_use]
-pub fn event(name: &str, pod: &str) -> String {
+pub(super) fn event(name: &str, pod: &str) -> String {
     let now = time(OffsetDateTime::now_utc());
     format!(
         r#"{{"apiVersion":"v1","kind":"Event","metadata":{{"name":"{name}","namespace":"{NAMESPACE}"}},"involvedObject":{{"apiVersion":"v1","kind":"Pod","name":"{pod}","namespace":"{NAMESPACE}","uid":"5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11","resourceVersion":"4711","fieldPath":"spec.containers{{server}}"}},"reason":"Started","message":"Container started","source":{{"component":"kubelet","host":"bench-node-0000001"}},"firstTimestamp":"{now}","lastTimestamp":"{now}","count":1,"type":"Normal","reportingComponent":"kubelet","reportingInstance":"bench-node-0000001"}}"#
@@ -103,23 +86,20 @@ pub fn event(name: &str, pod: &str) -> String {
 }
 
 /// What client-go's recorder sends when an [`event`] happens again.
-#[must_use]
-pub fn event_patch(count: u64) -> String {
+pub(super) fn event_patch(count: u64) -> String {
     let now = time(OffsetDateTime::now_utc());
     format!(r#"{{"count":{count},"lastTimestamp":"{now}","message":"Container started"}}"#)
 }
 
 /// What a scheduler posts.
-#[must_use]
-pub fn binding(pod: &str, node: &str) -> String {
+pub(super) fn binding(pod: &str, node: &str) -> String {
     format!(
         r#"{{"apiVersion":"v1","kind":"Binding","metadata":{{"name":"{pod}","namespace":"{NAMESPACE}"}},"target":{{"apiVersion":"v1","kind":"Node","name":"{node}"}}}}"#
     )
 }
 
 /// A kubelet's status patch for a running pod.
-#[must_use]
-pub fn pod_status_patch() -> String {
+pub(super) fn pod_status_patch() -> String {
     let now = time(OffsetDateTime::now_utc());
     format!(
         r#"{{"status":{{"phase":"Running","podIP":"10.2.0.7","startTime":"{now}","conditions":[{{"type":"Ready","status":"True","lastTransitionTime":"{now}"}}]}}}}"#
