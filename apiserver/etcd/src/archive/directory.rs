@@ -22,6 +22,9 @@ const SEALED: &str = ".wal2";
 const BASE: &str = ".base";
 const HISTORY: &str = "history";
 
+/// A folder with this number is no archive. Releases 0.3.0 and 0.4.0 wrote it as a marker for older tools.
+const MARKER_NUMBER: u64 = 0;
+
 /// One member's sequence of segments.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -72,7 +75,7 @@ impl Archive {
             cluster_id: u64::from_str_radix(cluster, 16).ok()?,
             history,
             member_id: u64::from_str_radix(member, 16).ok()?,
-            number: number.parse().ok().filter(|number| *number != super::marker::NUMBER)?,
+            number: number.parse().ok().filter(|number| *number != MARKER_NUMBER)?,
         })
     }
 
@@ -234,7 +237,7 @@ impl Listing {
     }
 }
 
-pub(super) fn base_name(backup: &str) -> Option<String> {
+fn base_name(backup: &str) -> Option<String> {
     Some(without_suffix(backup).strip_suffix(".db")?.to_owned() + BASE)
 }
 

@@ -120,11 +120,6 @@ fn unseal(bytes: &[u8], length: usize) -> Result<(&[u8], u32), Defect> {
     }
 }
 
-/// A segment whose format number is that of the layout, which earlier releases report as too new.
-pub(super) fn later_segment() -> Vec<u8> {
-    [&SEGMENT_MAGIC[..], &3_u32.to_le_bytes()].concat()
-}
-
 fn begin_file(magic: &[u8; 8]) -> Vec<u8> {
     [&magic[..], &NUMBER.to_le_bytes()].concat()
 }

@@ -5,12 +5,10 @@
 //!
 //! `format` has the bytes, `directory` the file names, `reader` reads and `retention` deletes. In a
 //! server, `archiver` notes when entries are committed, and `writer` copies them on its own thread.
-//! `marker` keeps earlier releases from restoring an outdated state.
 
 mod archiver;
 mod directory;
 mod format;
-mod marker;
 mod reader;
 mod retention;
 #[cfg(test)]
@@ -24,7 +22,6 @@ pub use directory::{Archive, Listing};
 pub use format::{Base, Point};
 use mainstay_engine::Revision;
 use mainstay_location::Object;
-pub(crate) use marker::update_marker;
 pub use reader::{Block, Reader};
 pub(crate) use retention::prune;
 

@@ -109,7 +109,6 @@ pub struct Inventory {
     /// The names and Unix times of other files, such as manual backups.
     pub other_files: Vec<(String, i64)>,
     pub(super) retentions: Vec<Retention>,
-    folders: Vec<String>,
     /// By the name of their backup, which may be missing.
     records: BTreeMap<String, BTreeSet<Record>>,
 }
@@ -147,10 +146,9 @@ impl Inventory {
                 }
             }
         }
-        let folders =
-            Vec::from_iter(files.iter().filter(|it| it.is_folder).map(|it| it.name.clone()));
+        let folders = files.iter().filter(|entry| entry.is_folder);
         let mut archives: Vec<_> =
-            folders.iter().filter_map(|name| Archive::at(&location.folder(name))).collect();
+            folders.filter_map(|entry| Archive::at(&location.folder(&entry.name))).collect();
         archives.sort_by_key(|archive| (archive.cluster_id, archive.member_id, archive.number));
         let (mut backups, mut other_files) = (Vec::new(), Vec::new());
         for file in files.into_iter().filter(|entry| !entry.is_folder) {
@@ -185,13 +183,8 @@ impl Inventory {
             archives,
             other_files,
             retentions,
-            folders,
             records,
         })
-    }
-
-    pub(crate) fn has_folder(&self, name: &str) -> bool {
-        self.folders.iter().any(|folder| folder == name)
     }
 
     pub fn named(&self, name: &str) -> Option<&Backup> {

@@ -27,7 +27,7 @@ use time::OffsetDateTime;
 
 use super::progress::{Action, Decision, Observation, Progress};
 use super::{Backup, Backups, History, Inventory, Record, history, inventory};
-use crate::archive::{self, BackupLink};
+use crate::archive::BackupLink;
 use crate::{EtcdServerOptions, limits, metrics, snapshot_file};
 
 pub(super) struct Task<'a> {
@@ -204,16 +204,12 @@ impl Task<'_> {
         .await
     }
 
-    /// Updates the files that inform other members and earlier releases. A failure prevents no backup.
+    /// Tells the other members this one's retention. A failure prevents no backup.
     async fn announce(&self, inventory: Inventory, history: u64) -> io::Result<()> {
         let retention = self.retention(history);
-        let ids = (self.store.cluster_id(), self.store.member_id());
         run_blocking(move || {
             if let Err(error) = inventory.announce(retention) {
                 tracing::warn!(%error, "this member's retention cannot be recorded beside the backups");
-            }
-            if let Err(error) = archive::update_marker(&inventory, ids, history) {
-                tracing::warn!(%error, "the marker for earlier releases of mainstayctl cannot be updated");
             }
         }).await
     }

@@ -3,10 +3,10 @@
 mod bucket;
 mod choice;
 mod credentials;
+mod earlier_layouts;
 mod faults;
 mod histories;
 mod keys;
-mod marker;
 mod model;
 mod replaced;
 mod restore;
