@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 use clap::{Subcommand, ValueEnum};
 use mainstay_engine::runtime::disk::DiskError;
 use mainstay_engine::runtime::disk::offline::IdleDirectory;
+use mainstay_net::pki::Shared;
 use mainstay_net::pki::repair::Report;
 use mainstay_net::pki::rotation::Step;
 use mainstay_net::pki::token_signer::TokenSigner;
-use mainstay_net::pki::{Shared, outdated_members};
 
 use crate::credentials::DataDir;
 use crate::failure::Failure;
@@ -80,14 +80,6 @@ impl ServiceAccountKey {
                  must run and have a quorum, and `mainstayctl ca status` compares the keys",
             ));
         }
-        if is_running {
-            check_releases(step, data_dir)?;
-        } else if outdated_members::read(data_dir).map_err(Failure::other)?.is_none() {
-            return Err(Failure::other(
-                "no server of release 0.4.0 or later has run with this directory, and earlier ones cannot \
-                 follow a rotation of this key; nothing was changed. Start such a server first",
-            ));
-        }
         next.write(data_dir).map_err(Failure::other)?;
         if is_member && !is_replicated(&next, data_dir)? {
             return Err(Failure::other(
@@ -109,29 +101,6 @@ impl ServiceAccountKey {
         crate::ca::print_next_steps(&next);
         Ok(())
     }
-}
-
-/// A server of an older release would refuse the tokens of a new key, and go on accepting those of a retired one.
-fn check_releases(step: Step, data_dir: &Path) -> Result<(), Failure> {
-    outdated_members::request(data_dir).map_err(Failure::other)?;
-    let started = Instant::now();
-    while started.elapsed() < REPLICATION_TIMEOUT {
-        match outdated_members::read(data_dir).map_err(Failure::other)? {
-            None => std::thread::sleep(POLL_INTERVAL),
-            // The last step brings no new key into use, and must be possible during a rollback.
-            Some(names) if names.is_empty() || step == Step::Finish => return Ok(()),
-            Some(names) => {
-                return Err(Failure::other(format!(
-                    "the members {names:?} run a release that cannot follow a rotation of this key; \
-                     nothing was changed. Upgrade them first"
-                )));
-            }
-        }
-    }
-    Err(Failure::other(
-        "the server of this directory has not confirmed that it follows a rotation of this key; nothing \
-         was changed. It must be of release 0.4.0 or later, be ready, and have room on its disk",
-    ))
 }
 
 /// Waits until the cluster has these keys. Otherwise one member could sign with a key that others lack.

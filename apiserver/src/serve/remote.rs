@@ -81,10 +81,6 @@ pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
     let pki = request.as_ref().map(prepare).transpose()?;
     let port = kube_port(&serve, pki.as_ref())?;
     let own = pki.as_ref().and_then(|_| startup::own_keys(&serve.store.data_dir));
-    if own.is_some() {
-        // Lets `mainstayctl` rotate the token key. The directory may be read-only.
-        let _not_written = pki::outdated_members::record(&serve.store.data_dir, &[]);
-    }
     let in_use = startup::keys_in_use(&serve, &port.options, own.as_ref(), key_is_new);
     let root = Some(prefixed::root(&serve.api.etcd_prefix)).filter(|root| root != keys::ROOT);
     if let (Some(root), Some(configured)) = (&root, &port.options.encryption) {

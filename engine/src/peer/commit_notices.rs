@@ -5,8 +5,7 @@
 //! follower *permits* the delay while it has none, and while commits are so frequent that an append will
 //! soon follow. To Raft a held notice is only a late message.
 //!
-//! The permission is a request for a document with a reserved name, which a member of an earlier release
-//! answers without harm.
+//! The permission is a request for a document with a reserved name.
 
 use std::collections::BTreeMap;
 

@@ -21,7 +21,7 @@ use mainstay_runtime::memory::spill::Buffer;
 use rkyv::util::AlignedVec;
 
 use super::compression::{Compressor, Decompressor};
-use super::{COMPRESSION_VERSION, LEAST_VERSION, NEWEST_VERSION, limits};
+use super::{LEAST_VERSION, NEWEST_VERSION, limits};
 
 /// Bytes before a frame's payload.
 pub const HEADER_BYTES: usize = 16;
@@ -320,7 +320,7 @@ impl Reader {
     }
 
     fn kind_of(&self, header: &Header) -> Option<Kind> {
-        let flags = if self.agreed >= Some(COMPRESSION_VERSION) { COMPRESSED } else { 0 };
+        let flags = if self.agreed.is_some() { COMPRESSED } else { 0 };
         Kind::of_number(header.kind & !flags)
     }
 
@@ -405,10 +405,12 @@ impl Reader {
 mod tests {
     use super::*;
 
+    const VERSION: u16 = NEWEST_VERSION;
+
     fn read(bytes: &[u8], step: usize, agreed: bool) -> Result<Vec<(Kind, Vec<u8>)>, FrameError> {
         let mut reader = Reader::default();
         if agreed {
-            reader.agree(1);
+            reader.agree(VERSION);
         }
         let mut found = Vec::new();
         for mut part in bytes.chunks(step) {
@@ -450,9 +452,9 @@ mod tests {
     #[test]
     fn frames_are_read_from_any_split() {
         let long = vec![7; limits::FRAME_BYTES];
-        let mut bytes = single(Kind::Raft, 1, b"one");
-        bytes.extend(single(Kind::Append, 1, &long));
-        bytes.extend(single(Kind::Ping, 1, b""));
+        let mut bytes = single(Kind::Raft, VERSION, b"one");
+        bytes.extend(single(Kind::Append, VERSION, &long));
+        bytes.extend(single(Kind::Ping, VERSION, b""));
         let expected =
             vec![(Kind::Raft, b"one".to_vec()), (Kind::Append, long), (Kind::Ping, Vec::new())];
         for step in [1, 15, 16, 17, 4096, usize::MAX] {
@@ -464,14 +466,14 @@ mod tests {
     fn frames_of_different_kinds_interleave() {
         let (append, snapshot) = (Kind::Append.number(), Kind::Snapshot.number());
         let bytes = [
-            frame(append, 1, 4, b"ab"),
-            frame(snapshot, 1, 1, b"x"),
-            frame(Kind::Raft.number(), 1, 0, b"urgent"),
-            frame(append, 1, 1, b"cde"),
-            frame(snapshot, 1, 0, b"y"),
-            frame(999, 1, 7, b"a kind of the future"),
-            frame(append, 1, 0, b"f"),
-            frame(append, 1, 0, b"next"),
+            frame(append, VERSION, 4, b"ab"),
+            frame(snapshot, VERSION, 1, b"x"),
+            frame(Kind::Raft.number(), VERSION, 0, b"urgent"),
+            frame(append, VERSION, 1, b"cde"),
+            frame(snapshot, VERSION, 0, b"y"),
+            frame(999, VERSION, 7, b"a kind of the future"),
+            frame(append, VERSION, 0, b"f"),
+            frame(append, VERSION, 0, b"next"),
         ];
         let expected = vec![
             (Kind::Raft, b"urgent".to_vec()),
@@ -485,7 +487,7 @@ mod tests {
     #[test]
     fn malformed_frames_are_rejected() {
         let append = Kind::Append.number();
-        let good = single(Kind::Append, 1, b"abc");
+        let good = single(Kind::Append, VERSION, b"abc");
         let mut flipped = good.clone();
         flipped[HEADER_BYTES] ^= 1;
         let mut header = good.clone();
@@ -493,12 +495,18 @@ mod tests {
         for (bytes, expected) in [
             (flipped, "damaged frame"),
             (header, "damaged frame"),
-            (frame(append, 2, 0, b"abc"), "version 2, expected 1"),
-            (frame(append, 1, u32::MAX, b"abc"), "message of 4294967298 bytes"),
-            (frame(Kind::Hello.number(), 1, 5000, b"abc"), "message of 5003 bytes"),
-            (frame(append, 1, 3, b""), "does not continue"),
-            ([frame(append, 1, 3, b"a"), frame(append, 1, 0, b"b")].concat(), "does not continue"),
-            ([frame(append, 1, 1, b"a"), frame(append, 1, 0, b"bc")].concat(), "does not continue"),
+            (frame(append, 2, 0, b"abc"), "version 2, expected 5"),
+            (frame(append, VERSION, u32::MAX, b"abc"), "message of 4294967298 bytes"),
+            (frame(Kind::Hello.number(), VERSION, 5000, b"abc"), "message of 5003 bytes"),
+            (frame(append, VERSION, 3, b""), "does not continue"),
+            (
+                [frame(append, VERSION, 3, b"a"), frame(append, VERSION, 0, b"b")].concat(),
+                "does not continue",
+            ),
+            (
+                [frame(append, VERSION, 1, b"a"), frame(append, VERSION, 0, b"bc")].concat(),
+                "does not continue",
+            ),
             (vec![0xff; 64], "frame of 4294967295 bytes"),
             (b"GET /members HTTP/1.1\r\n\r\n".to_vec(), "bytes (kind"),
         ] {
@@ -514,9 +522,9 @@ mod tests {
     fn only_the_handshake_may_come_first() {
         let long = vec![0; limits::HANDSHAKE_BYTES + 1];
         for (bytes, expected) in [
-            (single(Kind::Append, 1, b"abc"), "before the handshake"),
+            (single(Kind::Append, VERSION, b"abc"), "before the handshake"),
             (b"GET /members HTTP/1.1\r\n\r\n".to_vec(), "before the handshake"),
-            (single(Kind::Hello, 1, &long), "frame of 4097 bytes"),
+            (single(Kind::Hello, VERSION, &long), "frame of 4097 bytes"),
         ] {
             let error = read(&bytes, usize::MAX, false).expect_err(expected).to_string();
             assert!(error.contains(expected), "{error}, not {expected}");
@@ -528,8 +536,8 @@ mod tests {
     #[test]
     fn memory_grows_with_what_has_come() {
         let mut reader = Reader::default();
-        reader.agree(1);
-        let piece = frame(Kind::Append.number(), 1, 3 << 30, &[0; 1000]);
+        reader.agree(VERSION);
+        let piece = frame(Kind::Append.number(), VERSION, 3 << 30, &[0; 1000]);
         reader.space()[..piece.len()].copy_from_slice(&piece);
         reader.filled(piece.len());
         assert!(reader.next_message().expect("good so far").is_none());

@@ -27,23 +27,13 @@ pub use message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalRe
 pub use outbox::Outbox;
 #[doc(hidden)]
 pub use release::PeerReleaseCondition;
-pub use session::{Event, PeerInfo, Roster, Session, SessionError};
+pub use session::{Event, OutdatedPeer, PeerInfo, Roster, Session, SessionError};
 
-/// The oldest and the newest version of the protocol that this program speaks.
-pub const LEAST_VERSION: u16 = 1;
+/// The oldest and the newest version of the protocol that this program speaks. Release 0.4.0 is the first
+/// that speaks version 5.
+pub const LEAST_VERSION: u16 = 5;
 pub const NEWEST_VERSION: u16 = 5;
 
-/// A program that speaks this version reads format 4 of the data directory.
-pub(crate) const DENSE_FORMAT_VERSION: u16 = 2;
-
-/// A follower that speaks this version commits for itself, and holds early responses.
-pub(crate) const FOLLOWER_COMMIT_VERSION: u16 = 3;
-
-/// A leader that speaks this version tells a member which incarnation it lists.
-pub(crate) const INCARNATION_REPORT_VERSION: u16 = 4;
-
-/// From this version on, a pong says whether its sender has a leader.
-const LEADER_REPORT_VERSION: u16 = 5;
-
-/// From this version on, frames may be compressed.
-const COMPRESSION_VERSION: u16 = 3;
+/// The version in the frame of a Hello or a refusal, and the oldest that a Hello offers. A member that is
+/// too old therefore responds with its own Hello, and the dialer can tell both operators what to do.
+const HANDSHAKE_VERSION: u16 = 1;

@@ -110,7 +110,7 @@ impl Outbox {
     }
 
     /// The version of the open connection.
-    pub(crate) fn version(&self) -> Option<u16> {
+    pub(super) fn version(&self) -> Option<u16> {
         self.version
     }
 
@@ -257,6 +257,7 @@ mod tests {
 
     use super::*;
     use crate::message::{Request, Response};
+    use crate::peer::NEWEST_VERSION;
     use crate::peer::frame::Reader;
 
     fn raft(body: Body) -> PeerMessage {
@@ -286,7 +287,7 @@ mod tests {
 
     fn connected() -> Outbox {
         let mut outbox = Outbox::default();
-        outbox.connect(1);
+        outbox.connect(NEWEST_VERSION);
         outbox.set_heard(true);
         outbox
     }
@@ -294,7 +295,7 @@ mod tests {
     /// What arrives, in order: kinds and, for heartbeats and entries, their number.
     fn drain(outbox: &mut Outbox) -> Vec<(Kind, u64)> {
         let mut reader = Reader::default();
-        reader.agree(1);
+        reader.agree(NEWEST_VERSION);
         let mut arrived = Vec::new();
         while !outbox.is_empty() {
             let mut batch = Vec::new();
@@ -406,7 +407,7 @@ mod tests {
         let mut outbox = Outbox::default();
         assert_eq!(outbox.push(&request(1)), Pushed::Refused(StoreError::NoLeader));
         assert_eq!(outbox.push(&heartbeat(1)), Pushed::Dropped(1));
-        outbox.connect(1);
+        outbox.connect(NEWEST_VERSION);
         assert_eq!(outbox.push(&request(1)), Pushed::Refused(StoreError::NoLeader));
         assert!(outbox.set_heard(true).is_empty());
         for number in 0..limits::REQUESTS as u64 {
@@ -419,7 +420,7 @@ mod tests {
         assert!(outbox.is_empty() && !outbox.is_connected());
         assert_eq!(outbox.push(&request(1)), Pushed::Refused(StoreError::NoLeader));
 
-        outbox.connect(1);
+        outbox.connect(NEWEST_VERSION);
         assert_eq!(outbox.push(&request(7)), Pushed::Queued, "the peer is still heard");
         assert_eq!(outbox.set_heard(false), [7]);
         let response = PeerMessage::Answer { number: 7, outcome: Ok(Response::Done), index: 1 };

@@ -11,7 +11,7 @@ use super::frame::{FrameError, Kind, Reader, Received};
 use super::limits::PING_INTERVAL_US;
 use super::message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason};
 use super::wire::{self, WireError};
-use super::{LEADER_REPORT_VERSION, LEAST_VERSION, NEWEST_VERSION};
+use super::{HANDSHAKE_VERSION, LEAST_VERSION, NEWEST_VERSION};
 
 /// Removed members that are remembered, so that they can be refused as removed.
 const MAX_REMOVED_MEMBERS: usize = 1024;
@@ -77,6 +77,19 @@ pub enum Event {
     JoinAnswer(JoinResponse),
 }
 
+/// A peer that speaks only versions below [`LEAST_VERSION`].
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "{} runs a release before 0.4.0, and later releases do not speak its version {newest_version} of \
+     the peer protocol: upgrade every member to 0.4.0 first, or stop all members and upgrade them \
+     together",
+    describe_member(.identity)
+)]
+pub struct OutdatedPeer {
+    pub identity: Identity,
+    pub newest_version: u16,
+}
+
 /// Why a connection ended.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SessionError {
@@ -90,6 +103,9 @@ pub enum SessionError {
     /// This end refused.
     #[error("refused: {}", .0.text)]
     Refusing(Refusal),
+    /// This end refused a peer that is too old.
+    #[error("{0}")]
+    Outdated(OutdatedPeer),
     #[error("unexpected {0:?} message")]
     Unexpected(Kind),
     #[error(
@@ -127,8 +143,8 @@ pub struct Session {
     reader: Reader,
     state: State,
     output: Vec<u8>,
-    /// The other end's Hello has the standby flag.
-    is_flagged: bool,
+    /// The other end has dialed with the standby flag.
+    is_standby: bool,
     /// The number of the last ping.
     last_ping: Option<u64>,
     /// When [`confirm_progress`](Session::confirm_progress) first saw that number or last repeated it.
@@ -152,10 +168,9 @@ impl Session {
         session
     }
 
-    /// For an acceptor, whether this is a standby connection. For a dialer, whether the acceptor
-    /// knows such connections.
-    pub(crate) fn peer_has_standby_flag(&self) -> bool {
-        self.is_flagged
+    /// Whether this is the accepting end of a standby connection.
+    pub(crate) fn is_standby(&self) -> bool {
+        self.is_standby
     }
 
     /// The dialing end of a join request.
@@ -177,7 +192,7 @@ impl Session {
             reader,
             state,
             output,
-            is_flagged: false,
+            is_standby: false,
             last_ping: None,
             last_pong: (None, 0),
             acceptor_has_leader: false,
@@ -185,7 +200,7 @@ impl Session {
     }
 
     fn send_hello(&mut self, to: u64, peer_urls: Vec<String>, is_standby: bool) {
-        let (least_version, newest_version) = (LEAST_VERSION, NEWEST_VERSION);
+        let (least_version, newest_version) = (HANDSHAKE_VERSION, NEWEST_VERSION);
         let identity = self.own.clone();
         let hello = Hello { identity, to, least_version, newest_version, peer_urls };
         self.output.extend(wire::flagged_hello(&hello, is_standby));
@@ -217,8 +232,7 @@ impl Session {
     }
 
     fn send_pong(&mut self, version: u16, number: u64) {
-        let is_flagged = self.acceptor_has_leader && version >= LEADER_REPORT_VERSION;
-        let flag = if is_flagged { HAS_LEADER } else { 0 };
+        let flag = if self.acceptor_has_leader { HAS_LEADER } else { 0 };
         self.output.extend(wire::ping(Kind::Pong, version, number | flag));
     }
 
@@ -294,6 +308,9 @@ impl Session {
         let refusal = match error {
             SessionError::Refused(_) => return,
             SessionError::Refusing(refusal) => refusal.clone(),
+            SessionError::Outdated(peer) => {
+                Refusal { reason: RefusalReason::Version, text: peer.to_string() }
+            }
             other => Refusal { reason: RefusalReason::Malformed, text: other.to_string() },
         };
         self.output.extend(wire::refusal(&refusal));
@@ -301,11 +318,15 @@ impl Session {
 
     fn on_hello(&mut self, received: &Received, roster: &Roster) -> Result<Event, SessionError> {
         let hello = wire::decode_hello(received)?;
+        if hello.newest_version < LEAST_VERSION {
+            let Hello { identity, newest_version, .. } = hello;
+            return Err(SessionError::Outdated(OutdatedPeer { identity, newest_version }));
+        }
         let version = self.check(&hello, roster).map_err(SessionError::Refusing)?;
         if self.side == Side::Acceptor {
             self.send_hello(hello.identity.member_id, Vec::new(), true);
+            self.is_standby = wire::has_standby_flag(received);
         }
-        self.is_flagged = wire::has_standby_flag(received);
         self.reader.agree(version);
         let Hello { identity, peer_urls, .. } = hello;
         let peer = PeerInfo { identity, version, peer_urls };
@@ -319,7 +340,7 @@ impl Session {
         let refuse = |reason, text| Err(Refusal { reason, text });
         let (own, other) = (&self.own, &hello.identity);
         let version = hello.newest_version.min(NEWEST_VERSION);
-        if version < hello.least_version.max(LEAST_VERSION) {
+        if version < hello.least_version {
             let (least, newest) = (hello.least_version, hello.newest_version);
             let text = format!(
                 "{} speaks versions {least} to {newest} of the peer protocol, {} speaks \

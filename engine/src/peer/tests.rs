@@ -121,7 +121,7 @@ fn the_dialer_validates_the_acceptor() {
             identity,
             to: 1,
             least_version: 1,
-            newest_version: 1,
+            newest_version: NEWEST_VERSION,
             peer_urls: urls(),
         })
     };
@@ -153,7 +153,7 @@ fn an_unknown_member_is_accepted_with_its_urls() {
 #[test]
 fn versions_are_agreed_on() {
     for (least, newest, expected) in [
-        (1, 1, Some(1)),
+        (1, LEAST_VERSION, Some(LEAST_VERSION)),
         (1, 9, Some(NEWEST_VERSION)),
         (NEWEST_VERSION, NEWEST_VERSION + 1, Some(NEWEST_VERSION)),
         (NEWEST_VERSION + 1, NEWEST_VERSION + 2, None),
@@ -176,6 +176,47 @@ fn versions_are_agreed_on() {
             (other, _) => panic!("{least} to {newest}: {other:?}"),
         }
     }
+}
+
+#[test]
+fn a_member_before_0_4_0_is_refused_with_the_remedy_at_either_end() {
+    for newest_version in 1..LEAST_VERSION {
+        let (old, own) = (identity(9, 2, "two"), identity(9, 1, "one"));
+        let hello =
+            Hello { identity: old, to: 1, least_version: 1, newest_version, peer_urls: urls() };
+        for mut session in
+            [Session::accept(own.clone()), Session::dial(own, urls(), 2), Session::for_join("new")]
+        {
+            let _hello = session.take_output();
+            give(&mut session, &wire::hello(&hello));
+            let error = session.next_event(&roster(&[1, 2])).expect_err("too old");
+            assert_matches!(error, SessionError::Outdated(_));
+            let text = error.to_string();
+            assert!(text.starts_with("member 2 (two) runs a release before 0.4.0"), "{text}");
+            assert!(text.contains("to 0.4.0 first, or stop all members"), "{text}");
+
+            // The old member gets the same text for its log.
+            let mut other = Session::accept(hello.identity.clone());
+            let told = pass(&mut session, &mut other, &Roster::default()).expect_err("refused");
+            let reason = RefusalReason::Version;
+            assert_eq!(told, SessionError::Refused(Refusal { reason, text }));
+        }
+    }
+}
+
+#[test]
+fn the_handshake_has_the_bytes_of_0_4_0() {
+    let mut dialer = Session::dial(identity(9, 1, "one"), urls(), 2);
+    let mut acceptor = Session::accept(identity(9, 2, "two"));
+    let dialed = dialer.take_output();
+    give(&mut acceptor, &dialed);
+    assert_matches!(acceptor.next_event(&roster(&[1, 2])), Ok(Some(Event::Opened(_))));
+    for (hello, flags) in [(dialed, 0), (acceptor.take_output(), 1)] {
+        assert_eq!(hello[4..8], [1, 0, 1, 0], "the frame's kind and version");
+        assert_eq!(hello[24..32], [1, 0, 5, 0, flags, 0, 0, 0], "the versions and flags");
+    }
+    acceptor.refuse(RefusalReason::NotReady, String::new());
+    assert_eq!(acceptor.take_output()[4..8], [2, 0, 1, 0]);
 }
 
 #[test]

@@ -17,7 +17,6 @@ use super::disk::{
 };
 use super::executor::{Settings, StartError, Tuning};
 use super::mesh::mesh;
-use super::peers::transport::Transport;
 use super::replicas::Replicas;
 use super::restore::Restored;
 use super::signal::{Shutdown, handle_signals};
@@ -89,8 +88,8 @@ impl Upkeep {
         Upkeep { format: directory.format(), durable: directory.durable_file(), set_aside }
     }
 
-    fn start(self, core: &Rc<CoreState>, peers: Option<Rc<dyn Transport>>) {
-        spawn_local(upgrade::run(Rc::clone(core), self.format, peers));
+    fn start(self, core: &Rc<CoreState>) {
+        spawn_local(upgrade::retry(Rc::clone(core), self.format));
         spawn_local(durable_position::record(Rc::clone(core), self.durable));
         if let Some(files) = self.set_aside {
             spawn_local(rejoin::delete_when_repaired(Rc::clone(core), files));
@@ -258,8 +257,8 @@ pub(super) fn replay(
     leader.introduce(&shared);
     if !leader.is_clustered() {
         skip_lost_revisions(&mut leader, &shared, reached.revision);
-        upgrade::raise_alone(&upkeep.format);
     }
+    upgrade::raise(&upkeep.format);
     let cluster_config = cluster_config.map(|config| (config, identity_file));
     let (writer, newest_index, hard_state) = (log.writer, reached.index, recovered_state);
     let leader = CoordinatorSetup {
@@ -377,14 +376,12 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
         core.set_heartbeat(cluster_config.heartbeat());
     }
     core.start();
-    let mut peers = None;
     if let (Some((config, file)), Some(identity)) = (cluster_config, &setup.identity) {
         let connected = config.connect(&core, identity, file, shutdown.clone(), setup.removed)?;
-        peers = Some(connected.transport());
         core.set_connected(connected);
     }
     if let Some(upkeep) = upkeep {
-        upkeep.start(&core, peers);
+        upkeep.start(&core);
     }
     if let Some(snapshots) = snapshots {
         SnapshotManager::start(Rc::clone(&core), snapshots);

@@ -349,14 +349,6 @@ impl Store {
         self.core().shared().space().full_peers()
     }
 
-    /// The connected members that speak an older version of the peer protocol than this. Core 0 only.
-    #[doc(hidden)]
-    pub fn peers_older_than(&self, version: u16) -> Vec<MemberInfo> {
-        let mut members = self.core().members();
-        members.retain(|member| self.core().peer_version(member.id).is_some_and(|it| it < version));
-        members
-    }
-
     /// How far this member had come at its last heartbeat interval. Zeros on a single node.
     #[doc(hidden)]
     pub fn catch_up(&self) -> crate::catch_up::CatchUp {

@@ -53,7 +53,7 @@ fn run(data: &[u8], step: usize) -> (Vec<String>, Vec<u8>) {
     roster.update([1, 2]);
     let mut session = Session::accept(identity(2));
     // The version of the corpus, whose frames have checksums.
-    let (least_version, newest_version) = (1, 1);
+    let (least_version, newest_version) = (5, 5);
     let (identity, peer_urls) = (identity(1), Vec::new());
     let hello = Hello { identity, to: 2, least_version, newest_version, peer_urls };
     let hello = wire::hello(&hello);

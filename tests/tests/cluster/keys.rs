@@ -314,27 +314,20 @@ fn rotation<'a>(step: &'a str, data: &'a Path) -> [&'a str; 5] {
 }
 
 #[test]
-fn the_key_of_a_server_that_holds_no_lock_is_rotated_only_after_this_release_has_run() {
+fn the_key_of_a_server_that_holds_no_lock_is_rotated_for_its_next_start() {
     let directory = Directory::new();
     let [store, data] = ["store", "data"].map(|name| directory.path().join(name));
     let store_server = Mainstay::serve(&store, &[]);
-    let evidence = store.join("pki/outdated-members.json");
-    wait_for("the server says that it follows", || evidence.exists());
 
     // A directory for `mainstay apiserver`, with a copy of a member's `pki`.
     fs::create_dir(&data).unwrap();
     copy_directory(&store.join("pki"), &data.join("pki"));
-    fs::remove_file(data.join("pki/outdated-members.json")).unwrap();
     fs::write(data.join("pki/report.json"), r#"{"cluster":{}}"#).unwrap();
-    let error = refused(&rotation("start", &data));
-    assert!(error.contains("no server of release 0.4.0 or later has run"), "{error}");
     let _server = Mainstay::apiserver(&data, &format!("http://{}", store_server.etcd), &[]);
     assert!(tool(&rotation("start", &data)).contains("when the server next starts"));
 
     assert!(store_server.stop().success());
     assert!(tool(&rotation("start", &store)).contains("when the server next starts"));
-    fs::remove_file(evidence).unwrap();
-    refused(&rotation("switch", &store));
 }
 
 #[test]

@@ -18,7 +18,6 @@ pub mod members;
 #[doc(hidden)]
 pub mod missing;
 #[doc(hidden)]
-pub mod outdated_members;
 #[doc(hidden)]
 pub mod repair;
 pub mod rotation;

@@ -11,7 +11,6 @@ use mainstay_engine::{Store, StoreError};
 use mainstay_net::pki::agreement::{Action, KeyHistory};
 use mainstay_net::pki::fingerprints::Fingerprints;
 use mainstay_net::pki::missing::{KeysInUse, Missing, StoredTrust};
-use mainstay_net::pki::outdated_members::{self, KEY_ROTATION_VERSION};
 use mainstay_net::pki::repair::{Repair, Report};
 use mainstay_net::pki::{PkiError, Shared};
 use mainstay_net::readiness::Condition;
@@ -130,7 +129,6 @@ impl KeySync {
                 true => self.follow_tokens(),
                 false => self.round().await,
             };
-            self.record_outdated_members();
             is_settled |= result.is_ok() && self.condition.is_none();
             match result {
                 Ok(()) => (pause, last_error) = (AUTHORITY_SYNC_INTERVAL, None),
@@ -161,13 +159,6 @@ impl KeySync {
             std::future::pending().await
         };
         timer::timeout(pause, changed).await;
-    }
-
-    fn record_outdated_members(&self) {
-        let outdated = self.store.peers_older_than(KEY_ROTATION_VERSION).into_iter();
-        let names: Vec<String> = outdated.map(|member| member.name).collect();
-        // A full disk must not fail the round. Without the file, `mainstayctl` refuses to rotate.
-        let _not_written = outdated_members::record(&self.data_dir, &names);
     }
 
     fn follow_tokens(&mut self) -> Result<(), SyncError> {

@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::effect::{Batch, Change, Control, Effect, Item};
 use crate::peer::frame::Reader;
-use crate::peer::{COMPRESSION_VERSION, Outbox, wire};
+use crate::peer::{NEWEST_VERSION, Outbox, wire};
 use crate::record::Record;
 use crate::request::{Compare, Comparison, Put};
 
@@ -50,20 +50,20 @@ fn put(key: &'static str, value: &[u8]) -> Transaction {
     }))
 }
 
-struct Connection(Outbox, Reader, u16);
+struct Connection(Outbox, Reader);
 
 impl Connection {
-    fn new(version: u16) -> Connection {
+    fn new() -> Connection {
         let (mut outbox, mut reader) = (Outbox::default(), Reader::default());
-        outbox.connect(version);
+        outbox.connect(NEWEST_VERSION);
         outbox.set_heard(true);
-        reader.agree(version);
-        Connection(outbox, reader, version)
+        reader.agree(NEWEST_VERSION);
+        Connection(outbox, reader)
     }
 
     /// Checks that the messages arrive, and returns the bytes that they take.
     fn carry(&mut self, messages: &[PeerMessage]) -> usize {
-        let Connection(outbox, reader, version) = self;
+        let Connection(outbox, reader) = self;
         messages.iter().for_each(|message| drop(outbox.push(message)));
         let (mut bytes, mut received) = (0, Vec::new());
         while !outbox.is_empty() {
@@ -78,7 +78,8 @@ impl Connection {
                 );
             }
         }
-        let plain = |message| wire::encode(message, *version).unwrap().into_received().payload;
+        let plain =
+            |message| wire::encode(message, NEWEST_VERSION).unwrap().into_received().payload;
         let mut sent: Vec<Bytes> = messages.iter().map(plain).collect();
         sent.sort();
         received.sort();
@@ -88,17 +89,13 @@ impl Connection {
 }
 
 #[test]
-fn a_repeated_object_takes_few_bytes_if_the_peer_knows_compression() {
+fn a_repeated_object_takes_few_bytes() {
     let value = noise(1, 8_000);
     for message in [[append(&[POD], &value)], [request(put(POD, &value))]] {
-        for (version, expected) in
-            [(COMPRESSION_VERSION, 0..200), (COMPRESSION_VERSION - 1, 8_000..9_000)]
-        {
-            let mut connection = Connection::new(version);
-            connection.carry(&message);
-            let bytes = connection.carry(&message);
-            assert!(expected.contains(&bytes), "{bytes} bytes in version {version}");
-        }
+        let mut connection = Connection::new();
+        connection.carry(&message);
+        let bytes = connection.carry(&message);
+        assert!(bytes < 200, "{bytes} bytes");
     }
 }
 
@@ -125,7 +122,7 @@ fn no_length_depends_on_whether_a_secret_was_guessed() {
     ];
     for (number, secret) in secrets.into_iter().enumerate() {
         let lengths = |seed| {
-            let mut connection = Connection::new(COMPRESSION_VERSION);
+            let mut connection = Connection::new();
             let guess = |seed| append(&[POD], &noise(seed, 2_000));
             [guess(1), secret(&noise(seed, 2_000)), guess(2)].map(|one| connection.carry(&[one]))
         };
@@ -153,6 +150,6 @@ proptest! {
             1 => append(&[SECRET], &noise(seed, bytes)),
             _ => request(put(POD, &noise(seed, bytes))),
         };
-        Connection::new(COMPRESSION_VERSION).carry(&Vec::from_iter(shapes.iter().map(message)));
+        Connection::new().carry(&Vec::from_iter(shapes.iter().map(message)));
     }
 }

@@ -32,7 +32,6 @@ pub(super) fn row(error: &StoreError, contents: &mut Contents) -> ErrorRow {
         StoreError::DocumentChanged => (11, 0, 0),
         StoreError::TooManyRequests => (12, 0, 0),
         StoreError::HistoryUnreadable(_) => (13, 0, 0),
-        // Older members ignore the field, and pass the text on.
         StoreError::NoRoom(_) => (13, 1, 0),
         StoreError::Stopped => (14, 0, 0),
         StoreError::NoLeader => (15, 0, 0),

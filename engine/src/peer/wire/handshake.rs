@@ -7,7 +7,7 @@
 //! | offset | bytes | field |
 //! |---|---|---|
 //! | 0 | 8 | `MSTYPEER` |
-//! | 8 | 2 | the sender's oldest version |
+//! | 8 | 2 | the oldest version that the sender offers: 1, even if it then refuses that |
 //! | 10 | 2 | its newest version |
 //! | 12 | 4 | flags: bit 0 marks a standby connection; others are zero and ignored |
 //! | 16 | 8 | cluster id; 0 from a joiner |
@@ -26,7 +26,7 @@
 use super::{Decoded, WireError};
 use crate::peer::frame::{Kind, Received, single};
 use crate::peer::message::{Hello, Identity, Refusal, RefusalReason};
-use crate::peer::{LEAST_VERSION, limits};
+use crate::peer::{HANDSHAKE_VERSION, limits};
 
 /// Distinguishes a member from anything else that connects to the port.
 const MAGIC: [u8; 8] = *b"MSTYPEER";
@@ -34,7 +34,8 @@ const MAGIC: [u8; 8] = *b"MSTYPEER";
 /// Where a Hello has its flags.
 const FLAGS_OFFSET: usize = 12;
 
-/// From a dialer: this is a standby connection. From an acceptor: it knows such connections.
+/// From a dialer: this is a standby connection. An acceptor always sets it, because release 0.4.0
+/// opens such connections only to members that do.
 const STANDBY: u32 = 1;
 
 const REASONS: [RefusalReason; 6] = [
@@ -87,7 +88,7 @@ pub(crate) fn flagged_hello(hello: &Hello, is_standby: bool) -> Vec<u8> {
     let urls: Vec<&String> = urls.take(limits::URLS).collect();
     bytes.extend((urls.len() as u16).to_le_bytes());
     urls.iter().for_each(|url| add_text(&mut bytes, url, limits::URL_BYTES));
-    single(Kind::Hello, LEAST_VERSION, &bytes)
+    single(Kind::Hello, HANDSHAKE_VERSION, &bytes)
 }
 
 pub fn decode_hello(received: &Received) -> Result<Hello, WireError> {
@@ -122,7 +123,7 @@ pub fn decode_hello(received: &Received) -> Result<Hello, WireError> {
 pub fn refusal(refusal: &Refusal) -> Vec<u8> {
     let mut bytes = refusal.reason.number().to_le_bytes().to_vec();
     add_text(&mut bytes, &refusal.text, limits::REASON_BYTES);
-    single(Kind::Refused, LEAST_VERSION, &bytes)
+    single(Kind::Refused, HANDSHAKE_VERSION, &bytes)
 }
 
 pub fn decode_refusal(received: &Received) -> Result<Refusal, WireError> {
@@ -178,11 +179,14 @@ fn take_text(bytes: &mut &[u8], limit: usize) -> Decoded<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::peer::NEWEST_VERSION;
     use crate::peer::frame::Reader;
 
     fn received(frame: &[u8]) -> Received {
-        let mut reader = Reader::default();
-        reader.agree(1);
+        read_with(Reader::default(), frame)
+    }
+
+    fn read_with(mut reader: Reader, frame: &[u8]) -> Received {
         reader.space()[..frame.len()].copy_from_slice(frame);
         reader.filled(frame.len());
         reader.next_message().expect("a frame").expect("all of it")
@@ -252,8 +256,14 @@ mod tests {
 
     #[test]
     fn pings_come_back() {
-        let frame = ping(Kind::Pong, 1, 77);
+        let received = |frame: &[u8]| {
+            let mut reader = Reader::default();
+            reader.agree(NEWEST_VERSION);
+            read_with(reader, frame)
+        };
+        let frame = ping(Kind::Pong, NEWEST_VERSION, 77);
         assert_eq!(decode_ping(&received(&frame)), Ok(77));
-        decode_ping(&received(&single(Kind::Ping, 1, b"short"))).expect_err("too short");
+        decode_ping(&received(&single(Kind::Ping, NEWEST_VERSION, b"short")))
+            .expect_err("too short");
     }
 }

@@ -32,7 +32,7 @@ use rkyv::util::AlignedVec;
 
 use super::compression::{Compressor, may_compress};
 use super::frame::{ALIGNMENT, Kind, Received, open, seal, seal_compressed};
-use super::{COMPRESSION_VERSION, PeerMessage, limits};
+use super::{PeerMessage, limits};
 
 /// Bytes before the archive.
 const PREFIX_BYTES: usize = 16;
@@ -195,9 +195,8 @@ pub fn encode(message: &PeerMessage, version: u16) -> Option<Encoded> {
         }
     };
     let mut encoded = Encoded::new(kind, version, archive, contents);
-    encoded.is_compressible = version >= COMPRESSION_VERSION
-        && encoded.length >= limits::COMPRESSED_BYTES_MIN
-        && may_compress(message);
+    encoded.is_compressible =
+        encoded.length >= limits::COMPRESSED_BYTES_MIN && may_compress(message);
     (encoded.length <= kind.limit()).then_some(encoded)
 }
 

@@ -2,7 +2,7 @@
 //! leave the outcome of their requests unknown.
 //!
 //! The question is a request for a document with a reserved name. Any response but [`WAITS`] means no, also
-//! that of an earlier release or of a broken connection.
+//! that of a broken connection.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! A member whose disk is full tells the others, and learns from the leader how far it may compact.
 //!
 //! Neither can go through the log, for which that member may have no room. A report is a request for a
-//! document with a reserved name, which a member of an earlier release answers without harm.
+//! document with a reserved name.
 
 use std::collections::BTreeMap;
 

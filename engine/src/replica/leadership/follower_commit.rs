@@ -4,7 +4,7 @@
 use super::raft_driver::Phase;
 use crate::message::{Outcome, ReleaseCondition, Request, RequestId, Response};
 use crate::mvcc::historical_ranges;
-use crate::peer::{FOLLOWER_COMMIT_VERSION, INCARNATION_REPORT_VERSION, PeerReleaseCondition};
+use crate::peer::PeerReleaseCondition;
 use crate::replica::{Replica, StoreController, is_serializable};
 use crate::shared::Shared;
 
@@ -12,7 +12,7 @@ impl StoreController {
     /// Whether followers may commit new entries for themselves. Reads wait for such an entry, so not
     /// while a follower may be unable to store it: an operator needs reads to free its disk.
     pub(super) fn allows_follower_commit(&self) -> bool {
-        self.cluster.peers_know_follower_commit && !self.has_full_peer()
+        !self.has_full_peer()
     }
 
     /// Publishes what Raft has announced. It must be called before the announcement is sent.
@@ -54,20 +54,6 @@ impl StoreController {
 }
 
 impl Replica {
-    /// Takes note of the protocol versions of the connected peers. Safety does not depend on them
-    /// being current: an earlier release ignores an announcement, and times out on an early response.
-    pub(crate) fn note_peer_versions(&mut self, version_of: impl Fn(u64) -> Option<u16>) {
-        let controller = self.controller.as_mut().expect("only core 0 has peers");
-        if version_of(controller.sequencer.node().leader())
-            .is_some_and(|version| version < INCARNATION_REPORT_VERSION)
-        {
-            controller.rejoin_without_report();
-        }
-        let members = controller.sequencer.node().membership().members();
-        let oldest = members.into_iter().filter_map(version_of).min();
-        controller.cluster.peers_know_follower_commit = oldest >= Some(FOLLOWER_COMMIT_VERSION);
-    }
-
     /// Whether this core would refuse a request for a revision of the future, which a follower or a later
     /// leader may have committed.
     pub(crate) fn may_lack_named_revision(&self, request: &Request) -> bool {

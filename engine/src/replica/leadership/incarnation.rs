@@ -5,7 +5,7 @@
 //! messages of an earlier disk. The cluster assigns it: the leader reports the incarnation that it lists to
 //! a member with a lower one, which then takes the next generation.
 //!
-//! The report is a request for a document with a reserved name, which an earlier release refuses without harm.
+//! The report is a request for a document with a reserved name.
 
 use mainstay_raft::ExpectedDisk;
 

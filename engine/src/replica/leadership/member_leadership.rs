@@ -69,7 +69,7 @@ impl StoreController {
         if !self.is_clustered() || !Sequencer::is_well_formed(&message) {
             return;
         }
-        self.cluster.progress.note(&message, self.cluster.disk.clock_ms);
+        self.cluster.progress.note(&message);
         self.note_planned_election(&message, shared);
         if matches!(
             message.body,

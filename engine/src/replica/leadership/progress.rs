@@ -1,6 +1,6 @@
 //! Notices that a member applies nothing although it should, and finds the reason.
 
-use mainstay_raft::{Body, ExpectedDisk, Message, Role};
+use mainstay_raft::{Body, Message, Role};
 
 use crate::obstacle::Obstacle;
 use crate::replica::StoreController;
@@ -22,16 +22,13 @@ pub(crate) struct ProgressMonitor {
     /// When the member last applied an entry or had none to apply.
     progress_ms: u64,
     pub(super) is_stuck: bool,
-    /// When it last received a part of a snapshot, or guessed an incarnation.
-    rejoining_ms: u64,
     /// The index of the snapshot that it last received a part of, and where that part ends.
     snapshot: (u64, u64),
 }
 
 impl ProgressMonitor {
-    pub(super) fn note(&mut self, message: &Message, clock_ms: u64) {
+    pub(super) fn note(&mut self, message: &Message) {
         if let Body::SnapshotPart(part) = &message.body {
-            self.rejoining_ms = clock_ms;
             self.snapshot =
                 (part.snapshot.index, part.offset.saturating_add(part.data.len() as u64));
         }
@@ -50,23 +47,6 @@ impl ProgressMonitor {
 }
 
 impl StoreController {
-    /// A leader of an earlier release ignores an incarnation below the listed one, and does not say so. A member that
-    /// gets nothing from it therefore tries the next generation.
-    pub(super) fn rejoin_without_report(&mut self) {
-        let (node, monitor, clock_ms) =
-            (self.sequencer.node_mut(), &mut self.cluster.progress, self.cluster.disk.clock_ms);
-        if monitor.is_stuck
-            && node.membership().incarnation(node.id()) != node.incarnation()
-            && clock_ms - monitor.rejoining_ms >= STUCK_TIMEOUTS * self.cluster.rules.election_ms
-        {
-            monitor.rejoining_ms = clock_ms;
-            node.check_disk(
-                node.leader(),
-                ExpectedDisk { incarnation: node.incarnation() + 1, acknowledged: 0 },
-            );
-        }
-    }
-
     pub(super) fn monitor_progress(&mut self, shared: &Shared) {
         let (node, applied) = (self.sequencer.node(), self.sequencer.tail().applied_index());
         let (monitor, clock_ms) = (&mut self.cluster.progress, self.cluster.disk.clock_ms);

@@ -103,8 +103,6 @@ pub(crate) struct ClusterState {
     pub(crate) disk: DiskMonitor,
     pub(super) disk_reports: DiskReports,
     pub(super) progress: ProgressMonitor,
-    /// No connected peer is of a release that lacks it.
-    pub(super) peers_know_follower_commit: bool,
 }
 
 /// When each peer last sent a message.
@@ -166,7 +164,6 @@ impl ClusterState {
             disk: DiskMonitor::default(),
             disk_reports: DiskReports::default(),
             progress: ProgressMonitor::default(),
-            peers_know_follower_commit: false,
         }
     }
 }

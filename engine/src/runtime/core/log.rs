@@ -127,7 +127,6 @@ impl CoreState {
                 });
                 let peers = self.connected.borrow().as_ref().map(Connected::transport);
                 if let Some(peers) = peers {
-                    self.replica.borrow_mut().note_peer_versions(|id| peers.version_of(id));
                     let peer_has_leader = peers.exchange_leader_reports(self.shared.leader() != 0);
                     self.shared.update_catch_up(|own| own.peer_has_leader = peer_has_leader);
                     peers.prepare_standby(self.signs_of_life(), self.heartbeat.get());

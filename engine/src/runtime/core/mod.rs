@@ -185,11 +185,6 @@ impl CoreState {
         self.replica.borrow().controller().map(StoreController::members).unwrap_or_default()
     }
 
-    /// The protocol version that is agreed with a connected member. Core 0 only.
-    pub(super) fn peer_version(&self, id: u64) -> Option<u16> {
-        self.connected.borrow().as_ref()?.transport().version_of(id)
-    }
-
     pub(super) fn with_replica<R>(&self, read: impl FnOnce(&Replica) -> R) -> R {
         read(&self.replica.borrow())
     }

@@ -1,7 +1,7 @@
 //! Asks other members for the hash of their keys, and responds to them, on core 0.
 //!
 //! These requests go to one member and are served from its own state, so they bypass the
-//! forwarding of requests to the leader. A member of protocol version 1 responds only as a leader.
+//! forwarding of requests to the leader.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;

@@ -6,7 +6,7 @@ use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 use super::BoxedStream;
 use super::limits::{HANDSHAKE_TIMEOUT, LINGER};
-use crate::peer::{Event, PeerInfo, Roster, Session, SessionError};
+use crate::peer::{Event, OutdatedPeer, PeerInfo, Roster, Session, SessionError};
 use crate::runtime::timer::timeout;
 
 /// Why a connection ended or could not be established.
@@ -24,6 +24,16 @@ pub(super) enum ConnectionError {
     /// The connection was replaced or is no longer needed.
     #[error("it is no longer needed")]
     Over,
+}
+
+impl ConnectionError {
+    /// The peer, if it was refused as too old.
+    pub(super) fn outdated_peer(&self) -> Option<&OutdatedPeer> {
+        match self {
+            ConnectionError::Session(SessionError::Outdated(peer)) => Some(peer),
+            _ => None,
+        }
+    }
 }
 
 /// Reads once and returns the number of bytes.

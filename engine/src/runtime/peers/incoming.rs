@@ -16,7 +16,9 @@ use super::link::Link;
 use super::{BoxedStream, Incoming, PeerListener};
 use crate::error::StoreError;
 use crate::peer::session::removed;
-use crate::peer::{Event, PeerInfo, PeerMessage, RefusalReason, Session, limits, wire};
+use crate::peer::{
+    Event, PeerInfo, PeerMessage, RefusalReason, Session, SessionError, limits, wire,
+};
 use crate::runtime::spawn_local;
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 
@@ -72,6 +74,9 @@ impl Inner {
             // Normal disconnects are logged by the outgoing link.
             Ok(()) | Err(ConnectionError::Over | ConnectionError::Closed(false)) => {}
             Err(_) if self.is_stopped.get() => {}
+            Err(ConnectionError::Session(SessionError::Outdated(peer))) => {
+                self.outdated.report(&peer);
+            }
             Err(ended) => tracing::warn!("peer connection from {address}: {ended}"),
         }
     }
@@ -88,7 +93,7 @@ impl Inner {
         if peer.identity.member_id == 0 {
             return self.serve_join(stream, session).await;
         }
-        if session.peer_has_standby_flag() {
+        if session.is_standby() {
             return self.serve_standby(peer.identity.member_id, stream, session).await;
         }
         drop(pending);

@@ -10,7 +10,7 @@ use super::PeerNetwork;
 use super::connection::{ConnectionError, handshake, receive};
 use super::limits::{JOIN_DEADLINE, JOIN_PAUSE, JOIN_TIMEOUT, KNOWN_TIMEOUT};
 use crate::cluster::bootstrap::Reaction;
-use crate::peer::{Event, Identity, JoinResponse, PeerUrl, Roster, Session, wire};
+use crate::peer::{Event, Identity, JoinResponse, OutdatedPeer, PeerUrl, Roster, Session, wire};
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 use crate::runtime::{run_standalone, simulated};
 
@@ -26,6 +26,9 @@ pub enum JoinError {
     Nobody(String),
     #[error("cannot send the join request: {0}")]
     Executor(String),
+    /// It must not count as down: the checks at a start would pass without what it knows.
+    #[error("{0}")]
+    Outdated(OutdatedPeer),
 }
 
 /// Gets the member list, and the id of the member with one of `own_peer_urls`, from `peers`.
@@ -73,10 +76,11 @@ pub(in crate::runtime) fn probe_all(
     let name = name.to_owned();
     let probe = move || async move {
         let results = query_each(&*network, &name, &peers, &own_peer_urls, KNOWN_TIMEOUT).await;
+        check_versions(&results)?;
         let results = peers.iter().zip(results);
-        results.filter_map(|(url, result)| Some((url.to_string(), result.ok()?))).collect()
+        Ok(results.filter_map(|(url, result)| Some((url.to_string(), result.ok()?))).collect())
     };
-    run_standalone(probe).map_err(|error| JoinError::Executor(error.to_string()))
+    run_standalone(probe).map_err(|error| JoinError::Executor(error.to_string()))?
 }
 
 /// Opens a connection to each of `peers` as member `own`, and returns how they react. Blocks for up
@@ -99,17 +103,26 @@ pub(in crate::runtime) fn probe_acceptance(
                 let mut session = Session::dial(own.clone(), Vec::new(), *id);
                 handshake(&mut stream, &mut session, &Roster::default).await
             });
-            match opened.await? {
-                Ok(_) => Some((*id, Reaction::Accepts)),
-                Err(ConnectionError::Session(error)) if error.says_removed() => {
-                    Some((*id, Reaction::SaysRemoved))
-                }
-                Err(_) => None,
-            }
+            opened.await.unwrap_or(Err(ConnectionError::TooSlow("it does not respond")))
         };
-        join_all(peers.iter().map(greet)).await.into_iter().flatten().collect()
+        let results = join_all(peers.iter().map(greet)).await;
+        check_versions(&results)?;
+        let reactions = peers.iter().zip(results).filter_map(|(&(id, _), result)| match result {
+            Ok(_) => Some((id, Reaction::Accepts)),
+            Err(ConnectionError::Session(error)) if error.says_removed() => {
+                Some((id, Reaction::SaysRemoved))
+            }
+            Err(_) => None,
+        });
+        Ok(reactions.collect())
     };
-    run_standalone(probe).map_err(|error| JoinError::Executor(error.to_string()))
+    run_standalone(probe).map_err(|error| JoinError::Executor(error.to_string()))?
+}
+
+/// Fails if one of the peers is too old.
+fn check_versions<T>(results: &[Result<T, ConnectionError>]) -> Result<(), JoinError> {
+    let outdated = results.iter().find_map(|result| result.as_ref().err()?.outdated_peer());
+    outdated.map_or(Ok(()), |peer| Err(JoinError::Outdated(peer.clone())))
 }
 
 /// Queries all of `peers` concurrently.
@@ -137,6 +150,7 @@ async fn query_all(
     loop {
         let (mut responses, mut reasons) = (Vec::new(), Vec::new());
         let results = query_each(network, name, peers, own_peer_urls, JOIN_TIMEOUT).await;
+        check_versions(&results)?;
         for (url, result) in peers.iter().zip(results) {
             match result {
                 Ok(response) => responses.push(response),

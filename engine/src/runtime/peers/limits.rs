@@ -29,6 +29,9 @@ pub(super) const LINGER: Duration = Duration::from_secs(1);
 /// Maximum number of connections that have not completed the handshake.
 pub(super) const PENDING_HANDSHAKES: usize = 64;
 
+/// Peers that are logged as too old. It is more than a cluster has, so further ones tell nothing new.
+pub(super) const OUTDATED_PEERS: usize = 2 * mainstay_raft::MEMBERS;
+
 /// Delay after a failed accept.
 pub(super) const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 

@@ -38,7 +38,7 @@ pub(super) struct Link {
     /// The number of incoming connections so far, and whether the last is open.
     incoming_opened: Cell<(u64, bool)>,
     counters: Arc<PeerCounters>,
-    /// Where the peer was last reached, if it knows standby connections.
+    /// Where the peer was last reached.
     standby_url: RefCell<Option<PeerUrl>>,
     /// When its standby thread last sent a message.
     standby_ms: Cell<u64>,
@@ -103,11 +103,6 @@ impl Link {
     /// Whether connections are open in both directions.
     pub(super) fn is_bidirectional(&self) -> bool {
         self.outbox.borrow().is_connected() && self.incoming_opened.get().1
-    }
-
-    /// The protocol version of the outgoing connection, while it is open.
-    pub(super) fn version(&self) -> Option<u16> {
-        self.outbox.borrow().version()
     }
 
     /// Records a new incoming connection. Returns its number, and the requests whose responses were
@@ -187,6 +182,7 @@ impl Inner {
                 Ok((stream, session)) => {
                     backoff.reset();
                     last_warning.clear();
+                    self.outdated.forget(link.id);
                     self.handler.connected();
                     (self.run_connection(&link, stream, session).await, true)
                 }
@@ -202,7 +198,9 @@ impl Inner {
             let location = url.map_or_else(String::new, |url| format!(" at {url}"));
             let text = format!("member {:x}{location}: {ended}", link.id);
             // Log each distinct error once.
-            if last_warning != text {
+            if let Some(peer) = ended.outdated_peer() {
+                self.outdated.report(peer);
+            } else if last_warning != text {
                 let what = if was_open { "lost the connection to" } else { "can't reach" };
                 tracing::warn!("{what} {text}");
                 last_warning = text;
@@ -240,7 +238,7 @@ impl Inner {
             return Err(ConnectionError::Over);
         }
         link.outbox.borrow_mut().connect(peer.version);
-        link.standby_url.replace(session.peer_has_standby_flag().then(|| url.clone()));
+        link.standby_url.replace(Some(url.clone()));
         link.counters.connected();
         Ok((stream, session))
     }

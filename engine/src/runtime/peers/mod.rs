@@ -2,7 +2,8 @@
 //!
 //! `link` is the outgoing connection to each peer and `incoming` serves theirs. `join` queries a
 //! cluster before start-up. `network` is the transport trait, through which the server crate adds
-//! TLS. `standby` speaks for this member while core 0 is blocked.
+//! TLS. `standby` speaks for this member while core 0 is blocked. `outdated` logs the peers that are
+//! too old.
 
 mod connection;
 mod incoming;
@@ -10,6 +11,7 @@ mod join;
 mod limits;
 mod link;
 mod metrics;
+mod outdated;
 mod standby;
 #[cfg(test)]
 mod tests;
@@ -84,6 +86,7 @@ struct Inner {
     /// What this member's pongs say.
     has_leader: Cell<bool>,
     standby: Arc<standby::Standby>,
+    outdated: outdated::OutdatedPeers,
 }
 
 impl Peers {
@@ -113,6 +116,7 @@ impl Peers {
             is_stopped: Cell::new(false),
             has_leader: Cell::new(false),
             standby: Arc::default(),
+            outdated: outdated::OutdatedPeers::default(),
         });
         for listener in listeners {
             spawn_local(Rc::clone(&inner).accept(listener));

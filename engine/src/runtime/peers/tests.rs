@@ -328,7 +328,6 @@ fn send_raw(address: SocketAddr, bytes: Vec<u8>) -> std::thread::JoinHandle<Vec<
 /// The last refusal in the received bytes.
 fn refusal(recorded: &[u8]) -> Option<crate::peer::Refusal> {
     let mut reader = Reader::default();
-    reader.agree(1);
     reader.space()[..recorded.len()].copy_from_slice(recorded);
     reader.filled(recorded.len());
     let mut found = None;
@@ -348,13 +347,14 @@ fn malformed_input_only_closes_its_connection() {
             let name = "stranger".to_owned();
             let identity = Identity { cluster_id: CLUSTER, member_id: id, incarnation: 1, name };
             let peer_urls = Vec::new();
-            wire::hello(&Hello { identity, to, least_version: 1, newest_version: 1, peer_urls })
+            let newest_version = NEWEST_VERSION;
+            wire::hello(&Hello { identity, to, least_version: 1, newest_version, peer_urls })
         };
-        let mut flipped = single(Kind::Append, 1, &[0; 100]);
+        let mut flipped = single(Kind::Append, NEWEST_VERSION, &[0; 100]);
         flipped[50] ^= 1;
-        let mut long = single(Kind::Append, 1, &[0; 100]);
+        let mut long = single(Kind::Append, NEWEST_VERSION, &[0; 100]);
         long[..4].copy_from_slice(&(1u32 << 30).to_le_bytes());
-        let half = single(Kind::Append, 1, &[0; 100])[..50].to_vec();
+        let half = single(Kind::Append, NEWEST_VERSION, &[0; 100])[..50].to_vec();
         let after = |bytes: &[u8]| [&hello(2, 1), bytes].concat();
         for (bytes, expected) in [
             (b"GET /members HTTP/1.1\r\nHost: x\r\n\r\n".to_vec(), Some("before the handshake")),
@@ -362,7 +362,10 @@ fn malformed_input_only_closes_its_connection() {
             (hello(2, 3), Some("at the peer URL of member 3")),
             (after(&flipped), Some("damaged frame")),
             (after(&long), Some("frame of 1073741824 bytes")),
-            (after(&single(Kind::Append, 1, &[0; 100])), Some("malformed Append message")),
+            (
+                after(&single(Kind::Append, NEWEST_VERSION, &[0; 100])),
+                Some("malformed Append message"),
+            ),
             (after(&half), None),
             (hello(2, 1)[..20].to_vec(), None),
             (Vec::new(), None),
@@ -398,6 +401,55 @@ fn malformed_input_only_closes_its_connection() {
         }
         stop(&members);
     });
+}
+
+/// The Hello of member `id` of release 0.3.0.
+fn old_hello(id: u64, to: u64) -> Vec<u8> {
+    let identity = Identity { cluster_id: CLUSTER, member_id: id, ..Identity::default() };
+    wire::hello(&Hello { identity, to, least_version: 1, newest_version: 4, peer_urls: Vec::new() })
+}
+
+/// Accepts `count` connections as member 2 of release 0.3.0.
+fn old_member(count: usize) -> MemberInfo {
+    let listener = TcpListener::bind(free_address()).expect("a free port");
+    let member = info(2, listener.local_addr().expect("bound"));
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().take(count).flatten() {
+            let _cut_off = stream.write_all(&old_hello(2, 1));
+            let _cut_off = stream.read_to_end(&mut Vec::new());
+        }
+    });
+    member
+}
+
+#[test]
+fn an_old_member_is_reported_whichever_end_dials() {
+    run(|| async {
+        let member = start(CLUSTER, 1, free_address());
+        let reported = || member.peers.0.outdated.ids();
+        member.peers.set_members(&[member.info.clone(), old_member(1)]);
+        until("the member that it dials", || reported() == [2]).await;
+
+        let sender = send_raw(member.address, old_hello(3, 1));
+        until("the member that dials", || reported() == [2, 3] && sender.is_finished()).await;
+        let told = refusal(&sender.join().expect("no panic")).expect("told why");
+        assert!(told.text.contains("member 3 runs a release before 0.4.0"), "{}", told.text);
+        stop(&[member]);
+    });
+}
+
+#[test]
+fn no_check_at_a_start_takes_an_old_member_for_one_that_is_down() {
+    let url: PeerUrl = old_member(3).peer_urls[0].parse().expect("a URL");
+    let network = || Arc::new(PlainNetwork::default());
+    let own = Identity { cluster_id: CLUSTER, member_id: 1, ..Identity::default() };
+    for error in [
+        request_join(network(), "new", vec![url.clone()], Vec::new()).err(),
+        probe_all(network(), "new", vec![url.clone()], Vec::new()).err(),
+        probe_acceptance(network(), own, vec![(2, url)]).err(),
+    ] {
+        assert!(matches!(error, Some(JoinError::Outdated(_))), "{error:?}");
+    }
 }
 
 #[test]

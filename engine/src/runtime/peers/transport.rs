@@ -14,10 +14,6 @@ pub trait Transport {
     fn set_members(&self, members: &[MemberInfo], removed: Vec<u64>);
     /// Closes all connections.
     fn stop(&self);
-    /// The protocol version that is agreed with this member, while it is connected.
-    fn version_of(&self, _id: u64) -> Option<u16> {
-        None
-    }
     /// Tells the peers whether this member has a leader, and returns whether one of them has. That works
     /// even if no peer can dial this member.
     #[doc(hidden)]
@@ -46,10 +42,6 @@ impl Transport for Peers {
 
     fn stop(&self) {
         Peers::stop(self);
-    }
-
-    fn version_of(&self, id: u64) -> Option<u16> {
-        self.0.link(id)?.version()
     }
 
     fn exchange_leader_reports(&self, has_leader: bool) -> bool {

@@ -55,7 +55,7 @@ pub trait Host {
     fn disk_reserve_bytes(&self) -> u64 {
         crate::limits::DISK_RESERVE_BYTES
     }
-    /// False keeps the data directory from being raised to format 4, as an older member does.
+    /// False keeps the data directory from being raised to format 4, as a full disk does.
     fn allows_dense_format(&self) -> bool {
         true
     }

@@ -210,10 +210,6 @@ pub fn run_drills(
             swarm.log.segment_bytes = 16 << 10;
             swarm.log.first_segment_bytes = 16 << 10;
         }
-        if script.contains(&Drill::OvertakeLeader) {
-            // No member is of an earlier release.
-            swarm.dense_from_us = 0;
-        }
         if script.contains(&Drill::SlowFollower) {
             swarm.make_flushes_the_limit();
         }

@@ -12,8 +12,6 @@ use mainstay_engine::runtime::simulated::Transport;
 
 pub(crate) struct Endpoint {
     pub(crate) own: Identity,
-    /// The protocol version that its peers seem to speak.
-    version: u16,
     /// `None` once the connections are closed.
     handler: RefCell<Option<Rc<dyn Handler>>>,
     members: RefCell<Vec<u64>>,
@@ -22,9 +20,9 @@ pub(crate) struct Endpoint {
 }
 
 impl Endpoint {
-    pub(super) fn new(own: Identity, version: u16, handler: Rc<dyn Handler>) -> Endpoint {
+    pub(super) fn new(own: Identity, handler: Rc<dyn Handler>) -> Endpoint {
         let (members, removed, outbox) = Default::default();
-        Endpoint { own, version, handler: RefCell::new(Some(handler)), members, removed, outbox }
+        Endpoint { own, handler: RefCell::new(Some(handler)), members, removed, outbox }
     }
 
     pub(crate) fn handler(&self) -> Option<Rc<dyn Handler>> {
@@ -60,9 +58,5 @@ impl Transport for Endpoint {
 
     fn stop(&self) {
         drop(self.handler.take());
-    }
-
-    fn version_of(&self, _id: u64) -> Option<u16> {
-        Some(self.version)
     }
 }

@@ -326,10 +326,7 @@ impl Host for Process {
     }
 
     fn connect(&self, own: Identity, handler: Rc<dyn Handler>) -> Rc<dyn Transport> {
-        // Until the upgrade, one member leads as it would beside an earlier release.
-        let is_mixed = own.member_id == 1 && !self.allows_dense_format();
-        let version = if is_mixed { 2 } else { mainstay_engine::peer::NEWEST_VERSION };
-        let endpoint = Rc::new(Endpoint::new(own, version, handler));
+        let endpoint = Rc::new(Endpoint::new(own, handler));
         self.endpoint.replace(Some(Rc::clone(&endpoint)));
         endpoint
     }
