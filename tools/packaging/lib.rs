@@ -2,7 +2,6 @@
 //!
 //! This package installs the three programs, and lets Rust tests start a [`TestServer`].
 
-pub use mainstay_apiserver::serve::ServeError;
 pub use mainstay_apiserver::testing::TestServer;
 
 // Only the programs use these two. `cargo test` builds none of them, and would warn of unused dependencies.
@@ -10,3 +9,8 @@ pub use mainstay_apiserver::testing::TestServer;
 use mainstay_bench as _;
 #[cfg(feature = "tools")]
 use mainstay_tools as _;
+
+/// Compiles the manual's example, as a crate that depends on this one.
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/how-to/installation.md")]
+struct Manual;
