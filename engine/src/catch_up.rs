@@ -2,7 +2,6 @@
 
 /// A sample of a member's progress.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CatchUp {
     pub applied_index: u64,
     /// The greatest index that the member knows to be committed. The leader's may be greater.

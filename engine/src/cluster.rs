@@ -3,7 +3,6 @@
 
 pub mod bootstrap;
 mod encoding;
-#[doc(hidden)]
 pub mod ids;
 
 use bytes::Bytes;

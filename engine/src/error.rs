@@ -4,7 +4,6 @@ use crate::record::{LeaseId, Revision};
 
 /// Why a request failed. The API layers translate variants into their protocol's errors.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum StoreError {
     #[error("revision {requested} has been compacted; the oldest that can be read is {compacted}")]
     Compacted { requested: Revision, compacted: Revision },
@@ -39,7 +38,6 @@ pub enum StoreError {
     #[error("{0}")]
     HistoryUnreadable(String),
     /// The memory budget has no room for the request, which had no effect. The text names the remedy.
-    #[doc(hidden)]
     #[error("{0}")]
     NoRoom(String),
     #[error("the store is stopping")]
@@ -87,7 +85,6 @@ pub enum StoreError {
     #[error("this member was removed from its cluster")]
     MemberRemoved,
     /// The request had no effect, and must be authorized again.
-    #[doc(hidden)]
     #[error("users or roles have changed since the request was authorized")]
     AuthChanged,
 }

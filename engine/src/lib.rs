@@ -5,11 +5,8 @@
 //! which the API layers send requests.
 
 mod admission;
-#[doc(hidden)]
 pub mod alarms;
-#[doc(hidden)]
 pub mod auth_version;
-#[doc(hidden)]
 pub mod catch_up;
 pub mod cluster;
 mod compare_cache;
@@ -21,11 +18,9 @@ mod hash_index;
 pub mod lease;
 pub mod limits;
 pub mod log;
-#[doc(hidden)]
 pub mod memory_quota;
 pub mod message;
 pub mod mvcc;
-#[doc(hidden)]
 pub mod obstacle;
 pub mod peer;
 pub mod placement;

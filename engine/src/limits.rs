@@ -516,7 +516,6 @@ pub(crate) fn indexed_block_bytes(least_bytes: usize, first_key: &[u8]) -> usize
 }
 
 /// What a record takes in a response besides its key and value, until that is encoded.
-#[doc(hidden)]
 pub const RESPONSE_RECORD_BYTES: usize = 128;
 
 /// The intervals of keys in a transaction that a core evaluates itself. Only nesting allows more, unless
@@ -532,7 +531,6 @@ pub(crate) const COMPARE_CACHE_ENTRY_BYTES: usize = 192;
 
 /// The memory that the deletion of many keys takes for each, in lists of records and of changes. It is the
 /// most at a follower. The data stops growing early enough to leave this room.
-#[doc(hidden)]
 pub const DELETION_BYTES_PER_KEY: u64 = 128;
 
 /// When memory is short, a deleted value is freed before the compaction only if it is this many times as

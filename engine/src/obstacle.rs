@@ -2,7 +2,6 @@
 
 /// What has kept a member from applying any entry for three election timeouts, although there are some.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum Obstacle {
     #[error("its disk has no room for the leader's entries: compact, or free space")]
     FullDisk,

@@ -403,7 +403,6 @@ impl Shared {
         &self.space
     }
 
-    #[doc(hidden)]
     pub fn obstacle(&self) -> Option<Obstacle> {
         *self.obstacle.lock().expect("no panic while held")
     }

@@ -22,7 +22,6 @@ use crate::types::Role;
 
 impl Node {
     /// Like [`propose`](Node::propose), for an entry that a follower may commit before the leader.
-    #[doc(hidden)]
     pub fn propose_for_follower_commit(&mut self, data: Bytes) -> Result<u64, ProposeError> {
         let last_ordinary = self.leading.last_ordinary;
         let index = self.propose(data)?;
@@ -32,14 +31,12 @@ impl Node {
 
     /// On a leader that has committed in its term, the greatest index that any member may have
     /// committed in that term.
-    #[doc(hidden)]
     pub fn visible_index(&self) -> u64 {
         self.hard_state.commit.max(self.leading.announced)
     }
 
     /// Whether this member and `peer` are two of three voters, with no change or repair in progress.
     /// It does not check the peer's incarnation.
-    #[doc(hidden)]
     pub fn forms_quorum_with(&self, peer: u64) -> bool {
         self.history.index() <= self.hard_state.commit
             && self.are_two_of_three(self.history.membership(), peer)
@@ -55,7 +52,6 @@ impl Node {
     }
 
     /// Reports whether messages to `peer` wait for its link.
-    #[doc(hidden)]
     pub fn set_backlog(&mut self, peer: u64, has_backlog: bool) {
         self.backlogs.retain(|id| *id != peer);
         self.backlogs.extend(has_backlog.then_some(peer));

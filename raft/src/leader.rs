@@ -172,7 +172,6 @@ impl Node {
     }
 
     /// Has a leader send its heartbeats with the next `Ready`, because a peer has become reachable.
-    #[doc(hidden)]
     pub fn heartbeat_now(&mut self) {
         self.leading.heartbeat_due = self.role == Role::Leader;
     }
@@ -190,7 +189,6 @@ impl Node {
     /// Messages that only show that this member lives: a leader's keep its followers from
     /// campaigning, and a follower's counts for check-quorum. They confirm no read, extend no lease
     /// and commit nothing. Like any message, they may be delivered late and many times.
-    #[doc(hidden)]
     pub fn signs_of_life(&self) -> Vec<Message> {
         let (from, term, incarnation) = (self.id, self.hard_state.term, self.incarnation);
         let message = |to, body| Message { from, to, term, incarnation, body };

@@ -93,7 +93,6 @@ pub use membership::{Change, Membership, Transition};
 pub use messages::{Body, Message, RepairResult};
 pub use node::Node;
 pub use options::{MEMBERS, Options};
-#[doc(hidden)]
 pub use rollback::ExpectedDisk;
 pub use types::{
     Config, Damage, EntriesWanted, Entry, EntryKind, HardState, Install, Peer, PeerState,

@@ -106,7 +106,6 @@ pub enum RepairResult {
 
 impl Body {
     /// Whether a leader's message only tells a follower how far it can commit.
-    #[doc(hidden)]
     pub fn is_commit_notice(&self) -> bool {
         matches!(
             self,

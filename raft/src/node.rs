@@ -161,7 +161,6 @@ impl Node {
     }
 
     /// The bytes of the recent entries that are kept for followers.
-    #[doc(hidden)]
     pub fn cached_bytes(&self) -> usize {
         self.log.recent_bytes
     }

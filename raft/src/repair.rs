@@ -100,7 +100,6 @@ impl Node {
 
     /// Reports that the owner's snapshot covers the entries up to `index`, so that damaged ones need no
     /// copy. The owner responds to requests for those with [`entries_compacted`](Node::entries_compacted).
-    #[doc(hidden)]
     pub fn damage_covered(&mut self, index: u64) {
         assert!(index <= self.applied, "a snapshot holds only what was applied");
         self.give_up_repairs(index);
@@ -237,7 +236,6 @@ impl Node {
 
     /// Steps down and lets the others campaign first, because this member's disk holds them up. Unlike a
     /// transfer, it needs no follower with the whole log. No effect on a non-leader or a single node.
-    #[doc(hidden)]
     pub fn yield_leadership(&mut self) {
         if self.role != Role::Leader || self.alone {
             return;

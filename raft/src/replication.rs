@@ -63,7 +63,6 @@ impl Node {
 
     /// Reports that the connection to `peer` broke. The entries in flight may be lost, so a leader
     /// sends no more until it knows what has arrived.
-    #[doc(hidden)]
     pub fn peer_unreachable(&mut self, peer: u64) {
         if let Some(progress) = self.leading.peers.get_mut(&peer)
             && progress.state == State::Replicate

@@ -48,13 +48,11 @@ impl Node {
     }
 
     /// The greatest incarnation of this member that it knows of.
-    #[doc(hidden)]
     pub fn newest_incarnation(&self) -> u64 {
         self.incarnation.max(self.rollback.listed)
     }
 
     /// On a leader, what the sender of `message` must be told, because its disk may be another than expected.
-    #[doc(hidden)]
     pub fn expected_disk(&self, message: &Message) -> Option<ExpectedDisk> {
         let Body::HeartbeatResponse { verified, .. } = message.body else { return None };
         let progress = self.leading.peers.get(&message.from)?;
@@ -67,7 +65,6 @@ impl Node {
     }
 
     /// Compares this member's disk with what member `from` expects.
-    #[doc(hidden)]
     pub fn check_disk(&mut self, from: u64, expected: ExpectedDisk) {
         if from != self.leader || self.is_installing() {
             return;

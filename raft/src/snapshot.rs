@@ -271,7 +271,6 @@ impl Node {
 
     /// Reports that a part of the incoming snapshot was not stored, before its write is reported as
     /// done. The leader sends it again.
-    #[doc(hidden)]
     pub fn snapshot_part_lost(&mut self) {
         assert!(
             !self.is_installing(),

@@ -38,13 +38,11 @@ impl Response {
     }
 
     /// The values of all `Warning` headers.
-    #[doc(hidden)]
     pub fn warnings(&self) -> Vec<String> {
         self.headers("warning").collect()
     }
 
     /// The message of a `Status`. It is empty for any other body.
-    #[doc(hidden)]
     pub fn message(&self) -> String {
         let status: Value = serde_json::from_slice(&self.body).unwrap_or_default();
         status["message"].as_str().unwrap_or_default().to_owned()
@@ -120,7 +118,6 @@ impl ApiServer {
     }
 
     /// Like [`connect`](Self::connect), for a server that may be down.
-    #[doc(hidden)]
     pub fn try_connect(&self) -> io::Result<Connection> {
         let versions = rustls::ALL_VERSIONS;
         let identity = Some(&self.administrator);
@@ -129,7 +126,6 @@ impl ApiServer {
     }
 
     /// Connects as the administrator, by HTTP/2.
-    #[doc(hidden)]
     pub async fn connect_http2(&self) -> h2::client::SendRequest<bytes::Bytes> {
         let identity = Some(&self.administrator);
         let mut config = tls::client_config(&self.authority, identity, rustls::ALL_VERSIONS);
@@ -155,7 +151,6 @@ impl ApiServer {
 }
 
 /// Requests of the administrator, each on a connection of its own.
-#[doc(hidden)]
 impl ApiServer {
     /// The server that the `admin.kubeconfig` in this data directory names.
     pub fn new(directory: &Path) -> ApiServer {
@@ -274,7 +269,6 @@ impl Connection {
     }
 
     /// Waits up to five minutes for each response. The server does large work at a low priority.
-    #[doc(hidden)]
     pub fn patiently(self) -> Connection {
         let timeout = Some(Duration::from_secs(300));
         self.stream.get_ref().sock.set_read_timeout(timeout).expect("a socket");

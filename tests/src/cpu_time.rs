@@ -36,7 +36,6 @@ impl Reading {
     }
 
     /// The same for its threads of one name.
-    #[doc(hidden)]
     pub fn used_by_thread_since(&self, name: &str) -> Duration {
         self.used_by(|thread| {
             fs::read_to_string(thread.join("comm")).is_ok_and(|own| own.trim_end() == name)

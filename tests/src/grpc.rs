@@ -277,7 +277,6 @@ impl<Q: Message, A: Message + Default> Stream<Q, A> {
     }
 
     /// Waits for the headers, which come with the first message.
-    #[doc(hidden)]
     pub async fn response(&mut self) -> Result<&mut http::Response<RecvStream>, h2::Error> {
         let response = match self.response.take() {
             Some(response) => response,

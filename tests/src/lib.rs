@@ -3,7 +3,6 @@
 pub mod api;
 pub mod cluster;
 pub mod collector;
-#[doc(hidden)]
 pub mod cpu_time;
 pub mod etcd;
 pub mod etcdctl;
@@ -16,7 +15,6 @@ pub mod kms;
 pub mod kube;
 pub mod kubectl;
 pub mod kubelet;
-#[doc(hidden)]
 pub mod memory;
 pub mod migration;
 mod mock;
@@ -34,5 +32,4 @@ pub mod webhook;
 pub use mainstay_simulation as simulation;
 pub use mainstay_simulation::{linearizability, watch_history};
 pub use mainstay_test_support::skip;
-#[doc(hidden)]
 pub use mainstay_test_support::wait;

@@ -39,7 +39,6 @@ pub fn mainstay_bench() -> &'static Path {
 }
 
 /// Whether the server is optimized. `debug_assertions` describes only the test's own build.
-#[doc(hidden)]
 pub fn is_optimized() -> bool {
     !binary().parent().is_some_and(|directory| directory.ends_with("debug"))
 }
@@ -56,7 +55,6 @@ fn program(name: &str) -> PathBuf {
 ///
 /// # Errors
 /// `tests/run full` has not built it.
-#[doc(hidden)]
 pub fn client_program(name: &str) -> Result<PathBuf, String> {
     let program = target_directory().join(format!("{name}/debug/{name}-check"));
     let reason = || format!("`tests/run full` has not built tests/{name}");
@@ -218,7 +216,6 @@ impl Mainstay {
     }
 
     /// Waits until its standard error contains `text`.
-    #[doc(hidden)]
     #[track_caller]
     pub fn wait_for_log(&self, text: &str) {
         wait_for(&format!("{text:?} is logged"), || self.stderr().contains(text));
@@ -367,7 +364,6 @@ fn is_paused(child: &Child) -> bool {
 
 /// Writes a program that runs the server after some shell commands. Another process writes it,
 /// because a file that this one has open may be inherited, and could not be executed then.
-#[doc(hidden)]
 pub fn wrapped_server(directory: &Path, commands: &str) -> PathBuf {
     let (path, server) = (directory.join("wrapper"), binary().display());
     let script = format!("#!/bin/sh\nset -e\n{commands}\nexec '{server}' \"$@\"\n");

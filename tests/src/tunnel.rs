@@ -16,7 +16,6 @@ use crate::mock::{Background, Outcome, Requests, Responses, serve_grpc};
 use crate::tls::Authority;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Protocol {
     /// HTTP CONNECT over TLS, with a client certificate.
     ConnectTls,
@@ -25,7 +24,6 @@ pub enum Protocol {
 }
 
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Ports {
     pub allowed: BTreeSet<u16>,
     pub dialed: BTreeSet<u16>,

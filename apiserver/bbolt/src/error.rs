@@ -2,7 +2,6 @@
 
 /// Why a database cannot be read or written.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum Error {
     /// An I/O error.
     #[error("cannot read {length} bytes at byte {offset}: {source}")]

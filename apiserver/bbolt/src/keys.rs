@@ -48,7 +48,6 @@ impl Keys {
     }
 
     /// Keys from the names and contents of their files. Other files are left out.
-    #[doc(hidden)]
     pub fn of_files(files: impl Iterator<Item = (String, String)>) -> Keys {
         Keys(files.filter(|(name, _)| is_key_file(name)).collect())
     }

@@ -109,7 +109,6 @@ impl Structure {
 
     /// This type with one more field, for type checking. It shares the other fields, because each variable
     /// of a policy sees all those before it.
-    #[doc(hidden)]
     pub fn with_field(self: Arc<Self>, name: &str, of: Type) -> Arc<Structure> {
         let last = Structure::new(&self.name, [(name.to_owned(), of)]);
         Arc::new(Structure { earlier: Earlier(Some(self)), ..last })
@@ -213,7 +212,6 @@ impl Declared {
     }
 
     /// Like [`from_schema`](Self::from_schema), with the size bounds of the release of `language`.
-    #[doc(hidden)]
     pub fn from_schema_in(
         language: &Environment,
         schema: &Json,

@@ -31,13 +31,11 @@ impl Environment {
 
     /// The language of Kubernetes 1.37. It adds `includes`, refuses a negative `lists.range`, and has
     /// other costs for `startsWith`, `endsWith` and the global `matches`.
-    #[doc(hidden)]
     pub fn of_1_37() -> Environment {
         Environment { has_includes: true, is_of_1_37: true, ..Environment::default() }
     }
 
     /// Allows the functions of all releases, so that a stored expression still runs after a downgrade.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_stored(self) -> Environment {
         Environment { has_includes: true, ..self }

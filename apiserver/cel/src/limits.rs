@@ -21,7 +21,6 @@ pub(crate) const NESTING: u32 = 100;
 pub(crate) const DEPTH: u16 = 251;
 /// The [depth](crate::Program::depth) of a program, together with the policy variables that it reads
 /// through each other. Evaluating and freeing recurse on a 2 MiB stack.
-#[doc(hidden)]
 pub const PROGRAM_DEPTH: u32 = 500;
 /// The nodes of an expression. Chained macros can double the tree at each step.
 pub(crate) const NODES: u32 = 200_000;
@@ -46,5 +45,4 @@ pub(crate) const PATTERN_NESTING: usize = 1000;
 pub(crate) const PATTERN_CACHE_BYTES: usize = 16 << 20;
 
 /// Marks the errors of the limits on depth, which protect the stack. Kubernetes may have a result instead.
-#[doc(hidden)]
 pub const OWN_LIMIT: &str = "a limit of this server";

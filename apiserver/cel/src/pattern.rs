@@ -31,13 +31,11 @@ static CACHE: ServerLocal<Lock<Cache<Compiled>>> =
     ServerLocal::new(|| Cache::new("patterns", PATTERN_CACHE_BYTES).into());
 
 /// Checks a pattern without compiling it. The error is that of Go's `regexp.Compile`.
-#[doc(hidden)]
 pub fn validate(pattern: &str) -> Result<(), String> {
     parse::parse(pattern, &mut |_| mainstay_request::step()).map_err(describe)
 }
 
 /// Whether a text contains a match. Fails if the pattern is invalid or the work was stopped.
-#[doc(hidden)]
 pub fn is_match(pattern: &str, text: &str) -> Result<bool, EvaluationError> {
     let meter = &mut Meter::new(0);
     Search::new(&*cached(pattern, meter)?, text).is_match(meter)

@@ -51,7 +51,6 @@ impl Program {
     }
 
     /// How deeply it recurses when it is evaluated, or when its value is freed.
-    #[doc(hidden)]
     pub fn depth(&self) -> u32 {
         self.depth
     }

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use crate::declared::Structure;
 
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub enum Type {
     /// Any type, checked at run time.
     Dyn,
@@ -30,13 +29,10 @@ pub enum Type {
     /// A type of the Kubernetes libraries.
     Named(Named),
     /// The type of a node whose error has been reported.
-    #[doc(hidden)]
     Error,
     /// A type variable of the checker.
-    #[doc(hidden)]
     Variable(u32),
     /// A type parameter in a function signature.
-    #[doc(hidden)]
     Parameter(char),
 }
 

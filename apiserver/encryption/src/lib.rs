@@ -12,7 +12,6 @@ pub mod cipher;
 pub mod config;
 pub mod envelope;
 pub mod kms;
-#[doc(hidden)]
 pub mod plugin;
 pub mod providers;
 pub mod secretbox;

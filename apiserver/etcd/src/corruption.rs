@@ -52,7 +52,6 @@ pub async fn check_at_start(store: &Store) -> Result<(), String> {
 
 /// When the leader compares the members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Schedule {
     /// At this interval.
     Every(Duration),

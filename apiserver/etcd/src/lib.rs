@@ -8,7 +8,6 @@
 pub mod access;
 mod admission;
 pub mod alarm;
-#[doc(hidden)]
 pub mod archive;
 mod auth;
 pub mod auto_compaction;
@@ -16,7 +15,6 @@ pub mod backup;
 mod candidates;
 mod cluster;
 mod convert;
-#[doc(hidden)]
 pub mod corruption;
 mod debug;
 mod election;
@@ -52,7 +50,6 @@ use std::time::Duration;
 pub use auth::AuthOptions;
 use auth::{Auth, Authorized, Caller, service as users};
 use futures_util::future::LocalBoxFuture;
-#[doc(hidden)]
 pub use gateway::gateway_paths;
 pub use gateway::{json_of_response, request_of_json};
 use http::{Request, Response};
@@ -174,13 +171,11 @@ impl EtcdServer {
 
     /// Derives the minimum lease TTL from `--election-timeout`, which the options of a standalone
     /// member lack.
-    #[doc(hidden)]
     pub fn set_election_timeout(&self, timeout: Duration) {
         self.lease_ttl_min.set(limits::lease_ttl_min(timeout));
     }
 
     /// Adds a check to `/readyz`.
-    #[doc(hidden)]
     pub fn require_for_readiness(&self, condition: Arc<Condition>) {
         self.conditions.borrow_mut().push(condition);
     }
@@ -219,7 +214,6 @@ impl EtcdServer {
     }
 
     /// Like [`handle`](Self::handle), with a future that is small, because a listener moves it several times.
-    #[doc(hidden)]
     pub async fn handle_boxed(
         self: Rc<EtcdServer>,
         request: Box<Request<RequestBody>>,

@@ -152,7 +152,6 @@ fn sorted(urls: &[String]) -> Vec<String> {
 }
 
 /// A member as a backup lists it.
-#[doc(hidden)]
 pub fn to_backup(member: &MemberInfo) -> mainstay_bbolt::etcd::Member {
     let MemberInfo { id, name, peer_urls, client_urls, .. } = member.clone();
     mainstay_bbolt::etcd::Member { id, name, peer_urls, client_urls }

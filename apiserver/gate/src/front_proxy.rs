@@ -20,7 +20,6 @@ pub struct Unreadable;
 
 impl Headers {
     /// Removes all headers of these names, and returns them.
-    #[doc(hidden)]
     pub fn take(&self, headers: &mut HeaderMap) -> HeaderMap {
         let is_named = |header: &str| {
             let has_prefix = |prefix: &String| {

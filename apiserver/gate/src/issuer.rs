@@ -59,7 +59,6 @@ impl Issuer {
     }
 
     /// An issuer that has no private key, and so signs nothing.
-    #[doc(hidden)]
     pub fn verifying(
         names: &[String],
         audiences: &[String],
@@ -75,7 +74,6 @@ impl Issuer {
     }
 
     /// From now on, signs and verifies with the keys of `other`.
-    #[doc(hidden)]
     pub fn replace_keys(&self, other: Issuer) {
         let mut other = Box::new(other);
         while let Err(refused) = self.current().successor.set(other) {
@@ -84,7 +82,6 @@ impl Issuer {
     }
 
     /// How often the keys have been replaced.
-    #[doc(hidden)]
     pub fn generation(&self) -> u64 {
         self.successors().count() as u64
     }

@@ -97,7 +97,6 @@ impl Authenticator {
     }
 
     /// Like [`verify`](Self::verify), but `None` if none of `keys` signed the token.
-    #[doc(hidden)]
     pub fn verify_if_signed<'a>(
         &self,
         token: &'a Unverified<'_>,

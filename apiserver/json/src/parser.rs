@@ -45,7 +45,6 @@ pub fn parse_exact(bytes: &[u8], interned: Option<(usize, &str)>) -> Option<Valu
 }
 
 /// Parses a document that encloses objects of the full [`DEPTH`]: a list, a table or a review.
-#[doc(hidden)]
 pub fn parse_enclosing<'a, T: Tree<'a>>(bytes: &'a [u8]) -> Result<T, DecodeError> {
     const ENCLOSING_LEVELS: usize = 3;
     read_with(Parser { depth_max: DEPTH + ENCLOSING_LEVELS, ..Parser::new(bytes) })
@@ -87,7 +86,6 @@ impl<'a> Parser<'a> {
 }
 
 /// The length of the value that `bytes` begins with. It checks only that value's brackets and strings.
-#[doc(hidden)]
 pub fn value_length(bytes: &[u8]) -> Option<usize> {
     let (members, elements) = Default::default();
     let mut parser: Parser<'_> =
@@ -96,7 +94,6 @@ pub fn value_length(bytes: &[u8]) -> Option<usize> {
 }
 
 /// The length of the string that `text` begins with, or of all of it if the string does not end.
-#[doc(hidden)]
 pub fn string_length(text: &[u8]) -> usize {
     let mut length = 1;
     while let Some(found) = text.get(length..).and_then(|rest| memchr::memchr2(b'"', b'\\', rest)) {

@@ -32,7 +32,6 @@ const FILE: Shape = Shape::Struct(&[
 
 /// A kind of destination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Selection {
     /// Kubelets, pods and Services, with the webhooks and aggregated API servers behind those.
     Cluster,

@@ -22,7 +22,6 @@ pub mod crd;
 mod depth;
 pub mod detached;
 pub mod discovery;
-#[doc(hidden)]
 pub mod egress;
 pub mod encoding;
 mod endpoint_reconciler;

@@ -71,7 +71,6 @@ impl ServingOptions {
 }
 
 /// Which resources and features a server has.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default)]
 pub struct ApiOptions {
     pub features: Features,

@@ -55,9 +55,7 @@ use crate::storage::{Codec, Storage, encryption};
 use crate::watch::Feeds;
 use crate::{admission, authz, fairness, remotes};
 
-#[doc(hidden)]
 pub use self::deployment::DeploymentOptions;
-#[doc(hidden)]
 pub use self::drain::DrainOptions;
 
 /// The configuration of the Kubernetes API server.
@@ -279,7 +277,6 @@ impl Kube {
 
     /// Adds a check of this server's keys to `/readyz`. While it fails, the server neither publishes
     /// its CA nor signs certificate requests. Call it before any task is started.
-    #[doc(hidden)]
     pub fn require_keys(&self, condition: Arc<Condition>) {
         let _first = self.keys.set(condition);
     }

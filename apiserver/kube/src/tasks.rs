@@ -71,7 +71,6 @@ impl Kube {
 
     /// Builds what all kubelets need as soon as they reconnect. Await it before accepting connections,
     /// whose requests would leave it little time.
-    #[doc(hidden)]
     pub async fn prepare_for_nodes(&self) {
         // After a failure, the first request builds the index or reports the error.
         let building =
@@ -82,7 +81,6 @@ impl Kube {
 
     /// Waits until the authorizers know what they may allow. Await it before accepting connections, so
     /// that clients which reconnect at once need not repeat their requests.
-    #[doc(hidden)]
     pub async fn wait_for_permissions(&self) {
         startup::wait(self, ACCEPT_WAIT, startup::knows_permissions).await;
     }
@@ -312,7 +310,6 @@ impl Kube {
     }
 
     /// The address by which pods reach the server, which the flags need not imply.
-    #[doc(hidden)]
     pub async fn service_address(&self) -> Option<std::net::IpAddr> {
         bootstrap::service_address(self.client()).await
     }

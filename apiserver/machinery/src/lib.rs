@@ -11,7 +11,6 @@ pub mod metadata;
 pub mod names;
 pub mod object;
 pub mod patch;
-#[doc(hidden)]
 pub mod release;
 pub mod request;
 pub mod schema;

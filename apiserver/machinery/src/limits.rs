@@ -5,7 +5,6 @@ pub const ANNOTATION_BYTES: usize = 256 * 1024;
 
 /// The errors that the refusal of an invalid object lists. A body can have millions, which would take
 /// gigabytes to report.
-#[doc(hidden)]
 pub const LISTED_ERRORS: usize = 1000;
 
 /// Each error of an object may quote much of it. Once a validation has collected this many bytes, its

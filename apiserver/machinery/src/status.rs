@@ -28,9 +28,7 @@ impl PartialEq for Failure {
 
 /// Where an error comes from, if the server acts on that and the `Status` does not tell. Its message
 /// cannot tell either, because it may quote a user or a webhook.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Origin {
     AdmissionWebhook,
     /// The configuration of a server-side apply does not fit the schema.
@@ -99,18 +97,15 @@ impl ApiError {
         ApiError(Box::new(Failure { status, origin: None }))
     }
 
-    #[doc(hidden)]
     pub fn with_origin(mut self, origin: Origin) -> ApiError {
         self.0.origin = Some(origin);
         self
     }
 
-    #[doc(hidden)]
     pub fn origin(&self) -> Option<Origin> {
         self.0.origin
     }
 
-    #[doc(hidden)]
     pub fn is_from(&self, origin: Origin) -> bool {
         self.0.origin == Some(origin)
     }
@@ -298,7 +293,6 @@ impl ApiError {
     }
 
     /// Asks the client to repeat the request. Replaces the error's details.
-    #[doc(hidden)]
     pub fn with_retry_after(mut self, seconds: u32) -> ApiError {
         self.0.status.retry_after_seconds = Some(seconds);
         let mut details = Map::new();
@@ -395,7 +389,6 @@ impl FieldError {
     }
 
     /// Replaces the last occurrence of a text in the message, whose beginning may quote a client's value.
-    #[doc(hidden)]
     pub fn reword(&mut self, from: &str, to: &str) {
         if let Some(start) = self.detail.rfind(from) {
             self.detail.replace_range(start..start + from.len(), to);
@@ -531,7 +524,6 @@ impl FieldError {
     }
 
     /// What two errors have in common if they are the same, although only one of them was shortened.
-    #[doc(hidden)]
     pub fn identity(&self) -> (u8, [String; 2]) {
         (self.kind as u8, [self.field.clone(), self.detail.clone()].map(shortened))
     }

@@ -82,12 +82,10 @@ impl BoxedBody {
     }
 
     /// Lets other tasks add to a streamed body through `outlet` while the body is pending.
-    #[doc(hidden)]
     pub fn with_outlet(self, outlet: Option<Outlet>) -> BoxedBody {
         BoxedBody { outlet, ..self }
     }
 
-    #[doc(hidden)]
     pub fn take_outlet(&mut self) -> Option<Outlet> {
         self.outlet.take()
     }
@@ -145,7 +143,6 @@ impl BoxedBody {
     }
 
     /// Charges this response, and the work of producing a streamed one, to whoever is charged now.
-    #[doc(hidden)]
     pub fn meter(&mut self) {
         self.meter_for(&RequestScope::current());
     }
@@ -384,7 +381,6 @@ where
 /// Like [`collect`], for the body of the current request. A large one is read only when there is room for the
 /// whole request, which the caller keeps until it has the response. Without a [`Room`], the bytes are
 /// charged by themselves.
-#[doc(hidden)]
 pub async fn receive<B>(body: B, limit: usize) -> Result<(Bytes, Option<Room>), CollectError>
 where
     B: Body<Data = Bytes>,

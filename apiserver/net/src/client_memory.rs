@@ -14,15 +14,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::thread::LocalKey;
 
-#[doc(hidden)]
 pub use account::identify;
 pub(crate) use account::{Account, Name, current_user, is_dismissed, is_identified};
 pub(crate) use charge::Charge;
-#[doc(hidden)]
 pub use charge::{charged, charged_response};
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::memory::{self, Level};
-#[doc(hidden)]
 pub use reservation::{Requester, Reservation};
 pub(crate) use reservation::{may_admit, wait_for};
 
@@ -54,7 +51,6 @@ fn usage() -> (usize, usize) {
 }
 
 /// The bytes that are held for all clients.
-#[doc(hidden)]
 pub fn total_bytes() -> usize {
     usage().0
 }
@@ -157,7 +153,6 @@ pub(crate) fn refuses_input() -> bool {
 
 /// Whether the process's memory budget has room for a buffer of `bytes`. What clients hold may be newer
 /// than the last measurement, so it is added.
-#[doc(hidden)]
 pub fn fits(bytes: usize) -> bool {
     let used = memory::used_bytes() + total_bytes() as u64;
     memory::budget_bytes().is_none_or(|budget| used + bytes as u64 <= budget)

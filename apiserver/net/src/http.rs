@@ -137,13 +137,11 @@ impl Server {
     }
 
     /// Keeps gRPC clients from using this listener while the member serves no clients.
-    #[doc(hidden)]
     pub fn holding_connections(self, serving: Arc<Serving>) -> Server {
         Server { serving: Some(serving), ..self }
     }
 
     /// Closes the listener at an earlier signal. Open connections continue until shutdown.
-    #[doc(hidden)]
     pub fn accepting_until(self, closing: Shutdown) -> Server {
         Server { closing, ..self }
     }

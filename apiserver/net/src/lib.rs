@@ -5,19 +5,15 @@
 //! Kubernetes.
 #![warn(clippy::disallowed_types, clippy::disallowed_methods)]
 
-#[doc(hidden)]
 pub mod atomic_file;
 pub mod body;
 pub mod bounds;
-#[doc(hidden)]
 pub mod build_info;
 pub mod client;
 pub mod client_memory;
-#[doc(hidden)]
 pub mod disk_room;
 pub mod grpc;
 mod head_limit;
-#[doc(hidden)]
 pub mod host;
 pub mod http;
 mod http1;
@@ -29,32 +25,24 @@ pub mod local_user;
 pub mod log;
 pub mod metrics;
 pub mod open_files;
-#[doc(hidden)]
 pub mod outlet;
-#[doc(hidden)]
 pub mod own_keys;
 mod pace;
 pub mod peers;
 mod percent;
 pub mod pki;
 mod probes;
-#[doc(hidden)]
 pub mod profile;
 pub mod raw;
-#[doc(hidden)]
 pub mod readiness;
 pub mod ready;
 mod refuse;
-#[doc(hidden)]
 pub mod request;
 mod request_line;
 mod rt;
-#[doc(hidden)]
 pub mod serving;
 pub mod tls;
-#[doc(hidden)]
 pub mod trace;
-#[doc(hidden)]
 pub mod usage;
 pub mod wake_flag;
 pub mod websocket;

@@ -111,7 +111,6 @@ pub async fn serve<H, F>(
 }
 
 /// A handler of any type.
-#[doc(hidden)]
 pub type BoxedHandler = Rc<
     dyn Fn(
         Request<RequestBody>,
@@ -121,7 +120,6 @@ pub type BoxedHandler = Rc<
 
 /// Like [`serve`], which is compiled with both HTTP versions and TLS for each type of handler. All
 /// listeners that call this function share one copy.
-#[doc(hidden)]
 pub fn serve_boxed(
     server: Server,
     listener: Listener,

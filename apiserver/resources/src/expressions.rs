@@ -23,7 +23,6 @@ pub enum ResultType {
 }
 
 /// The language of the server's release, without variables.
-#[doc(hidden)]
 pub fn language() -> Environment {
     if crate::changes::CEL_OF_1_37.applies() { Environment::of_1_37() } else { Environment::new() }
 }
@@ -117,7 +116,6 @@ impl CelEnvironment {
     }
 
     /// See [`Environment::for_stored`].
-    #[doc(hidden)]
     #[must_use]
     pub fn for_stored(self) -> CelEnvironment {
         CelEnvironment { base: self.base.for_stored(), ..self }

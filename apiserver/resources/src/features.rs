@@ -37,13 +37,11 @@ impl Features {
 
     /// Makes these the features of every hook that the calling thread runs. A server calls it on each
     /// of its executors, so that no hook can get the default release by omission.
-    #[doc(hidden)]
     pub fn apply_to_this_thread(self) {
         OF_CALLER.set(Some(self));
     }
 
     /// The features that the running hook was called with. A job on another thread has those of its request.
-    #[doc(hidden)]
     pub fn of_caller() -> Features {
         let of_request =
             || mainstay_request::with_owner(|owner| owner?.features()?.downcast_ref().copied());

@@ -29,7 +29,6 @@ pub(crate) fn unchanged(path: &[&str], new: &Object, old: &Object) -> Errors {
 }
 
 /// A field that an update cannot change.
-#[doc(hidden)]
 pub struct Immutable {
     path: &'static [&'static str],
     /// The detail of a `Forbidden` error. Without one, a changed value is `Invalid`.

@@ -4,7 +4,6 @@
 #![warn(clippy::disallowed_types)]
 
 pub mod address_range;
-#[doc(hidden)]
 pub mod changes;
 pub mod convert;
 mod defaulting;
@@ -12,18 +11,14 @@ mod disabled;
 pub mod expressions;
 mod features;
 pub mod fields;
-#[doc(hidden)]
 pub mod finalizers;
 pub mod flow_control_defaults;
 #[cfg(test)]
 mod generic_code_tests;
 mod images;
 pub mod immutable;
-#[doc(hidden)]
 pub mod kind;
-#[doc(hidden)]
 pub mod kinds;
-#[doc(hidden)]
 pub mod limits;
 mod pod_template;
 mod qos;
@@ -34,7 +29,6 @@ pub mod validation;
 mod volumes;
 pub mod warnings;
 
-#[doc(hidden)]
 pub use self::features::Features;
 pub use self::qos::quality_of_service;
 pub use self::selector::{selector_matches, selector_text};

@@ -11,7 +11,6 @@ pub fn requested() -> bool {
 }
 
 /// Fails if a stop has been requested.
-#[doc(hidden)]
 pub fn check() -> Result<(), String> {
     if requested() { Err("stopped by a signal".to_owned()) } else { Ok(()) }
 }

@@ -6,24 +6,18 @@
 //!
 //! Programs use these items through `mainstay-bench`, which exports the released ones.
 
-#[doc(hidden)]
 pub mod claim;
-#[doc(hidden)]
 pub mod cluster;
-#[doc(hidden)]
 pub mod conditions;
 pub mod duration;
-#[doc(hidden)]
 pub mod floor;
 pub mod interrupt;
 pub mod kube;
 pub mod limits;
 pub mod load;
 pub mod proc;
-#[doc(hidden)]
 pub mod replay;
 pub mod result;
 pub mod servers;
 pub mod sys;
-#[doc(hidden)]
 pub mod tail;

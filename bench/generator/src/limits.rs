@@ -63,10 +63,8 @@ pub(crate) const SERVER_PROBE_PAUSE_DIVISOR: u32 = 100;
 pub const SERVER_STOP_TIMEOUT: Duration = Duration::from_secs(20);
 /// The wait between a server's first response and the load of `scaling`. The first executor can
 /// respond before the others listen, and would then get all connections.
-#[doc(hidden)]
 pub const LISTENERS_WAIT: Duration = Duration::from_millis(500);
 /// The same under callgrind, which runs one thread at a time.
-#[doc(hidden)]
 pub const LISTENERS_WAIT_UNDER_CALLGRIND: Duration = Duration::from_secs(3);
 /// Servers have settled once they use less than this share of a core per process, for one
 /// [`SETTLE_PERIOD`]. An idle kube-apiserver uses about 0.03.
@@ -76,7 +74,6 @@ pub(crate) const SETTLE_PERIOD: Duration = Duration::from_secs(1);
 /// Periods after which servers that are still busy are measured anyway, with a warning.
 pub(crate) const SETTLE_PERIODS_MAX: u32 = 30;
 /// Pause between checks that the started servers still run.
-#[doc(hidden)]
 pub const EXIT_CHECK_PAUSE: Duration = Duration::from_millis(100);
 /// Connections to the webhook of `--production`: above the writes that API servers have in flight.
 pub(crate) const WEBHOOK_CONNECTIONS_MAX: usize = 4096;
@@ -135,12 +132,10 @@ pub(crate) const TLS_WRITE_BYTES: usize = 64 * 1024;
 /// Streams assumed per connection until the server's SETTINGS arrive, as in Go.
 pub(crate) const STREAMS_ASSUMED: usize = 100;
 /// How long after the window overdue requests are still sent. The rest count as failed.
-#[doc(hidden)]
 pub const LATE_SEND_GRACE: Duration = Duration::from_secs(1);
 /// A thread or machine above this share of its CPU time has none to spare.
 pub(crate) const SATURATED: f64 = 0.9;
 /// Other processes may use this many cores before a warning.
-#[doc(hidden)]
 pub const OTHER_CORES_MAX: f64 = 0.25;
 /// Bytes that running servers may read from disk before a warning: file system metadata stays below.
 pub(crate) const SERVER_READ_BYTES_MAX: u64 = 4 * 1024 * 1024;
@@ -181,7 +176,6 @@ pub(crate) const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// The largest load file: an object and its definition.
 pub(crate) const LOAD_FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// The largest result file that `report` reads.
-#[doc(hidden)]
 pub const RESULT_FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 /// `etcd` or `kube` generators on one server at a time.
 pub(crate) const GENERATORS_MAX: u32 = 256;
@@ -192,7 +186,6 @@ pub(crate) const CLAIM_RENEWAL: Duration = Duration::from_secs(15);
 /// When the claim of a killed generator expires: late enough to outlast an overloaded server.
 pub(crate) const CLAIM_LIFETIME: Duration = Duration::from_secs(180);
 /// The factors of `replay --speed`.
-#[doc(hidden)]
 pub const REPLAY_SPEEDS: std::ops::RangeInclusive<f64> = 0.001..=1_000_000.0;
 /// The longest line of an audit log. One with the response to a large list can be this long.
 pub(crate) const AUDIT_LINE_BYTES_MAX: u64 = 256 * 1024 * 1024;
@@ -219,10 +212,8 @@ pub(crate) const REPLAY_API_VERSIONS_MAX: usize = 1000;
 /// Pairs of verb and resource with figures of their own; each has a histogram.
 pub(crate) const REPLAY_ROWS_MAX: usize = 300;
 /// Requests of a replay in flight, without open watches: below kube-apiserver's default of 600.
-#[doc(hidden)]
 pub const REPLAY_IN_FLIGHT_MAX: usize = 512;
 /// Connections that the users of a replay share, until the server's stream limit needs more.
-#[doc(hidden)]
 pub const REPLAY_CONNECTIONS: usize = 16;
 /// Further attempts of one request: one for a missing object, and one for a node's rights.
 pub(crate) const REPLAY_REPAIRS_MAX: usize = 2;
@@ -237,21 +228,17 @@ pub(crate) const CLEANUP_IN_FLIGHT: usize = 64;
 /// Deleting transactions in flight.
 pub(crate) const CLEANUP_TXNS_IN_FLIGHT: usize = 4;
 /// Operations per transaction: etcd's default limit.
-#[doc(hidden)]
 pub const TXN_OPERATIONS: usize = 128;
 
 /// Nodes of a simulated cluster; their names have seven digits.
-#[doc(hidden)]
 pub const NODES_MAX: u64 = 1_000_000;
 /// The largest `maxPods` in common use.
 pub(crate) const PODS_PER_NODE_MAX: u64 = 250;
 /// The watches of a kubelet and a kube-proxy before those of ConfigMaps and Secrets.
-#[doc(hidden)]
 pub const FIXED_WATCHES: u64 = 9;
 /// Watches per node; every pod names each watched ConfigMap and Secret.
 pub(crate) const WATCHES_PER_NODE_MAX: u64 = 250;
 /// With real controllers: after scaling, and during a rollout, all must fit a node's 110.
-#[doc(hidden)]
 pub const SCHEDULED_PODS_PER_NODE_MAX: u64 = 70;
 /// The shortest round of the load test's phases, so that a Deployment's pods have stopped before it
 /// is created again.
@@ -271,17 +258,14 @@ pub(crate) const SETUP_IN_FLIGHT: usize = 96;
 /// How long the setup's watches start from one revision: less than any server keeps its history.
 pub(crate) const JOIN_REVISION_AGE_MAX: Duration = Duration::from_secs(2);
 /// The shortest default time between compactions, within which a paged list must end.
-#[doc(hidden)]
 pub const COMPACTION_INTERVAL_MIN: Duration = Duration::from_secs(5);
 /// The window over which Kubernetes defines its SLOs.
-#[doc(hidden)]
 pub const SLO_WINDOW: Duration = Duration::from_secs(300);
 /// An event's arrival may be recorded this fraction of its latency late: a 32nd.
 pub(crate) const ARRIVAL_RESOLUTION: u32 = 32;
 /// Rows of each table of a shard's journal: five minutes of the Leases of 600,000 nodes, in 480 MB.
 pub(crate) const JOURNAL_ROWS_MAX: usize = 20_000_000;
 /// Timeout of an unmeasured request: an API server's own.
-#[doc(hidden)]
 pub const SETUP_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout of an informer's list, and of opening its watch.
 pub(crate) const RELIST_TIMEOUT: Duration = Duration::from_secs(120);
@@ -302,17 +286,13 @@ pub(crate) const RETRY_BACKOFF_FIRST: Duration = Duration::from_millis(200);
 /// The longest backoff of a request for a pod or a Deployment: a kubelet's period of status updates.
 pub(crate) const RETRY_BACKOFF_MAX: Duration = Duration::from_secs(10);
 /// Points of a simulation's timeline: about one per pixel.
-#[doc(hidden)]
 pub const TIMELINE_POINTS_MAX: u32 = 300;
 /// The shortest period of a periodic activity.
-#[doc(hidden)]
 pub const INTERVAL_MIN: Duration = Duration::from_millis(100);
 /// The longest duration in a simulation, which keeps all time arithmetic in range.
-#[doc(hidden)]
 pub const DURATION_MAX: Duration = Duration::from_secs(30 * 24 * 3600);
 
 /// The longest key of a load. Kubernetes' keys have a few hundred bytes at most.
-#[doc(hidden)]
 pub const KEY_BYTES_MAX: usize = 64 * 1024;
 /// The end of each server's log that a result keeps. A comparison holds that of every run.
 pub(crate) const SAVED_LOG_BYTES: u64 = 64 * 1024;
@@ -321,11 +301,9 @@ pub(crate) const DISK_OPERATION_BYTES: u32 = 256 * 1024;
 /// The unused time that a delayed disk may make up for, so that a light load meets no limit.
 pub(crate) const DISK_BURST: Duration = Duration::from_millis(20);
 /// How long one backup, compaction or other request beside a scenario's load may take.
-#[doc(hidden)]
 pub const PHASE_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The longest phase of a scenario, so that all phases fit into [`DURATION_MAX`].
-#[doc(hidden)]
 pub const PHASE_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// The compressed parts of watches that a thread keeps inflated: the latest batches of a few groups.

@@ -64,7 +64,6 @@ pub(crate) fn reads(pid: u32) -> Option<Reads> {
 }
 
 /// Fails if one of these child processes has exited. It is left for its owner to reap.
-#[doc(hidden)]
 pub fn check_running(servers: &[u32]) -> Result<(), String> {
     let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
     let exit = |pid: &u32| {
@@ -101,7 +100,6 @@ pub fn machine_busy_time() -> io::Result<Duration> {
 }
 
 /// The CPU time of each thread of a process, by thread ID; empty if the process has ended.
-#[doc(hidden)]
 pub fn thread_cpu_times(pid: u32) -> BTreeMap<u32, Duration> {
     let threads = std::fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
     let time = |thread: std::fs::DirEntry| {
@@ -113,7 +111,6 @@ pub fn thread_cpu_times(pid: u32) -> BTreeMap<u32, Duration> {
 }
 
 /// The CPU time of the running threads of this process whose names begin with `prefix`.
-#[doc(hidden)]
 pub fn own_threads_cpu_time(prefix: &str) -> Duration {
     let is_named = |thread: u32| {
         std::fs::read_to_string(format!("/proc/self/task/{thread}/comm"))

@@ -96,7 +96,6 @@ pub fn clock_ticks_per_second() -> u64 {
 }
 
 /// Raises the soft limit on open files to the hard one, and returns the limit in force.
-#[doc(hidden)]
 pub fn raise_open_file_limit() -> u64 {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let maximum = getrlimit(Resource::Nofile).maximum;

@@ -67,7 +67,6 @@ impl Command {
 }
 
 /// The complete command line, for manual pages and shell completions.
-#[doc(hidden)]
 #[must_use]
 pub fn definition() -> clap::Command {
     let program = clap::Command::new("mainstay-bench").version(mainstay_version::VERSION);

@@ -10,7 +10,6 @@
 //! * Shared state is changed under a `Lock`, whose guard suspends interruption.
 //! * The allocator notices work that lacks a check, and reports it to the `Owner` as `Unchecked`.
 
-#[doc(hidden)]
 pub mod allocation;
 mod check;
 mod lazy;
@@ -22,7 +21,6 @@ mod state;
 mod tests;
 mod unchecked;
 
-#[doc(hidden)]
 pub use self::{
     check::{Interval, Stop, charge, check_now, count_error_bytes, raise, reserve, step, steps},
     lazy::Lazy,

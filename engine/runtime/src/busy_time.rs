@@ -31,7 +31,6 @@ pub fn per_core() -> Vec<Duration> {
 
 /// The busy time of the calling server's cores, by the numbers that the server gives them. They are
 /// the last executors: the serial core comes first, and runs no server.
-#[doc(hidden)]
 pub fn per_serving_core() -> Vec<Duration> {
     let executors = scheduler::executors();
     let serving = scheduler::position().map_or(executors, |(_, cores)| cores);

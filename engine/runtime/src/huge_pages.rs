@@ -17,14 +17,12 @@ const THRESHOLD_BYTES_PER_EXECUTOR: u64 = 32 << 20;
 const BUDGET_BYTES_MIN: u64 = 1 << 30;
 
 /// Disables huge pages. Call it before the first allocations.
-#[doc(hidden)]
 pub fn disable() {
     // Best effort: the kernel or a sandbox may refuse.
     let _refused = disable_transparent_huge_pages(true);
 }
 
 /// Enables huge pages if `bytes` reaches the threshold for so many executors, and returns whether it does.
-#[doc(hidden)]
 pub fn allow_for(bytes: u64, executors: usize) -> bool {
     let is_large = is_large(bytes, executors, crate::memory::budget_bytes());
     if is_large {
@@ -40,7 +38,6 @@ fn is_large(bytes: u64, executors: usize, budget_bytes: Option<u64>) -> bool {
 }
 
 /// The resident size of this process; 0 if unknown.
-#[doc(hidden)]
 pub fn resident_bytes() -> u64 {
     if super::simulated::is_entered() {
         return 0;

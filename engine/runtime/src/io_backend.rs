@@ -53,7 +53,6 @@ impl FromStr for IoRequest {
 
 /// I/O options of the process.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct IoOptions {
     pub backend: IoRequest,
     /// A kernel thread polls the WAL's submission queue. Requires io_uring.
@@ -98,7 +97,6 @@ static SELECTED: ServerLocal<Lock<Option<(IoOptions, IoBackend)>>> =
 ///
 /// # Errors
 /// The options require io_uring and the kernel refuses it, or they contradict each other.
-#[doc(hidden)]
 pub fn select(options: IoOptions) -> Result<IoBackend, Unsupported> {
     let backend = resolve_and_log(options)?;
     // Counted here, because executors are pinned.
@@ -130,7 +128,6 @@ pub fn current() -> IoBackend {
     selection().1
 }
 
-#[doc(hidden)]
 pub fn options() -> IoOptions {
     selection().0
 }
@@ -140,7 +137,6 @@ pub fn options() -> IoOptions {
 ///
 /// # Errors
 /// Returns `error` if the options require io_uring.
-#[doc(hidden)]
 pub fn fall_back(error: std::io::Error) -> std::io::Result<()> {
     let options = options();
     if options.requires_io_uring() {

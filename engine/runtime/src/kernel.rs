@@ -108,7 +108,6 @@ pub fn check_memlock() -> Result<(), Unsupported> {
 }
 
 /// The number of executors whose rings fit the limit on locked memory, if one applies.
-#[doc(hidden)]
 pub fn executors_within_memlock() -> Option<u64> {
     memlock_bytes().map(|bytes| bytes.saturating_sub(MEMLOCK_BYTES) / MEMLOCK_BYTES_PER_EXECUTOR)
 }

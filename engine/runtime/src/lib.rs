@@ -6,65 +6,43 @@
 //! [`io_backend`] chooses between io_uring and threads, and `simulated` lets a simulator take the
 //! place of both. Modules that are hidden from the documentation serve only this project's crates.
 
-#[doc(hidden)]
 pub mod affinity;
-#[doc(hidden)]
 pub mod backoff;
 pub mod barriers;
 pub mod busy_time;
-#[doc(hidden)]
 pub mod cache;
-#[doc(hidden)]
 pub mod classes;
-#[doc(hidden)]
 pub mod context;
 pub mod counters;
-#[doc(hidden)]
 pub mod free_space;
 pub mod huge_pages;
 pub mod io_backend;
-#[doc(hidden)]
 pub mod kernel;
-#[doc(hidden)]
 pub mod limits;
-#[doc(hidden)]
 pub mod local;
-#[doc(hidden)]
 pub mod memory;
-#[doc(hidden)]
 pub mod meter;
 pub mod net;
-#[doc(hidden)]
 pub mod pacer;
 pub mod peer;
-#[doc(hidden)]
 pub mod poller;
-#[doc(hidden)]
 pub mod polling;
 pub mod recycling;
-#[doc(hidden)]
 pub mod ring;
 mod run_queue;
-#[doc(hidden)]
 pub mod scheduler;
 #[doc(hidden)]
 pub mod shell;
 pub mod signal;
-#[doc(hidden)]
 pub mod simulated;
-#[doc(hidden)]
 pub mod standby;
 mod tasks;
-#[doc(hidden)]
 pub mod thread;
 pub mod timer;
 mod timer_queue;
-#[doc(hidden)]
 pub mod timing;
-#[doc(hidden)]
 pub mod watchdog;
 
-#[doc(hidden)]
 pub use mainstay_request::allocation;
 pub use tasks::{spawn_local, yield_now};
 pub use thread::{blocking, run_blocking};

@@ -96,7 +96,6 @@ pub fn measure_room_bytes() -> usize {
 
 /// Counts `new_bytes` as used until the next [`measure`], for a request that then holds `total_bytes`.
 /// Refuses if less than that total would stay free, since a response is copied when it is encoded.
-#[doc(hidden)]
 pub fn claim(new_bytes: usize, total_bytes: usize) -> bool {
     let Some(budget_bytes) = budget_bytes() else { return true };
     let add = |used: u64| {

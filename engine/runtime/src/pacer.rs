@@ -18,7 +18,6 @@ pub async fn pace() {
 }
 
 /// Like [`pace`], for a loop that must not wait behind bulk work.
-#[doc(hidden)]
 pub async fn pace_in(class: Class) {
     if simulated::is_entered() {
         return yield_now().await;

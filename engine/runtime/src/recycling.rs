@@ -78,7 +78,6 @@ thread_local! {
 
 /// Enables the cache on this thread. Call it once. The cache leaks when the thread exits, so a server
 /// that ends before its process has none.
-#[doc(hidden)]
 pub fn begin_on_this_thread() {
     if !crate::context::is_of_process() {
         return;

@@ -62,7 +62,6 @@ impl Drop for Work {
 }
 
 /// Waits for shutdown without a future of its own. Removes its waker on drop.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Waiter {
     shutdown: Shutdown,
@@ -114,7 +113,6 @@ impl Shutdown {
         .await;
     }
 
-    #[doc(hidden)]
     pub fn waiter(&self) -> Waiter {
         let mut waiting = self.0.lock();
         waiting.next_id += 1;
@@ -122,7 +120,6 @@ impl Shutdown {
     }
 
     /// Runs `work` to its end, or drops it and returns `None` when shutdown is requested.
-    #[doc(hidden)]
     pub async fn unless_requested<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         match select(pin!(work), pin!(self.requested())).await {
             Either::Left((result, _)) => Some(result),
@@ -157,7 +154,6 @@ impl Shutdown {
 
     /// A signal that comes before this one: when the delay is over and [`work`](Self::work) begins to
     /// drain, or else together with it.
-    #[doc(hidden)]
     pub fn draining(&self) -> &Shutdown {
         self.0.draining.get_or_init(Shutdown::default)
     }
@@ -200,7 +196,6 @@ impl Shutdown {
 
 /// Blocks the stop signals for [`handle_signals`]. Call it before spawning threads, which inherit
 /// the mask.
-#[doc(hidden)]
 pub fn block_signals() -> io::Result<()> {
     // SAFETY: the set outlives the call, and the old mask is not requested.
     match unsafe { libc::pthread_sigmask(libc::SIG_BLOCK, &stop_set(), std::ptr::null_mut()) } {
@@ -244,7 +239,6 @@ impl Signals {
 }
 
 /// Handles stop signals on this core. Only one core needs to.
-#[doc(hidden)]
 pub fn handle_signals(shutdown: &Shutdown) {
     if super::simulated::is_entered() {
         return;

@@ -47,7 +47,6 @@ impl Monitor {
     }
 
     /// For how long the core has not checked its timers, whatever it does. It may be asleep.
-    #[doc(hidden)]
     pub fn since_round(&self) -> Duration {
         let since_ms = self.0.round_ms.load(Ordering::Relaxed);
         Duration::from_millis(monotonic_ms().saturating_sub(since_ms))
@@ -97,7 +96,6 @@ pub fn enter_store() -> Entered {
 
 /// Marks what follows as a pass of the store over very many keys. It is certain to end, so it counts like a
 /// server's task.
-#[doc(hidden)]
 #[inline]
 pub fn enter_long_pass() -> Entered {
     enter(true)

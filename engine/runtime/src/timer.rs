@@ -40,7 +40,6 @@ pub async fn sleep(duration: Duration) {
 
 /// The time until the clock's next multiple of `period`. Periodic tasks that sleep for this long wake
 /// an idle core once between them, and not once each.
-#[doc(hidden)]
 pub fn until_tick(period: Duration) -> Duration {
     let period_us = (period.as_micros() as u64).max(1);
     Duration::from_micros(period_us - monotonic_us() % period_us)
@@ -49,7 +48,6 @@ pub fn until_tick(period: Duration) -> Duration {
 /// [`timeout`] for a wait on the server itself, such as for a stop, a commit or a client's bytes. A call to
 /// another server needs the network layer's `call_timeout`. The servers' crates let clippy forbid the plain
 /// name, so that each caller chooses.
-#[doc(hidden)]
 pub fn wait_timeout<F: Future>(
     duration: Duration,
     wait: F,

@@ -93,7 +93,6 @@ pub(crate) fn clear() {
 
 /// A future that resolves at a deadline.
 #[derive(Debug)]
-#[doc(hidden)]
 pub struct Timer {
     due_us: u64,
     /// Set once the timer is registered.

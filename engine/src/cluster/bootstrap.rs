@@ -6,7 +6,6 @@ use crate::peer::JoinResponse;
 
 /// Why a member refuses to start. Every message says what to do.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum BootstrapError {
     #[error(
         "the data directory belongs to a cluster member, and its file member/identity is missing. \

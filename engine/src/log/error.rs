@@ -2,7 +2,6 @@
 
 /// Why a log can't be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum LogError {
     /// An acknowledged frame is unreadable.
     #[error(

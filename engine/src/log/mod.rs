@@ -8,7 +8,6 @@ pub mod error;
 pub mod frame;
 pub mod key_index;
 pub mod outline;
-#[doc(hidden)]
 pub mod packed;
 pub(crate) mod payload;
 pub mod raw;

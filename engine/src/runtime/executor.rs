@@ -69,7 +69,6 @@ pub struct Core {
 
 /// Why a store could not start. Each message gives the cause and the remedy.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum StartError {
     #[error("{0}")]
     Disk(#[from] super::disk::DiskError),
@@ -184,13 +183,11 @@ impl Recovered {
     }
 
     /// Whether there is no entry and no snapshot, as at a first start or after damaged files were set aside.
-    #[doc(hidden)]
     pub fn has_empty_log(&self) -> bool {
         self.setups.iter().all(CoreSetup::has_empty_log)
     }
 
     /// Keeps the WAL until an [archive](super::archive_source) has said how much of it is needed.
-    #[doc(hidden)]
     pub fn expect_archive(&self) {
         self.setups.iter().for_each(CoreSetup::expect_archive);
     }
@@ -209,7 +206,6 @@ impl Recovered {
 
     /// Like [`run`](Self::run), but only on the cores that own keys, which [`Core`] then counts and
     /// numbers. `server` must not return before shutdown is requested.
-    #[doc(hidden)]
     pub fn serve<D, F>(self, server: D) -> Result<(), StartError>
     where
         D: Fn(Core) -> F + Clone + Send + 'static,

@@ -3,7 +3,6 @@
 //! snapshots, and `simulated` lets a simulator take the place of the operating system. Other modules use
 //! that crate only for memory: its `Buffer` for large log entries, and its count of mapped bytes.
 
-#[doc(hidden)]
 pub mod archive_source;
 mod bootstrap;
 mod cluster_config;
@@ -20,7 +19,6 @@ mod pipeline;
 mod rejoin;
 mod replicas;
 mod restore;
-#[doc(hidden)]
 pub mod scrub;
 pub mod simulated;
 mod snapshots;
@@ -44,7 +42,6 @@ pub use mainstay_runtime::{
     run_standalone, signal, spawn_local, timer, yield_now,
 };
 
-#[doc(hidden)]
 pub use mainstay_runtime::{
     backoff, cache, classes, context, counters, free_space, kernel, memory, meter, pacer,
     poller::is_executor, polling, thread, timing, watchdog,

@@ -26,7 +26,6 @@ use crate::snapshot::{SnapshotBytes, SnapshotError};
 
 /// What the scrubber of this process has done.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ScrubCounts {
     pub bytes: u64,
     /// Completed passes over all files.

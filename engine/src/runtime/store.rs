@@ -102,13 +102,11 @@ impl Store {
 
     /// A handle for requests that this version of the users and roles allows. Those that reach the leader fail
     /// with `AuthChanged` if it has another.
-    #[doc(hidden)]
     pub fn authorized_by(&self, auth: AuthVersion) -> Store {
         Store { handle: Rc::clone(&self.handle), auth: Some(auth) }
     }
 
     /// The version of the users and roles that this member has applied.
-    #[doc(hidden)]
     pub fn auth_version(&self) -> AuthVersion {
         self.core().shared().admission().auth_version()
     }
@@ -166,7 +164,6 @@ impl Store {
     ///
     /// # Errors
     /// Those of `hash_kv`, `NoLeader` if that member is not connected, and `TimedOut`.
-    #[doc(hidden)]
     pub async fn peer_hash_kv(&self, id: u64, revision: Revision) -> Result<HashKv, StoreError> {
         self.core().peer_hash(id, revision).await
     }
@@ -214,13 +211,11 @@ impl Store {
     }
 
     /// The transactions that the coordinator has evaluated so far.
-    #[doc(hidden)]
     pub fn coordinated_transactions(&self) -> u64 {
         self.core().shared().coordinated_transactions().get()
     }
 
     /// The messages from one core to another so far, without the commits that all cores read.
-    #[doc(hidden)]
     pub fn core_messages(&self) -> u64 {
         let shared = self.core().shared();
         (0..shared.cores()).map(|core| shared.messages_of(core).get()).sum()
@@ -280,7 +275,6 @@ impl Store {
     }
 
     /// All leases, from the first to expire to the last.
-    #[doc(hidden)]
     pub async fn leases_by_expiry(&self) -> Result<Vec<LeaseId>, StoreError> {
         expect_response!(self.submit(Request::Leases).await, Response::Leases(leases) => leases)
     }
@@ -292,13 +286,11 @@ impl Store {
     }
 
     /// Sets the live size at which writes that grow the data fail with `NoSpace`, on all cores.
-    #[doc(hidden)]
     pub fn set_memory_quota(&self, quota: MemoryQuota) {
         self.core().shared().set_memory_quota(quota);
     }
 
     /// Whether the data has reached this member's memory quota.
-    #[doc(hidden)]
     pub fn memory_is_full(&self) -> bool {
         self.core().shared().reached_memory_quota().is_some()
     }
@@ -310,7 +302,6 @@ impl Store {
     }
 
     /// Refuses writes as the alarms in `document` demand, from now until shutdown.
-    #[doc(hidden)]
     pub async fn enforce_alarms(&self, document: AlarmDocument) {
         let alarms = self.core().shared().alarms();
         alarms.follow(document);
@@ -321,7 +312,6 @@ impl Store {
     ///
     /// # Errors
     /// Those of a linearizable read.
-    #[doc(hidden)]
     pub async fn read_barrier(&self) -> Result<(), StoreError> {
         expect_response!(self.submit(Request::Confirm).await, Response::Done => ())
     }
@@ -332,7 +322,6 @@ impl Store {
     }
 
     /// The number of live keys, as of each core's last tick.
-    #[doc(hidden)]
     pub fn live_keys(&self) -> u64 {
         let statuses = self.core().shared().core_statuses().iter();
         statuses.map(|status| status.keys.load(Ordering::Relaxed)).sum()
@@ -344,19 +333,16 @@ impl Store {
     }
 
     /// The other members that report a full disk.
-    #[doc(hidden)]
     pub fn full_peers(&self) -> Vec<u64> {
         self.core().shared().space().full_peers()
     }
 
     /// How far this member had come at its last heartbeat interval. Zeros on a single node.
-    #[doc(hidden)]
     pub fn catch_up(&self) -> crate::catch_up::CatchUp {
         self.core().shared().catch_up()
     }
 
     /// Why this member makes no progress, if so.
-    #[doc(hidden)]
     pub fn obstacle(&self) -> Option<crate::obstacle::Obstacle> {
         self.core().shared().obstacle()
     }
@@ -450,13 +436,11 @@ impl Store {
     }
 
     /// Whether there is no leader, other than for the moment of a planned change.
-    #[doc(hidden)]
     pub fn lacks_leader(&self) -> bool {
         self.core().shared().lacks_leader()
     }
 
     /// Whether there are, or were since the start, other members.
-    #[doc(hidden)]
     pub fn is_clustered(&self) -> bool {
         self.core().shared().is_clustered()
     }
@@ -521,13 +505,11 @@ impl Store {
     }
 
     /// Puts a backup under the scheduler of background disk work.
-    #[doc(hidden)]
     pub fn backup_job(&self) -> super::disk::DiskJob {
         self.core().history.scheduler.job(super::timing::background::Kind::Backup)
     }
 
     /// `DATA_DIR/member`, for a file that must not outlive the data. Known once the store serves reads.
-    #[doc(hidden)]
     pub fn member_directory(&self) -> Option<std::path::PathBuf> {
         self.core().history.member_directory()
     }

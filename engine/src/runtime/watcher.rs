@@ -94,20 +94,17 @@ impl Watcher {
     }
 
     /// Whether the last batch was the watcher's whole backlog. If so, its next event wakes `waker`.
-    #[doc(hidden)]
     pub fn wait_if_synced(&self, waker: &Waker) -> bool {
         self.from_log.is_none() && self.core.wait_if_synced(self.id, waker)
     }
 
     /// The events that it has not had. `None` if there are none, or while it reads the WAL.
-    #[doc(hidden)]
     pub fn backlog(&self) -> Option<Backlog> {
         self.core.with_hub(|hub| hub.backlog(self.id)).filter(|_| self.from_log.is_none())
     }
 
     /// Moves past the [`backlog`](Watcher::backlog), whose events the caller has from a watcher with
     /// an equal one. The next event wakes `waker`.
-    #[doc(hidden)]
     pub fn skip_backlog(&mut self, waker: &Waker) {
         self.core.with_hub(|hub| hub.skip_backlog(self.id));
         self.core.mark_synced(self.id);

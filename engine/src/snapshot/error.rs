@@ -2,7 +2,6 @@
 
 /// Why a snapshot cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum SnapshotError {
     #[error("the snapshot {file} is damaged at byte {offset}: {reason}")]
     Damaged { file: String, offset: u64, reason: String },

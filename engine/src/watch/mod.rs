@@ -12,7 +12,6 @@ mod summary;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
 pub use hub::Backlog;
 pub use hub::{FromLog, Step, WatchHub, WatcherId};
 pub(crate) use page::Page;

@@ -43,7 +43,6 @@ impl SmallDisk {
     ///
     /// # Errors
     /// It requires root, `mkfs.xfs` and a loop device.
-    #[doc(hidden)]
     pub fn xfs(bytes: u64, sector_bytes: u32) -> Result<SmallDisk, String> {
         // The smallest XFS has 300 MB, and its log takes 64 MB.
         let blocks = format!("size={}", sector_bytes.max(4096));
@@ -57,7 +56,6 @@ impl SmallDisk {
 
     /// One disk of each recommended file system, with about `bytes` free. Reports those that cannot be
     /// made as skipped.
-    #[doc(hidden)]
     pub fn of_each_kind(what: &str, bytes: u64) -> impl Iterator<Item = SmallDisk> {
         ["ext4", "XFS"].into_iter().filter_map(move |kind| {
             eprintln!("{what}, on {kind}");

@@ -148,7 +148,6 @@ impl Cluster {
         self.members[member].is_running()
     }
 
-    #[doc(hidden)]
     pub fn pid(&self, member: usize) -> u32 {
         self.members[member].pid()
     }
@@ -323,19 +322,16 @@ impl Cluster {
     }
 
     /// Adds a learner that serves Kubernetes, and starts it without waiting for it.
-    #[doc(hidden)]
     pub fn add_read_replica(&mut self, via: usize) -> usize {
         self.add(via, true, Some(format!("127.0.0.1:{}", free_port())))
     }
 
     /// Adds a member that does not run until [`join_member`](Self::join_member).
-    #[doc(hidden)]
     pub fn add_stopped_member(&mut self, via: usize) -> usize {
         self.register(via, false)
     }
 
     /// Likewise for a learner.
-    #[doc(hidden)]
     pub fn add_stopped_learner(&mut self, via: usize) -> usize {
         self.register(via, true)
     }

@@ -129,7 +129,6 @@ impl Network {
     }
 
     /// Each connection stalls once it has carried `bytes` from `from` to `to` (proxies only).
-    #[doc(hidden)]
     pub fn stall_after(&self, from: usize, to: usize, bytes: usize) {
         let Network::Proxies { proxy, .. } = self else { panic!("only proxies count bytes") };
         proxy.change(|links| links.stall_after(from, to, bytes));
@@ -137,7 +136,6 @@ impl Network {
 
     /// Limits the bytes a second from `from` to `to`, and returns their count (proxies only). What waits
     /// stays in the sockets' buffers.
-    #[doc(hidden)]
     pub fn throttle(&self, from: usize, to: usize, rate: usize) -> Arc<AtomicUsize> {
         let Network::Proxies { proxy, .. } = self else { panic!("only proxies throttle") };
         let count = Arc::<AtomicUsize>::default();
@@ -146,7 +144,6 @@ impl Network {
     }
 
     /// New connections to a member fail, and its own do not (proxies only).
-    #[doc(hidden)]
     pub fn refuse_dials(&self, to: usize) {
         let Network::Proxies { proxy, .. } = self else { panic!("only proxies refuse dials") };
         proxy.change(|links| links.refuse_dials(to));

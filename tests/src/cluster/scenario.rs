@@ -33,7 +33,6 @@ pub fn is_long(what: &str) -> bool {
 
 /// Whether the tests are enabled that a run of all CI steps on two CPUs has no time for. Reports a skip
 /// otherwise.
-#[doc(hidden)]
 pub fn is_extended(what: &str) -> bool {
     let is_enabled = std::env::var_os("MAINSTAY_TEST_EXTENDED").is_some();
     if !is_enabled {

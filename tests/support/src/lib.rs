@@ -1,7 +1,6 @@
 //! Support for the tests of every crate: waiting, reporting a skipped test, and locating recorded data.
 
 pub mod recordings;
-#[doc(hidden)]
 pub mod wait;
 
 use std::fmt::Display;

@@ -17,7 +17,6 @@ pub use frames::{PREFIX_BYTES, frame};
 
 /// Why a call failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum Error {
     /// The connection or the stream broke.
     #[error(transparent)]
@@ -92,7 +91,6 @@ impl Responses {
     }
 
     /// What the server says about a response that may have old data. It is printable ASCII.
-    #[doc(hidden)]
     pub fn warning(&self) -> Option<&str> {
         self.warning.as_deref()
     }

@@ -84,7 +84,6 @@ pub fn metadata<S: Source + ?Sized>(database: &Database<'_, S>) -> Result<Databa
 }
 
 /// The members of the cluster that the database is from. Entries that are not JSON are left out.
-#[doc(hidden)]
 pub fn members<S: Source + ?Sized>(database: &Database<'_, S>) -> Result<Vec<Member>, Error> {
     let Some(bucket) = database.bucket(bucket::MEMBERS.as_bytes())? else { return Ok(Vec::new()) };
     let mut entries = Entries { cursor: database.cursor(&bucket)? };

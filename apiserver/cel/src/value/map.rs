@@ -28,7 +28,6 @@ pub trait Fields<'a>: fmt::Debug {
     fn field(&self, name: &str) -> Option<Outcome<'a>>;
 
     /// The names of all fields, for `size` and loops.
-    #[doc(hidden)]
     fn names(&self) -> Vec<&'a str> {
         Vec::new()
     }

@@ -35,7 +35,6 @@ pub type Outcome<'a> = Result<Value<'a>, EvaluationError>;
 
 /// A value. Cloning one is cheap: what is large is shared.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub enum Value<'a> {
     Null,
     Bool(bool),

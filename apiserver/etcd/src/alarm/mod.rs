@@ -70,7 +70,6 @@ impl Alarms {
     }
 
     /// Reports `bytes`, if any, as the quota.
-    #[doc(hidden)]
     pub fn with_default_quota(self, bytes: Option<u64>) -> Alarms {
         let reported_quota_bytes = bytes.unwrap_or(self.reported_quota_bytes);
         metrics::of_server().quota_bytes.set(reported_quota_bytes);

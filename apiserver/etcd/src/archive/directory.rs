@@ -27,7 +27,6 @@ const MARKER_NUMBER: u64 = 0;
 
 /// One member's sequence of segments.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Archive {
     pub path: Folder,
     pub cluster_id: u64,
@@ -48,7 +47,6 @@ pub(super) struct SegmentFile {
 
 /// The files that an archive had when it was listed.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct Listing {
     pub archive: Archive,
     /// In order.

@@ -55,7 +55,6 @@ pub(super) fn damaged(reason: &str) -> Defect {
 
 /// The position after a WAL entry. Times are milliseconds since the Unix epoch.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Point {
     pub index: u64,
     pub term: u64,
@@ -295,7 +294,6 @@ fn archived_items(entry: &LogEntry) -> Result<Bytes, DecodeError> {
 /// Where a backup lies in an archive. A backup reads its keys at one revision, and its leases and
 /// users at some point between `start_index` and `end_index`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Base {
     pub start_index: u64,
     pub start_revision: Revision,

@@ -27,7 +27,6 @@ pub(crate) use retention::prune;
 
 /// Why part of an archive cannot be read.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ArchiveError {
     #[error("reading {path}: {source}")]
     File { path: Object, source: io::Error },

@@ -23,7 +23,6 @@ use crate::limits;
 
 /// Entries that were committed between two times.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Block {
     pub batches: Vec<Batch>,
     pub earliest_ms: i64,

@@ -143,7 +143,6 @@ pub(super) async fn update(
 }
 
 /// Begins a new history after `--force-new-cluster`, also if only other members will take backups.
-#[doc(hidden)]
 pub async fn settle_forced(store: &Store) {
     let is_forced = store.member_directory().is_some()
         && matches!(noted(store).await, Ok(Some(Lineage { origin: Origin::Forced, .. })));

@@ -52,7 +52,6 @@ impl Backup {
     }
 
     /// Whether its name is one that releases before layout 3 recognize.
-    #[doc(hidden)]
     pub fn has_earlier_layout(&self) -> bool {
         matches!(parse_file_name(&self.name), Some((_, _, None)))
     }

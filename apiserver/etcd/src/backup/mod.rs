@@ -27,15 +27,12 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_location::Folder;
 use mainstay_net::serving::Serving;
 
-#[doc(hidden)]
 pub use self::history::{HISTORY_METRIC, History, follow_history, settle_forced};
-#[doc(hidden)]
 pub use self::inventory::{Backup, Inventory, Record};
 use super::archive::BackupLink;
 use super::{EtcdServerOptions, metrics};
 
 /// Where, how often and what to back up.
-#[doc(hidden)]
 #[derive(Debug, Clone)]
 pub struct Backups {
     pub location: Folder,

@@ -120,7 +120,6 @@ pub(super) static SERVER: ServerLocal<ServerMetrics> = ServerLocal::new(|| Serve
 });
 
 /// The metrics of the calling thread's server.
-#[doc(hidden)]
 pub fn of_server() -> Arc<ServerMetrics> {
     SERVER.get()
 }

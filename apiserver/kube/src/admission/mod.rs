@@ -60,7 +60,6 @@ pub use self::settings::Settings;
 pub use crate::write_context::Deletion;
 
 /// The admission chain of one core. It only reads: what must be written, it returns to the registry.
-#[doc(hidden)]
 pub struct Admission {
     /// The enabled plugins and their settings.
     pub(crate) settings: Arc<Settings>,

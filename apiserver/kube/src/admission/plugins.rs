@@ -103,7 +103,6 @@ impl Enabled {
     }
 
     /// These plugins, without those that the release lacks or whose feature gate is off.
-    #[doc(hidden)]
     pub fn with_gates(self, gates: &Gates) -> Enabled {
         let conditions = [
             (Plugin::MutatingAdmissionPolicy, gates.has(feature!(MutatingAdmissionPolicy))),

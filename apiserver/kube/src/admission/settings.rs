@@ -60,13 +60,11 @@ impl Settings {
     }
 
     /// Whether a plugin has a `staticManifestsDir`.
-    #[doc(hidden)]
     pub fn has_manifests(&self) -> bool {
         !self.manifests.is_empty()
     }
 
     /// Like [`read`](Self::read), with the features that apply to manifests.
-    #[doc(hidden)]
     pub fn read_with(flags: &AdmissionFlags, features: Features) -> Result<Settings, String> {
         let enabled =
             Enabled::select(&flags.enable_admission_plugins, &flags.disable_admission_plugins)?;

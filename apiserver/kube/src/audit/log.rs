@@ -80,7 +80,6 @@ impl Log {
 
     /// Like [`open`](Log::open). Events that would take `room` are lost, as on a full disk. In the strict
     /// mode they take it, since every request would otherwise fail while the store still has room.
-    #[doc(hidden)]
     pub fn open_with_room(settings: Settings, room: Room) -> io::Result<Log> {
         let (sender, receiver) = sync_channel(settings.waiting.max(1));
         let lost = Arc::<AtomicU64>::default();

@@ -22,7 +22,6 @@ pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String>
 }
 
 /// Like [`read`], and allows each issuer an `egressSelectorType` that `egress` has.
-#[doc(hidden)]
 pub fn read_with_egress(
     content: &[u8],
     issuers: &[String],

@@ -38,7 +38,6 @@ pub use mainstay_gate::User;
 pub use mainstay_gate::names::{MASTERS_GROUP, SERVICE_ACCOUNT_PREFIX};
 
 pub use self::certificate::Authorities;
-#[doc(hidden)]
 pub use self::external_signer::ExternalSigner;
 pub use self::impersonated::impersonated;
 pub use self::settings::Settings;

@@ -77,7 +77,6 @@ impl Kube {
     }
 
     /// The handler for a listener. The requests' code is compiled here, and not in the caller's crate.
-    #[doc(hidden)]
     pub fn handler(self: Rc<Self>) -> BoxedHandler {
         Rc::new(move |request, connection| in_a_box(|| serve(self.clone(), request, connection)))
     }

@@ -92,7 +92,6 @@ impl PendingHandover {
 
 impl Kube {
     /// Lets core `number` hand writes to others, and take theirs. Call it on each of the `cores`.
-    #[doc(hidden)]
     pub fn share_writes(self: &Rc<Self>, number: usize, cores: usize) {
         if cores == 1 {
             return;

@@ -129,7 +129,6 @@ pub(crate) async fn begin_write<G: 'static>(
 }
 
 /// Returns the future that stores a recognized heartbeat, or `None` for any other request.
-#[doc(hidden)]
 #[deprecated(note = "`dispatch` serves every write")]
 pub async fn heartbeat(
     kube: &Rc<Kube>,

@@ -38,7 +38,6 @@ use crate::storage::{Storage, Stored, storage_error};
 pub(crate) use self::cache::ObjectCache;
 
 /// Reads and decodes the objects of all resources, on one core.
-#[doc(hidden)]
 pub struct ObjectReader {
     pub(crate) storage: Rc<dyn Storage>,
     pub catalog: Catalog,

@@ -21,7 +21,6 @@ use crate::storage::{Attempts, Stored};
 use crate::write_context::WriteContext;
 use crate::write_context::server_context;
 
-#[doc(hidden)]
 pub use crate::metadata::new_object::check_namespace;
 
 impl GenericRegistry {

@@ -9,7 +9,6 @@ use mainstay_resources::table::{RowCell, Table};
 use crate::catalog::{Entry, kinds};
 use crate::crd;
 
-#[doc(hidden)]
 pub use crate::encoding::inner_annotations;
 
 /// What shaping needs to know besides the object.

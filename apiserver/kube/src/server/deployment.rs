@@ -11,7 +11,6 @@ use crate::egress::{Egress, IssuerSelections};
 use crate::shared_caches::SharedCaches;
 
 /// How a server fits into the network and the monitoring around it.
-#[doc(hidden)]
 #[derive(Debug, Clone, Default)]
 pub struct DeploymentOptions {
     pub egress: Egress,

@@ -11,7 +11,6 @@ use super::Kube;
 use crate::limits::{DRAIN_POLL, WATCH_ENDS_PER_SECOND};
 
 /// What happens between the shutdown delay and the shutdown.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, Default)]
 pub struct DrainOptions {
     /// `--shutdown-send-retry-after`: the listener stays open, and new requests get 429.
@@ -79,7 +78,6 @@ fn interval(grace: Duration, watches: u32, cores: usize) -> Duration {
 impl Kube {
     /// Makes a stop signal wait for this core's requests and watches. Call it on each of the `cores`
     /// before it serves. Returns the signal at which the listener is to close.
-    #[doc(hidden)]
     pub fn drain_on_stop(self: &Rc<Self>, options: DrainOptions, cores: usize) -> Shutdown {
         self.drain.options.set(options);
         self.drain.cores.set(cores);

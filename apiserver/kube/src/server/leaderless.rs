@@ -16,7 +16,6 @@ use crate::limits::LEADERLESS_ELECTIONS;
 impl Kube {
     /// Makes this core's watches and writes depend on a leader. Call it on every core of a cluster member, before
     /// it serves.
-    #[doc(hidden)]
     pub fn require_leader(self: &Rc<Self>, election_timeout: Duration) {
         self.bound_lag();
         self.end_of_watches.replace(Shutdown::default());

@@ -33,7 +33,6 @@ struct State {
 
 impl Memory {
     /// One that stands for the embedded store. The default stands for an external etcd.
-    #[doc(hidden)]
     pub fn embedded() -> Memory {
         Memory(Arc::new(State { is_embedded: true, ..State::default() }.into()))
     }

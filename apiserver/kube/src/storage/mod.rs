@@ -5,7 +5,6 @@
 
 pub(crate) mod backend;
 pub(crate) mod bridge;
-#[doc(hidden)]
 pub mod cache;
 mod catch_up;
 mod codec;
@@ -76,7 +75,6 @@ pub struct Page {
 }
 
 /// The size of a resource.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
 pub struct Usage {
     pub(crate) objects: usize,
@@ -150,14 +148,12 @@ pub trait ChangeStream {
 
     /// Asks for an empty batch when the stream has advanced without a change and a reader
     /// waits for that.
-    #[doc(hidden)]
     fn report_progress(&mut self) {}
 }
 
 /// A versioned key-value store for objects.
 pub trait Storage {
     /// The whole contract, for a storage of this crate.
-    #[doc(hidden)]
     fn backend(&self) -> Option<&dyn Backend> {
         None
     }

@@ -25,7 +25,6 @@ pub(super) fn relocate<'a>(key: &'a [u8], from: &str, to: &str) -> Cow<'a, [u8]>
 pub type Prefixed<T> = Transformed<T, Root>;
 
 /// The directory that takes the place of [`ROOT`].
-#[doc(hidden)]
 #[derive(Clone)]
 pub struct Root(Rc<str>);
 

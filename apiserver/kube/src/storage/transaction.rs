@@ -50,7 +50,6 @@ pub(crate) fn is_pending(revision: i64) -> bool {
 }
 
 /// A write and its side writes, all or none.
-#[doc(hidden)]
 #[derive(Debug)]
 pub struct Transaction {
     pub(crate) write: Write,
@@ -58,7 +57,6 @@ pub struct Transaction {
 }
 
 /// One result for each of several transactions.
-#[doc(hidden)]
 pub type Outcomes = Vec<Result<Written, StorageError>>;
 
 impl Transaction {

@@ -68,7 +68,6 @@ pub fn parse_patch(bytes: &[u8]) -> Result<(Value, Option<String>), DecodeError>
 }
 
 /// Whether a document after the first has a mapping, which [`parse`] would ignore.
-#[doc(hidden)]
 pub fn has_later_mapping(bytes: &[u8]) -> bool {
     let Ok(text) = decode_text(bytes) else { return false };
     let events = Parser::new_from_str(&text).map_while(Result::ok).map(|(event, _)| event);
@@ -77,7 +76,6 @@ pub fn has_later_mapping(bytes: &[u8]) -> bool {
 }
 
 /// Whether any node has an explicit tag, such as `!!binary`.
-#[doc(hidden)]
 pub fn has_tag(bytes: &[u8]) -> bool {
     let Ok(text) = decode_text(bytes) else { return false };
     let events = Parser::new_from_str(&text).map_while(Result::ok);

@@ -34,7 +34,6 @@ pub fn write(value: &Value) -> String {
 }
 
 /// Whether indenting a document, in YAML or JSON, adds a reasonable number of bytes.
-#[doc(hidden)]
 pub fn can_indent(document: &Value) -> bool {
     fn spaces(value: &Value, indent: usize) -> usize {
         let inner = |value| spaces(value, indent + INDENT);

@@ -6,7 +6,6 @@ mod table;
 use std::collections::BTreeMap;
 use std::fmt;
 
-#[doc(hidden)]
 pub use self::table::Feature;
 use mainstay_request::Lazy;
 
@@ -28,7 +27,6 @@ pub struct Gates {
 ///
 /// kube-apiserver refuses to start with most of these. Here they are warnings, because released
 /// configurations may have them.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Notice {
     pub gate: String,
@@ -83,7 +81,6 @@ impl Default for Gates {
 
 impl Gates {
     /// The defaults of a release.
-    #[doc(hidden)]
     pub fn of(release: Release) -> Gates {
         let mut gates = Gates { release, on: [0; WORDS] };
         for row in rows() {
@@ -93,7 +90,6 @@ impl Gates {
     }
 
     /// Applies `NAME=true` entries to the defaults of a release.
-    #[doc(hidden)]
     pub fn read(release: Release, entries: &[String]) -> Result<(Gates, Vec<Notice>), String> {
         let mut chosen = parse_entries(entries)?;
         // `requested` also has the gates that are not honored, on which others may depend.
@@ -127,13 +123,11 @@ impl Gates {
         Ok((gates, notices.into_iter().map(|notice| notice.gate).collect()))
     }
 
-    #[doc(hidden)]
     pub fn release(&self) -> Release {
         self.release
     }
 
     /// Whether a feature is on.
-    #[doc(hidden)]
     pub fn has(&self, Feature(bit): Feature) -> bool {
         self.on[bit / 64] >> (bit % 64) & 1 == 1
     }

@@ -9,12 +9,10 @@ const TABLE: &str = include_str!("gates.txt");
 pub(super) const WORDS: usize = 6;
 
 /// A feature gate, by its line in the table. [`feature!`](crate::feature) names one.
-#[doc(hidden)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Feature(pub(super) usize);
 
 /// The feature gate of this name. A name that the table lacks does not compile.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! feature {
     ($name:ident) => {

@@ -40,7 +40,6 @@ impl FieldSelector {
 
     /// Like [`parse`](Self::parse), with the terms in kube-apiserver's order. That decides which of several
     /// names is the [exact](Self::exact) one, by which a list is authorized.
-    #[doc(hidden)]
     pub fn parse_sorted(text: &str) -> Result<FieldSelector, ApiError> {
         let mut terms = split_terms(text);
         terms.sort_unstable();

@@ -167,7 +167,6 @@ fn resource_verb(method: &Method, info: &RequestInfo, watch: bool) -> &'static s
 }
 
 /// Encodes a decoded path as Go does.
-#[doc(hidden)]
 pub fn percent_encode(path: &str) -> String {
     let mut encoded = String::with_capacity(path.len());
     for byte in path.bytes() {
@@ -180,7 +179,6 @@ pub fn percent_encode(path: &str) -> String {
 }
 
 /// Whether two hexadecimal digits follow every percent sign.
-#[doc(hidden)]
 pub fn has_valid_escapes(text: &str) -> bool {
     let bytes = text.as_bytes();
     memchr::memchr_iter(b'%', bytes)

@@ -93,7 +93,6 @@ pub(super) fn absent_fields(release: Release) -> impl Iterator<Item = (TypeId, &
 impl Schema {
     /// The built-in table as a server with these gates describes it in discovery and OpenAPI. Its type
     /// IDs are those of [`Schema::builtin`], which the codecs use.
-    #[doc(hidden)]
     pub fn described(gates: &Gates) -> Schema {
         let (builtin, release) = (Schema::builtin(), gates.release());
         let mut types = builtin.types.clone();
@@ -112,7 +111,6 @@ impl Schema {
     }
 
     /// The resources as a server with these gates has them, in the order of [`Schema::resources`].
-    #[doc(hidden)]
     pub fn resources_with(&self, gates: &Gates) -> Vec<Arc<Resource>> {
         let mut rows = self.resources.clone();
         for (index, row, lifetime) in &self.lifetimes {

@@ -23,7 +23,6 @@ mod tests;
 mod text;
 pub mod timestamp;
 
-#[doc(hidden)]
 pub use filter::RestrictedFields;
 pub use names::Names;
 pub use runtime_config::RuntimeConfig;

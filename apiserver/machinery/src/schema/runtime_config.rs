@@ -46,20 +46,17 @@ impl RuntimeConfig {
     }
 
     /// The keys that name no version or resource of the schema.
-    #[doc(hidden)]
     pub fn unknown_keys(&self, schema: &Schema) -> Vec<&str> {
         let is_known = |key: &String| schema.resources.iter().any(|row| keys_of(row).contains(key));
         self.0.keys().filter(|key| !is_known(key)).map(String::as_str).collect()
     }
 
     /// The resources of a schema, marked as served or not according to the overrides.
-    #[doc(hidden)]
     pub fn resources(&self, schema: &Schema) -> Vec<Arc<Resource>> {
         schema.resources.iter().map(|row| self.row(row)).collect()
     }
 
     /// Like [`resources`](Self::resources), for a server with these gates.
-    #[doc(hidden)]
     pub fn resources_with(&self, schema: &Schema, gates: &Gates) -> Vec<Arc<Resource>> {
         schema.resources_with(gates).iter().map(|row| self.row(row)).collect()
     }
@@ -76,7 +73,6 @@ impl RuntimeConfig {
     }
 
     /// A copy of a schema with the overrides applied.
-    #[doc(hidden)]
     pub fn apply(&self, schema: &Schema) -> Schema {
         let mut lifetimes = schema.lifetimes.clone();
         lifetimes.iter_mut().for_each(|(_, row, _)| row.served = self.is_served(row));

@@ -113,7 +113,6 @@ impl Calls {
     }
 
     /// Calls to the same servers whose connections go through `tunnel`, if there is one.
-    #[doc(hidden)]
     pub fn through(&self, tunnel: Option<Arc<Tunnel>>) -> Calls {
         Inner { connector: Connector::new(tunnel), ..self.0.unconnected() }.into_calls()
     }
@@ -156,7 +155,6 @@ impl Calls {
 
     /// Like [`unary`](Calls::unary). A response of more than `response_bytes` is refused by its announced
     /// length, with `ResourceExhausted`.
-    #[doc(hidden)]
     pub async fn unary_up_to<A: Message + Default>(
         &self,
         path: &'static str,

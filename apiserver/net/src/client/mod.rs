@@ -41,14 +41,11 @@ use futures_util::future::{Either, LocalBoxFuture, select};
 use http::{HeaderValue, Request, Response, StatusCode, header};
 use mainstay_runtime::{spawn_local, timer};
 use pool::{Lease, Pool, Sharing};
-#[doc(hidden)]
 pub use proxy::proxy_url;
 pub use response_body::ResponseBody;
 use sender::{SendError, Sender};
 pub use tls::TlsOptions;
-#[doc(hidden)]
 pub use tls::system_authorities;
-#[doc(hidden)]
 pub use tunnel::Tunnel;
 
 use super::metrics::{Counter, REGISTRY};
@@ -126,7 +123,6 @@ impl Client {
     }
 
     /// Creates a client that makes all its connections through `tunnel`, if there is one.
-    #[doc(hidden)]
     pub fn through(tunnel: Option<Arc<Tunnel>>) -> Client {
         Client(Rc::new(Inner { connector: Connector::new(tunnel), pool: Rc::default() }))
     }
@@ -150,7 +146,6 @@ impl Client {
 
     /// Like [`fetch`](Client::fetch), but waits and repeats the request while a server error or a 429
     /// has `Retry-After`, as client-go does. The timeout covers all attempts.
-    #[doc(hidden)]
     pub async fn fetch_with_retries(
         &self,
         request: Request<Bytes>,
@@ -379,7 +374,6 @@ fn set_target(
 }
 
 /// The delay that a response asks for. As in client-go, a date counts as none.
-#[doc(hidden)]
 pub fn retry_after(response: &Response<Bytes>) -> Option<Duration> {
     let seconds: i64 = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
     Some(Duration::from_secs(seconds.try_into().unwrap_or(0)))

@@ -36,7 +36,6 @@ pub struct TlsOptions {
 
 impl TlsOptions {
     /// Checks that the certificates can be parsed, and that the key belongs to the client's.
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), String> {
         let unverified = self.unverified || self.authorities.is_none();
         configuration(&TlsOptions { unverified, ..self.clone() }).map(drop)

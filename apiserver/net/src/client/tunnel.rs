@@ -35,9 +35,7 @@ static DURATION: Histogram<2> = Histogram::new(
 );
 
 /// A proxy that opens every connection of a client, and resolves its host names.
-#[doc(hidden)]
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Tunnel {
     /// HTTP CONNECT over TCP. Without a CA bundle in `tls`, the system's roots verify the proxy.
     HttpConnectTcp { host: String, port: u16, tls: Option<TlsPaths>, server_name: Option<String> },

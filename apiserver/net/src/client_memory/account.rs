@@ -216,7 +216,6 @@ impl Drop for Account {
 
 /// Charges the current request and its connection to `name` from now on, and returns the pressure on
 /// that user.
-#[doc(hidden)]
 pub fn identify(name: &str, has_reserve: bool) -> Pressure {
     request::with_current(|request| {
         let requester = request.account.as_ref()?.identify(name, has_reserve);

@@ -81,7 +81,6 @@ impl Drop for Charge {
 }
 
 /// Keeps a large request body charged until its last slice is dropped.
-#[doc(hidden)]
 pub fn charged(body: Bytes) -> Bytes {
     let bytes = body.len();
     charged_as(body, bytes)
@@ -90,7 +89,6 @@ pub fn charged(body: Bytes) -> Bytes {
 /// Charges a message that is converted as its client reads it. However slow that client is, the total stays below
 /// the share at which connections from its address are refused, such as those of probes. `None` if the message
 /// `may_be_refused`, and has no room.
-#[doc(hidden)]
 pub fn charged_response(message: Bytes, may_be_refused: bool) -> Option<Bytes> {
     let (used_bytes, budget) = super::usage();
     // As for a request, the rest has to be free in the process's budget.

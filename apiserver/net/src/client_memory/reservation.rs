@@ -114,13 +114,11 @@ impl Requester {
     }
 
     /// A number that the requests of one user share. The server's own have 0.
-    #[doc(hidden)]
     pub fn user_id(&self) -> usize {
         self.user.as_ref().map_or(0, |user| Arc::as_ptr(user).addr())
     }
 
     /// Whether this is the server, or an authenticated user who may use the reserve.
-    #[doc(hidden)]
     pub fn is_privileged(&self) -> bool {
         self.user.as_ref().is_none_or(|user| self.has_reserve && user.is_authenticated())
     }

@@ -42,7 +42,6 @@ pub fn field<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a HeaderValue> 
 }
 
 /// Like [`field`], for several names in one scan.
-#[doc(hidden)]
 #[inline]
 pub fn fields<'a, const N: usize>(
     headers: &'a HeaderMap,
@@ -215,7 +214,6 @@ pub fn decode<Q: Message + Default>(bytes: Bytes) -> Result<Q, Status> {
     decode_from(bytes)
 }
 
-#[doc(hidden)]
 pub fn decode_from<Q: Message + Default>(bytes: impl bytes::Buf) -> Result<Q, Status> {
     Q::decode(bytes).map_err(|error| {
         Status::new(Code::Internal, format!("grpc: error unmarshalling request: {error}"))
@@ -235,7 +233,6 @@ pub fn write_response<A: Message>(result: Result<A, Status>) -> Response<BoxedBo
 
 /// Like [`write_response`], for a client that holds too much: `encoded` is awaited only when the client can
 /// take the message. Its `bytes` are charged meanwhile.
-#[doc(hidden)]
 pub fn deferred_response(
     bytes: usize,
     encoded: impl Future<Output = Bytes> + 'static,

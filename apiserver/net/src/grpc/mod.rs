@@ -15,11 +15,9 @@ pub use call::{
     Head, decode, field, fields, is_grpc, method_not_allowed, parse_timeout, read_response, refuse,
     request, stream, unary, write_response,
 };
-#[doc(hidden)]
 pub use call::{decode_from, deferred_response, large_response, unary_undecoded};
 pub use frame::{Messages, PREFIX_BYTES, encode, encode_with, frame, too_busy, unknown_outcome};
 pub use gzip::decompressed;
 pub use replies::Replies;
 pub use status::{Code, Status};
-#[doc(hidden)]
 pub use unix::unary_unix;

@@ -32,7 +32,6 @@ pub struct Buckets<'a> {
 }
 
 impl<'a> Buckets<'a> {
-    #[doc(hidden)]
     pub fn of(bounds: &'a [f64], values: &'a Distribution<impl AsRef<[u64]>>) -> Buckets<'a> {
         Buckets { bounds, counts: values.buckets.as_ref(), count: values.count, sum: values.sum }
     }
@@ -92,7 +91,6 @@ impl Encoder {
     }
 
     /// Like [`histogram`](Self::histogram), in seconds.
-    #[doc(hidden)]
     pub fn durations(&mut self, labels: &[(&str, &str)], durations: DurationCounts) {
         let bounds = BUCKETS_US.map(|end_us| end_us as f64 / 1e6);
         let (count, sum) = (durations.count, durations.sum_us as f64 / 1e6);
@@ -121,13 +119,11 @@ impl Encoder {
     }
 
     /// Adds the finished page of another encoder.
-    #[doc(hidden)]
     pub fn append(&mut self, page: &str) {
         self.text.push_str(page);
     }
 
     /// Leaves out the families with these names. Each begins with its help line.
-    #[doc(hidden)]
     pub fn remove_families(&mut self, names: &[String]) {
         self.hidden.extend_from_slice(names);
     }

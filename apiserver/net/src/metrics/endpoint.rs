@@ -75,7 +75,6 @@ pub fn metrics(request: &HeaderMap, page: String) -> Response<BoxedBody> {
 
 /// Like [`metrics`], but streamed, and in protobuf if there are native histograms and the request
 /// prefers it.
-#[doc(hidden)]
 pub fn negotiated(request: &HeaderMap, page: Encoder) -> Response<BoxedBody> {
     let accept = request.get(header::ACCEPT).and_then(|value| value.to_str().ok());
     let is_protobuf = has_native_histograms() && accept.is_some_and(protobuf::is_preferred);

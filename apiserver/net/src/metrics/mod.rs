@@ -20,7 +20,6 @@ mod summary;
 
 pub use encoder::{Buckets, CONTENT_TYPE, Encoder, MetricType};
 pub use family::{Counter, Gauge, Histogram, Registry};
-#[doc(hidden)]
 pub use family::{enable_native_histograms, has_native_histograms};
 #[cfg(feature = "store-summary")]
 pub use summary::{Prefixes, summary};

@@ -15,7 +15,6 @@ const REPLACED_MAX: usize = 16;
 /// What the store remembers about earlier keys. It holds no secrets.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct KeyHistory {
     pub missing: Missing,
     /// The keys that the cluster has given up other than by a rotation, oldest first.

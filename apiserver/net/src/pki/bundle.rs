@@ -79,10 +79,8 @@ pub fn are_related(one: &[u8], other: &[u8]) -> bool {
 
 /// When a certificate expires.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Expiry {
     pub subject: String,
-    #[doc(hidden)]
     pub not_before: OffsetDateTime,
     pub not_after: OffsetDateTime,
     /// From when on the operator should act.
@@ -111,7 +109,6 @@ impl Expiry {
 
     /// Whether a clock that was ahead has issued the certificate. While its `authority` is not valid
     /// either, it is `now` that is behind, and a replacement would be worse.
-    #[doc(hidden)]
     pub fn is_postdated(&self, authority: &[u8], now: OffsetDateTime) -> bool {
         now < self.not_before && Expiry::of(authority).first().is_none_or(|ca| ca.not_before <= now)
     }

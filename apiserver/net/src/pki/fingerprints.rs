@@ -35,7 +35,6 @@ pub(super) fn of_key(pem: &str) -> Fingerprint {
 /// What identifies a [`Shared`]. Two that differ only in the layout of their PEM text are equal.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Fingerprints {
     /// The trusted CAs. The first one signs.
     pub authorities: Vec<Fingerprint>,
@@ -55,7 +54,6 @@ pub struct Fingerprints {
 }
 
 impl Shared {
-    #[doc(hidden)]
     pub fn fingerprints(&self) -> Fingerprints {
         Fingerprints {
             authorities: of_certificates(self.authority.as_bytes()),

@@ -43,13 +43,11 @@ impl KeyRotation {
 
 impl Shared {
     /// The only step that can be taken for the service account key.
-    #[doc(hidden)]
     pub fn next_key_step(&self) -> Step {
         Step::after(self.key_rotation.steps)
     }
 
     /// The state after `step`.
-    #[doc(hidden)]
     pub fn rotate_key(&self, step: Step) -> Result<Shared, String> {
         if step != self.next_key_step() {
             return Err(format!("the next step is `{}`", self.next_key_step().name()));
@@ -75,7 +73,6 @@ impl Shared {
     }
 
     /// The public keys that verify tokens, in PEM. That of the signing key is the first.
-    #[doc(hidden)]
     pub fn token_public_keys(&self) -> Result<String, rcgen::Error> {
         let keys = [&self.service_account_key].into_iter().chain(&self.key_rotation.other_key);
         keys.map(|key| Ok(KeyPair::from_pem(key)?.public_key_pem())).collect()

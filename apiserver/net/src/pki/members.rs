@@ -22,7 +22,6 @@ pub fn directory(data_dir: &Path) -> PathBuf {
 
 /// The CA's certificate and key, in PEM.
 #[derive(Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct MemberAuthority {
     pub certificate: String,
     pub key: String,

@@ -103,7 +103,6 @@ pub struct KeysInUse {
 
 /// The keys that Kubernetes data was made with, and that its server does not have.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Missing {
     /// The CAs that the data named; any one of them would do.
     pub authorities: Vec<Fingerprint>,

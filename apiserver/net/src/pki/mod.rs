@@ -4,27 +4,20 @@
 //! Only a [`rotation`] or a repair replaces the CA. Leaf certificates are replaced when they near
 //! expiry or lack a required name.
 
-#[doc(hidden)]
 pub mod agreement;
 pub mod bundle;
 mod certificate;
 mod files;
-#[doc(hidden)]
 pub mod fingerprints;
 mod key_rotation;
 pub mod kubeconfig;
-#[doc(hidden)]
 pub mod members;
-#[doc(hidden)]
 pub mod missing;
-#[doc(hidden)]
-#[doc(hidden)]
 pub mod repair;
 pub mod rotation;
 mod shared;
 pub mod signing;
 mod subject;
-#[doc(hidden)]
 pub mod token_signer;
 
 use std::net::IpAddr;
@@ -165,7 +158,6 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
 
 /// Keeps a CA for the etcd API alone in `directory`, with `server` and `client` certificates for
 /// loopback.
-#[doc(hidden)]
 pub fn prepare_for_etcd(directory: &Path, now: OffsetDateTime) -> Result<(), PkiError> {
     files::create_subdirectory(directory)?;
     let (authority, key) = authority(directory, now)?;

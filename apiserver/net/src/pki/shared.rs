@@ -36,7 +36,6 @@ pub struct Shared {
 
 impl Shared {
     /// The name of the replicated document.
-    #[doc(hidden)]
     pub const DOCUMENT: &[u8] = b"pki/authority";
 
     /// Generates the secrets for a new cluster.
@@ -62,7 +61,6 @@ impl Shared {
     }
 
     /// The keys that `data_dir` has, and new ones in place of the others.
-    #[doc(hidden)]
     pub fn read_or_make(data_dir: &Path, now: OffsetDateTime) -> Result<Shared, PkiError> {
         if let Some(complete) = Shared::read(data_dir)? {
             return Ok(complete);
@@ -81,7 +79,6 @@ impl Shared {
 
     /// Reads and checks the keys in a directory that an operator names: kubeadm's `pki`, a server's,
     /// or a data directory. Changes nothing there.
-    #[doc(hidden)]
     pub fn load(directory: &Path) -> Result<Shared, String> {
         let nested = directory.join("pki");
         let is_nested = !directory.join("ca.crt").exists() && nested.is_dir();
@@ -100,7 +97,6 @@ impl Shared {
     }
 
     /// The keys that [`replace`](Self::replace) has set aside in a data directory or its `pki`.
-    #[doc(hidden)]
     pub fn replaced_in(directory: &Path) -> Vec<Shared> {
         let pki =
             if directory.join("pki").is_dir() { directory.join("pki") } else { directory.into() };
@@ -109,13 +105,11 @@ impl Shared {
     }
 
     /// Adds these to the replaced keys of a data directory.
-    #[doc(hidden)]
     pub fn set_aside(&self, data_dir: &Path) -> Result<(), PkiError> {
         self.write_files(&create_copy(&data_dir.join("pki"))?)
     }
 
     /// Fails unless a server can sign with these keys.
-    #[doc(hidden)]
     pub fn check(&self) -> Result<(), String> {
         let parse = |name: &str, pem: &str| {
             KeyPair::from_pem(pem).map_err(|error| format!("{name} is not a private key: {error}"))
@@ -150,7 +144,6 @@ impl Shared {
 
     /// Like [`write`](Self::write), but first copies the keys that would be lost into a new
     /// subdirectory, which it returns.
-    #[doc(hidden)]
     pub fn replace(&self, data_dir: &Path) -> Result<Option<PathBuf>, PkiError> {
         let directory = data_dir.join("pki");
         files::create_subdirectory(&directory)?;
@@ -199,7 +192,6 @@ impl Shared {
 
     /// The files in `pki`, each with its content if it exists. The certificate is last: without it, a
     /// start ignores the others.
-    #[doc(hidden)]
     pub fn files(&self) -> [(&'static str, Option<String>); 5] {
         [
             (ROTATION, encode_progress(&self.rotation)),

@@ -13,7 +13,6 @@ pub fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
 }
 
 /// The subject's organizations, which Kubernetes takes as the user's groups.
-#[doc(hidden)]
 pub fn organizations(certificate: &CertificateDer<'_>) -> Option<Vec<String>> {
     let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
     Some(Subject::decode(certificate.subject())?.organizations)

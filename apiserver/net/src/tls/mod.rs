@@ -44,9 +44,7 @@ pub use reload::{Files, Make, NamedFiles, Reloading};
 use rustls::{ServerConfig, ServerConnection};
 pub(crate) use server_verifier::ServerVerifier;
 pub(crate) use signature::certified_key;
-#[doc(hidden)]
 pub use subject::Subject;
-#[doc(hidden)]
 pub use verdict::{PresentedChain, Verdict};
 
 use super::http::{ConnectionInfo, Protocol};

@@ -13,7 +13,6 @@ const USER_UID: &[u8] = &[0x2b, 6, 1, 4, 1, 0x83, 0xc2, 0x53, 2];
 
 /// The attributes that make up a user, each in its order.
 #[derive(Debug, Default)]
-#[non_exhaustive]
 pub struct Subject {
     /// As in Go, the last one is the name.
     pub common_names: Vec<String>,

@@ -29,7 +29,6 @@ static SPANS: Counter<1> = Counter::new(
 
 /// The address of an OTLP collector, which is reached over gRPC without TLS.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Collector {
     Tcp { host: String, port: u16 },
     Unix(PathBuf),
@@ -110,7 +109,6 @@ impl Tracer {
     }
 
     /// Like [`new`](Tracer::new), for a collector that needs headers, such as credentials.
-    #[doc(hidden)]
     pub fn with_headers(
         (collector, headers): (Collector, HeaderMap),
         tunnel: Option<Arc<Tunnel>>,

@@ -8,7 +8,6 @@ use crate::percent;
 const VARIABLES: [&str; 2] = ["OTEL_EXPORTER_OTLP_TRACES_HEADERS", "OTEL_EXPORTER_OTLP_HEADERS"];
 
 /// The headers that the environment names. An error does not repeat them, since they are credentials.
-#[doc(hidden)]
 pub fn headers_of_environment() -> Result<HeaderMap, String> {
     let read = |name| Some((name, std::env::var(name).ok().filter(|text| !text.is_empty())?));
     let Some((name, text)) = VARIABLES.into_iter().find_map(read) else {

@@ -14,7 +14,6 @@ use std::time::UNIX_EPOCH;
 
 use context::SpanContext;
 pub use export::{Collector, Tracer};
-#[doc(hidden)]
 pub use headers::headers_of_environment;
 use http::{HeaderMap, Method, StatusCode, Uri};
 use mainstay_request::Lock;

@@ -4,7 +4,6 @@ mod age;
 pub(crate) mod cells;
 mod column;
 
-#[doc(hidden)]
 pub use self::column::Table;
 pub(crate) use self::column::{AGE, CREATED, Cell, Column, NAME};
 pub use age::{RowCell, age, age_of_time, duration_text};

@@ -34,7 +34,6 @@ impl Target {
     }
 
     /// A member of the same cluster, with this target's TLS settings and credentials.
-    #[doc(hidden)]
     pub fn at(&self, member: &Endpoint) -> Endpoint {
         self.endpoint.with_authority(member.authority()).with_tls(self.tls.clone())
     }
@@ -128,7 +127,6 @@ pub fn read(path: &Path) -> Result<Target, String> {
 
 /// Reads a context, the current one by default. As for kubectl, `paths` may list several files,
 /// separated by colons, and the first definition of a name wins.
-#[doc(hidden)]
 pub fn read_context(paths: &Path, context: Option<&str>) -> Result<Target, String> {
     let listed: Vec<PathBuf> = std::env::split_paths(paths).filter(|path| path.exists()).collect();
     let listed = if paths.exists() || listed.is_empty() { vec![paths.to_owned()] } else { listed };

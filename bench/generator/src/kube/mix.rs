@@ -159,7 +159,6 @@ impl Mix {
         "list-protobuf",
     ];
 
-    #[doc(hidden)]
     pub fn of(name: &str, actions: &[(Action, u32)]) -> Self {
         let actions = actions.iter().copied().collect();
         Self {

@@ -2,7 +2,6 @@
 //! and the generator of `mainstay-bench kube` (`resource_load`, `mix`).
 //! `scope` names a generator's objects, and `cleanup` deletes objects.
 
-#[doc(hidden)]
 pub mod cleanup;
 pub mod client;
 pub mod config;
@@ -16,9 +15,7 @@ pub mod mix;
 pub mod nodes;
 pub mod objects;
 pub mod protobuf;
-#[doc(hidden)]
 pub mod resource_load;
-#[doc(hidden)]
 pub mod scope;
 pub(crate) mod session;
 pub mod watchers;

@@ -76,7 +76,6 @@ pub fn node_status_patch(at: OffsetDateTime) -> String {
 }
 
 /// The path of the Leases in a namespace.
-#[doc(hidden)]
 pub fn leases_in(namespace: &str) -> String {
     format!("/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases")
 }

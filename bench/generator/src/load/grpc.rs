@@ -185,7 +185,6 @@ impl Endpoint {
     }
 
     /// The URLs of `endpoints`, for messages.
-    #[doc(hidden)]
     pub fn urls(endpoints: &[Self]) -> String {
         let url = |one: &Self| {
             let scheme = if one.tls.is_some() { "https" } else { "http" };
@@ -198,7 +197,6 @@ impl Endpoint {
         Self { authority: authority.to_owned(), ..self.clone() }
     }
 
-    #[doc(hidden)]
     pub fn with_tls(&self, tls: Tls) -> Self {
         Self { tls: Some(tls), ..self.clone() }
     }
@@ -207,12 +205,10 @@ impl Endpoint {
         Self { base_path: base_path.to_owned(), ..self }
     }
 
-    #[doc(hidden)]
     pub fn with_headers(self, headers: HeaderMap, credential: Option<Credential>) -> Self {
         Self { headers, credential, ..self }
     }
 
-    #[doc(hidden)]
     pub fn tls(&self) -> Option<&Tls> {
         self.tls.as_ref()
     }

@@ -87,7 +87,6 @@ impl Prober {
     }
 
     /// Stops the prober, and returns what became of all its writes.
-    #[doc(hidden)]
     pub fn finish(self) -> Result<ByEndpoint, String> {
         self.stop.store(true, Ordering::Relaxed);
         self.thread.join().unwrap_or_else(|_| Err("the prober panicked".to_owned()))

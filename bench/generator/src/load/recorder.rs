@@ -10,7 +10,6 @@ use hdrhistogram::Histogram;
 use crate::limits::{ERROR_KINDS_MAX, LATENCY_DIGITS, LATENCY_NS_MAX};
 
 /// The kind of failure of an open-loop request that was due in the window and never sent.
-#[doc(hidden)]
 pub const UNSENT: &str = "unsent: all clients were still waiting after the window's end";
 
 /// The kind of failure of an acknowledged write that a watcher did not receive.
@@ -25,7 +24,6 @@ pub(crate) fn watch_fault(kind: &str) -> Option<&'static str> {
 }
 
 /// The part of a run with the reads that found fewer keys than they asked for.
-#[doc(hidden)]
 pub const KEYS_MISSING: &str = "keys missing";
 
 /// The measurements of some stretch of time.

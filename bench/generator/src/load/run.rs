@@ -16,7 +16,6 @@ use crate::kube::mix::Mix;
 use crate::{interrupt, limits, proc};
 
 /// What the names of the threads of a load begin with.
-#[doc(hidden)]
 pub const THREAD_PREFIX: &str = "load-";
 
 /// Which requests are sent.
@@ -135,7 +134,6 @@ pub trait Observer {
     /// The measuring window ended; requests in flight may still complete.
     fn end(&mut self) {}
     /// After a run on several endpoints: what one thread measured at one of them.
-    #[doc(hidden)]
     fn endpoint(&mut self, _endpoint: &Endpoint, _metrics: &Metrics) {}
 }
 
@@ -195,7 +193,6 @@ pub fn run(plan: &Plan, observer: &mut dyn Observer) -> Result<Finished, RunErro
 }
 
 /// Like [`run`]. When it returns, no thread sends any more requests.
-#[doc(hidden)]
 pub fn run_job(job: &Job, observer: &mut dyn Observer) -> Result<Finished, RunError> {
     let (team, mut threads) = (Arc::new(Team::new(job)), Vec::new());
     let window = run_threads(job, &team, &mut threads, observer);

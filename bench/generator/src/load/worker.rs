@@ -48,7 +48,6 @@ pub struct Shared {
 }
 
 /// What the threads of a run share beyond the plan.
-#[doc(hidden)]
 pub struct Team {
     driver: Driver,
     compact_every: Option<Duration>,

@@ -34,7 +34,6 @@ pub struct Latencies {
 
 impl Latencies {
     /// p50, p99, p99.9 and the maximum.
-    #[doc(hidden)]
     pub fn headline(&self) -> [f64; 4] {
         [self.p50_us, self.p99_us, self.p999_us, self.max_us]
     }

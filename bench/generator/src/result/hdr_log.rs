@@ -49,7 +49,6 @@ impl<W: Write> HdrLog<W> {
     }
 
     /// Appends lines that begin with `#`.
-    #[doc(hidden)]
     pub fn comments(&mut self, lines: &str) {
         let written = self.out.write_all(lines.as_bytes());
         self.keep_error(written);

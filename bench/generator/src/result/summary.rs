@@ -13,7 +13,6 @@ pub fn summary(figures: &Figures) -> String {
 }
 
 /// The summary with the server's cost, each endpoint and all warnings.
-#[doc(hidden)]
 pub fn summary_with(figures: &Figures, details: &Details) -> String {
     let Details { costs, warnings, settings, by_endpoint, .. } = details;
     let mut out = String::new();
@@ -100,7 +99,6 @@ pub fn summary_with(figures: &Figures, details: &Details) -> String {
 }
 
 /// Text from a server or a file with its control characters replaced, for a terminal.
-#[doc(hidden)]
 pub fn printable(text: &str) -> String {
     text.replace(char::is_control, "\u{fffd}")
 }

@@ -160,7 +160,6 @@ impl ApiServer {
         [self.store.log_end()].into_iter().chain(fronts).collect::<Vec<_>>().join("\n")
     }
 
-    #[doc(hidden)]
     pub fn logs(&self) -> Logs {
         let fronts = self.fronts.iter().enumerate();
         let fronts = fronts.map(|(number, (front, ..))| (format!("api{number}"), front.log()));

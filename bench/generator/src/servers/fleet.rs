@@ -99,7 +99,6 @@ impl Fleet {
     }
 
     /// The same on a testbed, whose delays wait for [`Fleet::impose_conditions`].
-    #[doc(hidden)]
     pub fn start_on(
         testbed: &Testbed,
         peer: &Peer,
@@ -146,7 +145,6 @@ impl Fleet {
     }
 
     /// Turns the delays on. If it matters who leads, member 0 does, whichever server this is.
-    #[doc(hidden)]
     pub fn impose_conditions(&mut self, server_name: &str) -> Result<(), String> {
         if self.testbed.conditions.leader_matters() {
             self.move_leader(0)?;
@@ -157,7 +155,6 @@ impl Fleet {
     }
 
     /// Makes `member` the leader.
-    #[doc(hidden)]
     pub fn move_leader(&self, member: usize) -> Result<(), String> {
         let deadline = Instant::now() + limits::LEADER_TIMEOUT;
         let mut last_error = "it does not respond".to_owned();
@@ -178,7 +175,6 @@ impl Fleet {
     }
 
     /// A member that runs.
-    #[doc(hidden)]
     pub fn server(&self, member: usize) -> Option<&Server> {
         match self.states.get(member)? {
             MemberState::Running(server) => Some(server),
@@ -194,7 +190,6 @@ impl Fleet {
     }
 
     /// The bytes that the members have sent to each other, if proxies stand between them.
-    #[doc(hidden)]
     pub fn peer_bytes(&self) -> Option<u64> {
         self.addresses.iter().map(|at| at.proxy.as_ref().map(Proxy::forwarded_bytes)).sum()
     }
@@ -214,7 +209,6 @@ impl Fleet {
     }
 
     /// Stops a member with `signal` and starts it again, without waiting for it.
-    #[doc(hidden)]
     pub fn respawn(&mut self, member: usize, signal: i32) -> Result<(), String> {
         self.observe();
         let directory = match std::mem::replace(&mut self.states[member], MemberState::Gone) {
@@ -269,7 +263,6 @@ impl Fleet {
         Server::spawn(&self.peer, &flags, ports[0], directory)
     }
 
-    #[doc(hidden)]
     pub fn wait_ready(&mut self, member: usize) -> Result<(), String> {
         match &mut self.states[member] {
             MemberState::Running(server) => server.wait_ready(&self.peer),
@@ -308,13 +301,11 @@ impl Fleet {
         disks.filter(|_| !self.testbed.conditions.production).unwrap_or_default()
     }
 
-    #[doc(hidden)]
     pub fn cost_source(&self) -> CostSource {
         CostSource::Processes(self.processes(), self.disks())
     }
 
     /// The client endpoints of the members that run, in their order.
-    #[doc(hidden)]
     pub fn addresses(&self) -> Vec<Endpoint> {
         self.running().map(|(_, server)| server.endpoint().clone()).collect()
     }
@@ -339,7 +330,6 @@ impl Fleet {
         ends.collect::<Vec<_>>().join("\n")
     }
 
-    #[doc(hidden)]
     pub fn logs(&self) -> Logs {
         let logs = self.states.iter().map(|state| match state {
             MemberState::Running(server) => server.log(),

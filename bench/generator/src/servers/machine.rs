@@ -91,7 +91,6 @@ fn without_passwords(words: impl Iterator<Item = String>) -> impl Iterator<Item 
 }
 
 /// Joins words into a shell command, quoting where needed.
-#[doc(hidden)]
 pub fn shell_words(words: impl Iterator<Item = String>) -> String {
     let plain = |word: &str| {
         !word.is_empty()

@@ -7,9 +7,6 @@ pub mod fleet;
 pub mod machine;
 pub mod peer;
 pub mod server;
-#[doc(hidden)]
 pub mod settle;
-#[doc(hidden)]
 pub mod subject;
-#[doc(hidden)]
 pub mod testbed;

@@ -74,7 +74,6 @@ impl Peer {
     }
 
     /// Raises the backend quota of its etcd from 2 GiB to 16 GiB, unless a flag sets it.
-    #[doc(hidden)]
     pub fn with_large_quota(mut self) -> Self {
         if self.kind == PeerKind::Etcd {
             add_defaults(&mut self.arguments, &["--quota-backend-bytes=17179869184"]);

@@ -24,7 +24,6 @@ use crate::{interrupt, limits, proc, sys};
 pub const DATA: &str = "data";
 
 /// The end of the log of each process, by its name.
-#[doc(hidden)]
 pub type Logs = std::collections::BTreeMap<String, String>;
 
 /// A directory that is removed with all it holds when this is dropped.
@@ -191,13 +190,11 @@ impl Server {
     }
 
     /// The counters of its disk, if it has a delayed one.
-    #[doc(hidden)]
     pub fn disk(&self) -> Option<&Arc<DiskCounters>> {
         Some(self.directory.as_ref()?.disk.as_ref()?.counters())
     }
 
     /// What it has sent to storage, if it has not been restarted.
-    #[doc(hidden)]
     pub fn written_bytes(&self) -> Result<u64, String> {
         match self.disk() {
             Some(disk) => Ok(disk.written_bytes()),
@@ -219,7 +216,6 @@ impl Server {
         self.ready_after
     }
 
-    #[doc(hidden)]
     pub fn log(&self) -> String {
         self.directory.as_ref().map(ScratchDirectory::log).unwrap_or_default()
     }

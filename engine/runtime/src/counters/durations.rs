@@ -47,7 +47,6 @@ impl Durations {
     }
 
     /// Like [`record`](Durations::record), without locked instructions. Only one thread may record.
-    #[doc(hidden)]
     #[inline]
     pub fn record_own(&self, us: u64) {
         self.record_with(us, Counter::add_own);

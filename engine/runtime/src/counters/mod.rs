@@ -22,13 +22,11 @@ impl Counter {
 
     /// Like [`add`](Counter::add), without a locked instruction. Only one thread may change the
     /// counter.
-    #[doc(hidden)]
     #[inline]
     pub fn add_own(&self, amount: u64) {
         self.0.store(self.get().wrapping_add(amount), Ordering::Relaxed);
     }
 
-    #[doc(hidden)]
     #[inline]
     pub fn subtract(&self, amount: u64) {
         self.0.fetch_sub(amount, Ordering::Relaxed);

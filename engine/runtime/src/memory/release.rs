@@ -30,7 +30,6 @@ pub fn request() {
 }
 
 /// Releases the calling thread's empty pages.
-#[doc(hidden)]
 pub fn of_thread() {
     if let Some(release) = RELEASE.with(|release| release.of_thread.get().copied()) {
         release();

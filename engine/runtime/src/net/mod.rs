@@ -28,17 +28,14 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use balancer::{Balancer, Counted, Share};
-#[doc(hidden)]
 pub use descriptors::DescriptorClass;
 use futures_util::io::{AsyncRead, AsyncWrite};
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
-#[doc(hidden)]
 pub use ports::ReservedPorts;
 pub use ports::check_free;
 use readiness::{Direction, Watched};
 pub use resolver::{look_up, look_up_name};
 use socket2::{Domain, Protocol, Socket, TcpKeepalive, Type};
-#[doc(hidden)]
 pub use spare::{SpareListener, Unclaimed};
 pub use unix::{UnixSocket, check_free as check_path_free};
 
@@ -164,7 +161,6 @@ impl Stream {
 
     /// Connects to the address that accepts first. The next one is tried when an attempt fails or is
     /// slow, as in RFC 8305. The error is that of the first address.
-    #[doc(hidden)]
     pub async fn connect_any(addresses: &[SocketAddr], timeout: Duration) -> io::Result<Stream> {
         let attempt = |address| async move {
             let timed_out = || Err(io::Error::new(io::ErrorKind::TimedOut, "connection timed out"));
@@ -202,7 +198,6 @@ impl Stream {
     }
 
     /// Who may keep this connection, given how few descriptors were left.
-    #[doc(hidden)]
     pub fn descriptor_class(&self) -> DescriptorClass {
         DescriptorClass::of(self.socket.socket())
     }

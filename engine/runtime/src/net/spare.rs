@@ -9,14 +9,12 @@ use super::balancer::{Balancer, Counted};
 use super::{Listener, Stream};
 
 /// A second handle to one core's TCP listener, which keeps the port open.
-#[doc(hidden)]
 pub struct SpareListener {
     socket: Socket,
     balancer: Option<(Arc<Balancer<Socket>>, usize)>,
 }
 
 /// A non-blocking connection that no core serves yet.
-#[doc(hidden)]
 pub struct Unclaimed {
     pub socket: std::net::TcpStream,
     counted: Option<Counted>,
@@ -24,7 +22,6 @@ pub struct Unclaimed {
 
 impl Listener {
     /// `None` for a Unix socket, from which the other cores go on accepting.
-    #[doc(hidden)]
     pub fn spare(&self) -> Option<SpareListener> {
         self.port.as_ref()?;
         let balancer = self.share.as_ref().map(|share| (share.balancer.clone(), share.core));

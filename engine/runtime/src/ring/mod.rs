@@ -8,7 +8,6 @@
 #![allow(unsafe_code)] // io_uring takes addresses
 
 mod buffers;
-#[doc(hidden)]
 pub mod disk;
 pub(crate) mod exit;
 mod token;

@@ -11,7 +11,6 @@ use crate::snapshot::SnapshotError;
 
 /// Why the data directory cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum DiskError {
     #[error(
         "cannot use the data directory {}: {operation} failed: {reason}. Check that its disk works \

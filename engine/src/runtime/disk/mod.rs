@@ -45,7 +45,6 @@
 
 mod block_on;
 mod buffer;
-#[doc(hidden)]
 pub mod catching_up;
 mod condition;
 mod directory;
@@ -55,7 +54,6 @@ mod format;
 pub(super) mod fs;
 mod history;
 mod kernel;
-#[doc(hidden)]
 pub mod lineage;
 pub mod offline;
 mod recovery;
@@ -63,7 +61,6 @@ mod scheduler;
 mod snapshot;
 mod wal;
 
-#[doc(hidden)]
 pub use directory::etcd::place_guards;
 pub use directory::identity::Identity;
 pub(super) use directory::identity::IdentityFile;
@@ -80,13 +77,11 @@ pub(super) use recovery::durable::DurableFile;
 pub(super) use recovery::reader::{ReadWal, WalFiles, WalReader};
 pub(super) use recovery::remove_unused_log;
 pub use recovery::{Log, Recovery};
-#[doc(hidden)]
 pub use scheduler::{DiskJob, Urgency};
 pub use snapshot::{
     Draft, Incoming, IncomingEntries, Outgoing, Partial, SnapshotFile, SnapshotFolder, load,
 };
 pub(super) use snapshot::{SnapshotThread, Verification};
-#[doc(hidden)]
 pub use wal::ring::check_polled_writes;
 pub(super) use wal::ring::{RingOptions, check_device_can_poll};
 pub use wal::staged::Stager;

@@ -56,11 +56,9 @@ pub trait Handler {
     fn lost(&self, _peer: u64) {}
 
     /// A connection to or from a peer has opened.
-    #[doc(hidden)]
     fn connected(&self) {}
 
     /// Messages to `peer` have begun or ceased to wait for its link.
-    #[doc(hidden)]
     fn backlog(&self, _peer: u64, _has_backlog: bool) {}
 }
 

@@ -16,15 +16,12 @@ pub trait Transport {
     fn stop(&self);
     /// Tells the peers whether this member has a leader, and returns whether one of them has. That works
     /// even if no peer can dial this member.
-    #[doc(hidden)]
     fn exchange_leader_reports(&self, _has_leader: bool) -> bool {
         false
     }
     /// Sets the messages that are repeated every `heartbeat` while a server's task holds this core.
-    #[doc(hidden)]
     fn prepare_standby(&self, _messages: Vec<mainstay_raft::Message>, _heartbeat: Duration) {}
     /// Whether that has happened since the last call.
-    #[doc(hidden)]
     fn take_stood_in(&self) -> bool {
         false
     }

@@ -53,12 +53,10 @@ impl Core {
     }
 
     /// The same core, for requests that carry this version.
-    #[doc(hidden)]
     pub fn authorized_by(&self, auth: AuthVersion) -> Core {
         Core(self.0.authorized_by(auth))
     }
 
-    #[doc(hidden)]
     pub fn auth_version(&self) -> AuthVersion {
         self.0.auth_version()
     }
@@ -116,7 +114,6 @@ impl Core {
 }
 
 /// For a planted bug: the last record of the shares that `core` has yet to install.
-#[doc(hidden)]
 pub fn last_record_to_install(shared: &Shared, core: usize) -> Option<Record> {
     let share = shared.mailbox(core).lock().to_install.back()?.clone();
     share.changes(shared.placement(), core).map(|change| change.to_record()).last()

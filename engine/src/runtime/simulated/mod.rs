@@ -15,7 +15,6 @@ use std::time::SystemTime;
 pub use mainstay_runtime::simulated::JobKind;
 pub(super) use mainstay_runtime::simulated::is_entered;
 use mainstay_runtime::simulated::{System, system};
-#[doc(hidden)]
 pub use member::last_record_to_install;
 pub use member::{Core, CoreStart, recover, state_hash};
 
@@ -51,7 +50,6 @@ pub trait Host {
     fn log_options(&self) -> LogOptions;
     fn watch_ring_bytes(&self) -> usize;
     fn tune_raft(&self, options: &mut mainstay_raft::Options);
-    #[doc(hidden)]
     fn disk_reserve_bytes(&self) -> u64 {
         crate::limits::DISK_RESERVE_BYTES
     }

@@ -13,7 +13,6 @@ const RANDOM_DRILLS: usize = 6;
 
 /// One step of a recovery history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Drill {
     /// Adds a voter, which starts only after the response.
     AddVoter,
@@ -77,40 +76,29 @@ pub enum Drill {
     /// A new leader needs its own disk, which has stalled, for its first commit.
     StallElectedLeader,
     /// Changes users and roles again and again under dense traffic.
-    #[doc(hidden)]
     ChangeAuth,
     /// Moves the leadership again and again under dense traffic, which must fail no request.
-    #[doc(hidden)]
     MoveLeaderUnderLoad,
     /// Puts one older copy of a disk back twice, the second time on the leader.
-    #[doc(hidden)]
     RevertLeader,
     /// A member loses its disk twice, the second time with a write that only the absent leader has too.
-    #[doc(hidden)]
     LoseDiskTwice,
     /// The leader falls silent while a follower's requests are on their way to it.
-    #[doc(hidden)]
     SilenceLeader,
     /// An election needs the vote of a member that has no room for a snapshot.
-    #[doc(hidden)]
     VoteWithoutRoom,
     /// A key that writes compare changes under another leader, and then the first one leads again.
-    #[doc(hidden)]
     CompareAcrossLeaders,
     /// A follower catches up over a link with little bandwidth, at a bounded cost.
-    #[doc(hidden)]
     EntriesOverSlowLink,
     /// The same, when it needs a snapshot.
-    #[doc(hidden)]
     SnapshotOverSlowLink,
     /// Small reads are served while large writes wait for such links.
-    #[doc(hidden)]
     ReadBesideBurst,
 }
 
 /// A planted bug that only a drill can show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum DrillBug {
     /// Each restored member is the only voter of its cluster.
     RestoredAlone,
@@ -141,16 +129,12 @@ pub enum DrillBug {
     /// A follower passes on an early response when a later leader commits its revision.
     EarlyResponseOfAnyTerm,
     /// A follower's requests do not carry the version of the users and roles.
-    #[doc(hidden)]
     AuthVersionNotForwarded,
     /// Every empty disk takes the same incarnation.
-    #[doc(hidden)]
     IncarnationRepeated,
     /// A member does not learn that the leader lists a later incarnation.
-    #[doc(hidden)]
     ListedIncarnationUntold,
     /// The leadership moves while requests are in progress.
-    #[doc(hidden)]
     TransferWithoutDrain,
 }
 

@@ -161,7 +161,6 @@ fn take_long_varint(rest: &mut &[u8]) -> Result<u64, DecodeError> {
     Err(DecodeError::new("proto: integer overflow"))
 }
 
-#[doc(hidden)]
 pub fn put_raw_varint(out: &mut Vec<u8>, mut value: u64) {
     while value >= 0x80 {
         out.push(value as u8 | 0x80);

@@ -36,11 +36,9 @@ use self::managed::{Entry, Managed, ManagerKey};
 pub use self::managed::{Operation, check_managed_fields, manager_of_user_agent};
 pub use self::path::PathElement;
 use self::shape::Types;
-#[doc(hidden)]
 pub use self::update::update_across_versions;
 pub use self::update::{keep_times_when_unchanged, same_but_for_times, update_managed_fields};
 use self::versions::Changes;
-#[doc(hidden)]
 pub use self::versions::{Conversion, Version, Versions};
 use crate::codec::normalize;
 use crate::schema::{FieldKind, Schema, TypeId};
@@ -107,7 +105,6 @@ pub fn apply(
 }
 
 /// Like [`apply`], for an object with managers in other versions.
-#[doc(hidden)]
 pub fn apply_across_versions(
     request: &Request<'_>,
     versions: &Versions<'_>,
@@ -195,7 +192,6 @@ const SCHEMA_MISMATCH: &str = "failed to create typed patch object";
 
 impl ApplyError {
     /// Whether the applied configuration does not fit the schema.
-    #[doc(hidden)]
     pub fn is_schema_mismatch(&self) -> bool {
         matches!(self, ApplyError::Internal(text) if text.starts_with(SCHEMA_MISMATCH))
     }

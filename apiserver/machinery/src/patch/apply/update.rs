@@ -25,7 +25,6 @@ pub fn update_managed_fields(request: &Request<'_>, live: Option<&Map>, new: &mu
 }
 
 /// Like [`update_managed_fields`], for an object with managers in other versions.
-#[doc(hidden)]
 pub fn update_across_versions(
     request: &Request<'_>,
     versions: &Versions<'_>,

@@ -44,7 +44,6 @@ use crate::runtime::blocking;
 
 /// Why history cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum HistoryError {
     /// The revision is no longer in the WAL.
     #[error("revision {requested} is no longer in the log, which begins after {begins_after}")]
@@ -57,7 +56,6 @@ pub enum HistoryError {
     #[error("the disk did not deliver the history in time. Check the disk (dmesg, iostat)")]
     TimedOut,
     /// The events of one revision cannot be split, and those of a deletion have no limit.
-    #[doc(hidden)]
     #[error(
         "the memory budget (--max-memory-bytes) has no room for the events of revision {revision}: \
          read the keys again, and watch from a later revision"

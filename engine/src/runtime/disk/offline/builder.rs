@@ -45,7 +45,6 @@ impl DirectoryBuilder {
     }
 
     /// Continues a directory that only builders have written. `visit` gets the batches that it has.
-    #[doc(hidden)]
     pub fn resume(
         path: &Path,
         mut visit: impl FnMut(&Batch),
@@ -113,7 +112,6 @@ impl DirectoryBuilder {
     }
 
     /// Makes everything durable that was added so far.
-    #[doc(hidden)]
     pub fn sync(&mut self) -> Result<(), DiskError> {
         self.flush()?;
         self.wait(self.appended)

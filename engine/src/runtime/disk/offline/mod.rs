@@ -11,7 +11,6 @@ mod tests;
 pub use builder::DirectoryBuilder;
 pub use reader::{Batches, Frames, IdleDirectory, Snapshot};
 
-#[doc(hidden)]
 pub use crate::runtime::stored_state::StoredState;
 pub(in crate::runtime) use seed::ImportedLog;
 pub use seed::seed_cluster;

@@ -48,7 +48,6 @@ impl IdleDirectory {
     }
 
     /// The cluster of a directory that a server may be using.
-    #[doc(hidden)]
     pub fn cluster_id_of(path: &Path) -> Option<u64> {
         Some(identity::read(path, read_salt(path).ok()?).ok()??.cluster_id)
     }
@@ -60,7 +59,6 @@ impl IdleDirectory {
     }
 
     /// What a server would recover. Takes as much memory.
-    #[doc(hidden)]
     pub fn state(&self) -> Result<super::StoredState, DiskError> {
         super::StoredState::read(&self.path)
     }
@@ -200,7 +198,6 @@ impl Batches {
     }
 
     /// The index before the oldest entry of the WAL; 0 until a frame has been read.
-    #[doc(hidden)]
     pub fn begins_after_index(&self) -> u64 {
         self.replay.begins_after().map_or(0, |reached| reached.index)
     }

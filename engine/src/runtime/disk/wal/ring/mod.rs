@@ -160,7 +160,6 @@ impl Driver {
 }
 
 /// Checks that the polling mode can use IOPOLL for direct writes in `directory`.
-#[doc(hidden)]
 pub fn check_polled_writes(directory: &Path) -> Result<(), &'static str> {
     const EXT4_AND_XFS: [u32; 2] = [0xef53, 0x5846_5342];
     if check_device_can_poll(directory).is_err() {
