@@ -19,16 +19,3 @@ mod report;
 mod scaling;
 pub mod start;
 mod tail;
-
-pub use mainstay_generator::{interrupt, limits, proc, sys};
-
-/// Load on an API server.
-pub mod kube {
-    pub use mainstay_generator::kube::{client, config, mix, nodes, objects, protobuf, watchers};
-    pub use mainstay_generator::servers::api_server;
-}
-
-/// The results of a run: as data, for a terminal, and in HdrHistogram's formats.
-pub mod result {
-    pub use mainstay_generator::result::{curve, figures, hdr_log, percentiles, summary};
-}

@@ -99,7 +99,7 @@ pub(crate) fn apply_custom(world: &World) -> Work {
     })));
     let entry = catalog.find("example.com", "v1", "widgets").expect("it is established");
     // Compiled here, because a write would do it on another thread.
-    entry.custom.iter().for_each(|custom| assert!(custom.schema.rules().is_some()));
+    entry.custom.iter().for_each(|custom| custom.schema.compile());
     let target =
         Target { entry, namespace: "ns".into(), name: "one".into(), subresource: "".into() };
     let routes = json!([{"name": "public"}, {"name": "internal", "weight": 3}]);

@@ -204,16 +204,8 @@ impl EtcdServer {
         }
     }
 
-    /// Serves one gRPC or plain HTTP request.
-    pub async fn handle(
-        self: Rc<EtcdServer>,
-        request: Request<RequestBody>,
-        connection: Rc<ConnectionInfo>,
-    ) -> Response<BoxedBody> {
-        self.handle_boxed(Box::new(request), connection).await
-    }
-
-    /// Like [`handle`](Self::handle), with a future that is small, because a listener moves it several times.
+    /// Serves one gRPC or plain HTTP request. It is boxed to keep the future small, because
+    /// a listener moves it several times.
     pub async fn handle_boxed(
         self: Rc<EtcdServer>,
         request: Box<Request<RequestBody>>,

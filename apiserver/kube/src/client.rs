@@ -35,8 +35,7 @@ pub(crate) trait AuditLog {
 }
 
 /// The verbs, with the admission and validation that a request gets.
-#[allow(private_interfaces, reason = "public only because released functions take it")]
-pub trait Client {
+pub(crate) trait Client {
     fn records(&self) -> &dyn Records;
 
     fn create<'a>(

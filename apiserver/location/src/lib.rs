@@ -4,7 +4,6 @@
 //! or URL, which must first become one of the two. What is written is compressed and encrypted as the
 //! [`Codec`] says, appears whole or not at all, and is read back. What is read is recognized by its content.
 
-
 mod bucket;
 mod codec;
 mod folder;

@@ -3,8 +3,6 @@
 //! The crate `mainstay-bench` has the commands and reports, and is compiled without optimization. So
 //! whatever runs for each request, or is timed, belongs here. An `async fn` is compiled in the crate that
 //! polls it, so such work is offered as a plain function.
-//!
-//! Programs use these items through `mainstay-bench`, which exports the released ones.
 
 pub mod claim;
 pub mod cluster;

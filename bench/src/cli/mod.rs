@@ -24,7 +24,7 @@ pub(crate) use dispatch::parse_load;
 pub use dispatch::{definition, run};
 pub use etcd::WorkloadName;
 pub(crate) use given::Given;
-pub use mainstay_generator::duration::parse_duration;
+use mainstay_generator::duration::parse_duration;
 pub(crate) use peers::check_peer_flags;
 
 use mainstay_generator::limits;

@@ -5,9 +5,9 @@ use serde::Serialize;
 use super::statistics::Spread;
 use mainstay_generator::result::figures::Figures;
 use mainstay_generator::result::identity::distinct;
-pub use mainstay_generator::result::unit::Unit;
+use mainstay_generator::result::unit::Unit;
 use mainstay_generator::servers::machine::MachineInfo;
-pub use mainstay_generator::servers::peer::PeerInfo;
+use mainstay_generator::servers::peer::PeerInfo;
 
 /// One measurement of one server.
 #[derive(Clone, Debug, Serialize)]

@@ -7,5 +7,3 @@ pub mod measure;
 pub mod page;
 mod results;
 pub mod statistics;
-
-pub use mainstay_generator::servers::{fleet, machine, peer, server};

@@ -4,5 +4,3 @@
 pub mod command;
 pub mod measure;
 pub mod report;
-
-pub use mainstay_generator::load::prober;

@@ -1,7 +1,7 @@
 //! A run changes only what it made: beside a user's data, other runs, and what those have left.
 
 use crate::{command, has, kubernetes, scratch};
-use mainstay_bench::compare::server::ScratchDirectory;
+use mainstay_generator::servers::server::ScratchDirectory;
 use mainstay_test_support::wait::Wait;
 use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};

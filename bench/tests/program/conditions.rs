@@ -3,7 +3,7 @@
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use mainstay_bench::compare::server::ScratchDirectory;
+use mainstay_generator::servers::server::ScratchDirectory;
 use rustix::process::{Pid, Signal, geteuid, kill_process};
 use serde_json::{Value, json};
 

@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
-use mainstay_bench::compare::server::{ScratchDirectory, Server};
+use mainstay_generator::servers::server::{ScratchDirectory, Server};
 use serde_json::Value;
 
 use crate::{bench, bench_in, etcd, has, read_json, scratch};

@@ -3,9 +3,9 @@
 use bytes::{Bytes, BytesMut};
 use h2::server::SendResponse;
 use http::{Method, Request, Response};
-use mainstay_bench::load::grpc::Endpoint;
-use mainstay_bench::load::link::{Link, Tls};
-use mainstay_bench::load::wire::{Fields, message, number};
+use mainstay_generator::load::grpc::Endpoint;
+use mainstay_generator::load::link::{Link, Tls};
+use mainstay_generator::load::wire::{Fields, message, number};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use mainstay_bench::compare::server::ScratchDirectory;
+use mainstay_generator::servers::server::ScratchDirectory;
 use serde_json::Value;
 
 use crate::mock::{self, Reply};
@@ -75,7 +75,7 @@ fn known_latencies_and_costs_are_reported() {
     run.assert_within("/latency/p99_us", 599e3..3e6);
     run.assert_within("/server/cpu_cores", mock::CORES * 0.6..mock::CORES * 1.4);
     assert_eq!(run.json["server"]["resident_bytes"], mock::RESIDENT_BYTES as f64);
-    let p99 = mainstay_bench::result::summary::microseconds(run.number("/latency/p99_us"));
+    let p99 = mainstay_generator::result::summary::microseconds(run.number("/latency/p99_us"));
     assert!(run.terminal.contains(&p99) && run.page.contains(&p99), "{p99}: {}", run.terminal);
 }
 

@@ -2,7 +2,7 @@
 
 use crate::mock::{self, Reply};
 use crate::{bench_in, read_json, scratch};
-use mainstay_bench::compare::server::ScratchDirectory;
+use mainstay_generator::servers::server::ScratchDirectory;
 use serde_json::{Value, json};
 use std::time::Duration;
 

@@ -2,9 +2,9 @@
 
 use crate::servers::write_server;
 use crate::{bench_in, command, etcd, has, read_json, scratch};
-use mainstay_bench::compare::fleet::Fleet;
-use mainstay_bench::compare::peer::Peer;
-use mainstay_bench::compare::server::Server;
+use mainstay_generator::servers::fleet::Fleet;
+use mainstay_generator::servers::peer::Peer;
+use mainstay_generator::servers::server::Server;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! Loads on Mainstay's Kubernetes API, which the benchmark starts.
 
 use crate::{command, read_json, scratch};
-use mainstay_bench::compare::server::ScratchDirectory;
+use mainstay_generator::servers::server::ScratchDirectory;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

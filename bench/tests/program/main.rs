@@ -20,8 +20,8 @@ mod tail;
 use std::path::Path;
 use std::process::{Command, Output};
 
-use mainstay_bench::compare::peer::{Peer, find};
-use mainstay_bench::compare::server::{ScratchDirectory, Server};
+use mainstay_generator::servers::peer::{Peer, find};
+use mainstay_generator::servers::server::{ScratchDirectory, Server};
 use serde_json::Value;
 
 /// Whether `program` is in PATH. Reports a skip if it is not.

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use h2::server::SendResponse;
 use http::{HeaderMap, Response};
-use mainstay_bench::load::wire::{message, put_bytes, put_number};
+use mainstay_generator::load::wire::{message, put_bytes, put_number};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::{LocalSet, spawn_local};

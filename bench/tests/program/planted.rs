@@ -4,10 +4,10 @@
 use crate::faults::{DELAY, Fault, Proxy, STALL};
 use crate::servers::write_script;
 use crate::{bench_in, etcd, kubernetes, mock, read_json, scratch};
-use mainstay_bench::compare::peer::Peer;
-use mainstay_bench::compare::server::{ScratchDirectory, Server};
-use mainstay_bench::kube::api_server::ApiServer;
-use mainstay_bench::load::grpc::Endpoint;
+use mainstay_generator::load::grpc::Endpoint;
+use mainstay_generator::servers::api_server::ApiServer;
+use mainstay_generator::servers::peer::Peer;
+use mainstay_generator::servers::server::{ScratchDirectory, Server};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;

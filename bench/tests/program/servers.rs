@@ -3,7 +3,7 @@
 use crate::cluster::SMALL;
 use crate::mock::{self, Reply};
 use crate::{bench_in, has, read_json, scratch};
-use mainstay_bench::compare::server::ScratchDirectory;
+use mainstay_generator::servers::server::ScratchDirectory;
 use std::process::Command;
 use std::time::Duration;
 

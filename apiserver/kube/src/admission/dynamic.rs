@@ -23,7 +23,7 @@ fn attributes<'a>(
     operation: Operation,
     target: &'a Target,
     context: &'a WriteContext,
-) -> AdmissionRequest<'a, &'a Admission> {
+) -> AdmissionRequest<'a> {
     let mut request =
         AdmissionRequest::new(admission, operation, target, &context.user, &context.warnings);
     request.dry_run = context.options.dry_run;

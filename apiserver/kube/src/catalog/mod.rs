@@ -365,11 +365,11 @@ pub struct Catalog {
     pub(crate) gates: Gates,
     features: Features,
     scale: Rc<Entry>,
-    entries: Rc<ByPlural>,
+    entries: ByPlural,
     /// In discovery's order.
     ordered: Rc<[Rc<Entry>]>,
-    custom: Rc<RefCell<Custom>>,
-    generation: Rc<Cell<u64>>,
+    custom: RefCell<Custom>,
+    generation: Cell<u64>,
 }
 
 /// The custom resources.
@@ -435,7 +435,6 @@ impl Catalog {
             .collect();
         let mut entries = ByPlural::default();
         ordered.iter().for_each(|entry| entries.add(entry));
-        let (entries, custom, generation) = (Rc::new(entries), Rc::default(), Rc::default());
         Catalog {
             schema,
             gates: api.features.gates,
@@ -443,8 +442,8 @@ impl Catalog {
             scale: Rc::new(scale::entry(schema)),
             entries,
             ordered,
-            custom,
-            generation,
+            custom: RefCell::default(),
+            generation: Cell::new(0),
         }
     }
 

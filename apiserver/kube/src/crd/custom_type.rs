@@ -116,7 +116,7 @@ impl CustomType {
         errors: &mut Vec<FieldError>,
         warnings: &Warnings,
     ) {
-        let Some(rules) = &*self.schema.cached_rules() else { return };
+        let Some(rules) = &*self.schema.rules() else { return };
         if errors.iter().any(FieldError::is_structural) {
             let detail = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
             errors.push(FieldError::invalid("<nil>", Value::Null, detail));

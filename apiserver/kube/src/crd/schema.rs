@@ -91,14 +91,6 @@ pub(super) struct Compiled {
     rules: Slot,
     fragments: Arc<Fragments>,
     types: OnceLock<(Schema, Holding)>,
-    released: Released,
-}
-
-/// What the released accessors lend out, and can therefore never evict.
-#[derive(Debug, Default)]
-struct Released {
-    value: OnceLock<Value>,
-    rules: OnceLock<Arc<Option<cel::Rules>>>,
 }
 
 /// Removes the descriptions, which are most of a schema's text and serve only OpenAPI.
@@ -116,7 +108,7 @@ fn remove_descriptions(schema: &mut Value) {
 impl Compiled {
     pub(super) fn new(schema: &Value, name: String) -> Arc<Compiled> {
         let has_embedded = walk::any_node(schema, &|node| flag(node, embedded::KEYWORD));
-        let (tree, rules, fragments, types, released) = Default::default();
+        let (tree, rules, fragments, types) = Default::default();
         let packed = Packed::new(schema);
         let has_program = |node: &Value| {
             ["pattern", "x-kubernetes-validations"].iter().any(|key| node.get(*key).is_some())
@@ -132,7 +124,6 @@ impl Compiled {
             rules,
             fragments,
             types,
-            released,
         })
     }
 
@@ -159,11 +150,6 @@ impl CustomSchema {
         &self.own.packed
     }
 
-    /// `openAPIV3Schema`. It stays in memory for as long as this schema.
-    pub fn value(&self) -> &Value {
-        self.own.released.value.get_or_init(|| self.own.packed.unpack())
-    }
-
     /// `openAPIV3Schema` without descriptions, from the cache.
     pub(crate) fn tree(&self) -> Arc<Value> {
         self.own.tree()
@@ -182,12 +168,7 @@ impl CustomSchema {
         &self.own.types.get_or_init(|| Holding::measure(OWNER, make)).0
     }
 
-    /// The compiled CEL rules, if there are any. They stay in memory for as long as this schema.
-    pub fn rules(&self) -> Option<&cel::Rules> {
-        Option::as_ref(self.own.released.rules.get_or_init(|| self.cached_rules()))
-    }
-
-    pub(crate) fn cached_rules(&self) -> Arc<Option<cel::Rules>> {
+    pub(crate) fn rules(&self) -> Arc<Option<cel::Rules>> {
         shared_value(&self.own.rules, &CACHE, || cel::rules(&self.tree()))
     }
 
@@ -208,8 +189,8 @@ impl CustomSchema {
     }
 
     /// Builds all derived forms.
-    pub(crate) fn compile(&self) {
-        let _forms = (self.tree(), self.types(), self.cached_rules());
+    pub fn compile(&self) {
+        let _forms = (self.tree(), self.types(), self.rules());
     }
 
     pub(super) fn has_embedded(&self) -> bool {
@@ -256,7 +237,7 @@ mod tests {
         let schema = json!({"type": "object", "properties": Value::Object(fields.collect())});
         let custom = CustomSchema::new(&schema, "example.com/v1.Thing".to_owned());
         assert!(custom.packed().0.len() < 2048, "{} bytes", custom.packed().0.len());
-        assert_eq!(custom.value(), &schema);
+        assert_eq!(custom.packed().unpack(), schema);
         assert_eq!(
             custom.tree()["properties"]["field0"],
             json!({"type": "string", "pattern": "^[a-z]+$"})

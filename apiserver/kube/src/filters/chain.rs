@@ -134,8 +134,8 @@ where
         serving.cors().response_headers(&call.head.method, &call.head.headers);
     let awaited_roles = startup::awaits_roles(&kube);
     let result = match attributes {
-        CorsRequest::PREFLIGHT => Ok(response::nothing()),
-        CorsRequest::ACTUAL => {
+        CorsRequest::Preflight => Ok(response::nothing()),
+        CorsRequest::Actual => {
             respond_within_deadline(&kube, &call, parsed_bytes, &audit_id, &connection, body).await
         }
     };

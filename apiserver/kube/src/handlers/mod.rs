@@ -128,25 +128,6 @@ pub(crate) async fn begin_write<G: 'static>(
     Ok(Box::pin(waiting))
 }
 
-/// Returns the future that stores a recognized heartbeat, or `None` for any other request.
-#[deprecated(note = "`dispatch` serves every write")]
-pub async fn heartbeat(
-    kube: &Rc<Kube>,
-    call: &Rc<RequestContext>,
-    user: &Rc<User>,
-    body: &Bytes,
-) -> Result<Option<impl Future<Output = Result<HttpResponse, ApiError>> + use<>>, ApiError> {
-    let Some(target) = find_target(kube, call)? else { return Ok(None) };
-    let request = ResourceRequest { kube, call, target, user: user.clone() };
-    if call.info.verb != "update" || request.target.entry.heartbeat_fields().is_none() {
-        return Ok(None);
-    }
-    let UpdatePath::Heartbeat(heartbeat) = request.begin_update(body).await? else {
-        return Ok(None);
-    };
-    Ok(Some(heartbeat.store(kube.generic_registry.clone(), request.target)))
-}
-
 async fn route(handler: &ResourceRequest<'_>, body: &Bytes) -> Result<HttpResponse, ApiError> {
     let call = handler.call;
     handler.warn_of_deprecation();

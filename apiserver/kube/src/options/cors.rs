@@ -21,14 +21,8 @@ pub struct CorsPolicy {
 #[derive(Debug, PartialEq, Eq)]
 pub enum CorsRequest {
     /// A preflight gets the CORS headers only and skips the handler chain.
-    Beforehand,
-    Really,
-}
-
-/// The standard names of two variants, whose own names are released.
-impl CorsRequest {
-    pub const PREFLIGHT: CorsRequest = CorsRequest::Beforehand;
-    pub const ACTUAL: CorsRequest = CorsRequest::Really;
+    Preflight,
+    Actual,
 }
 
 impl CorsPolicy {
@@ -58,14 +52,14 @@ impl CorsPolicy {
             headers.insert(STRICT_TRANSPORT_SECURITY, directives.clone());
         }
         if self.origins.is_empty() {
-            return (CorsRequest::ACTUAL, headers);
+            return (CorsRequest::Actual, headers);
         }
         let origin = request.get(ORIGIN).and_then(|origin| Some((origin, origin.to_str().ok()?)));
         let Some((origin, text)) = origin.filter(|(_, text)| !text.is_empty()) else {
-            return (CorsRequest::ACTUAL, headers);
+            return (CorsRequest::Actual, headers);
         };
         if !self.origins.iter().any(|pattern| pattern.is_match(text)) {
-            return (CorsRequest::ACTUAL, headers);
+            return (CorsRequest::Actual, headers);
         }
         headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
         for (name, value) in [
@@ -77,7 +71,7 @@ impl CorsPolicy {
             headers.insert(name, HeaderValue::from_static(value));
         }
         let kind =
-            if method == Method::OPTIONS { CorsRequest::PREFLIGHT } else { CorsRequest::ACTUAL };
+            if method == Method::OPTIONS { CorsRequest::Preflight } else { CorsRequest::Actual };
         (kind, headers)
     }
 }
@@ -92,10 +86,10 @@ mod tests {
         let policy = CorsPolicy::new(&patterns, &["max-age=1".to_owned(), "preload".to_owned()]);
         let policy = policy.unwrap();
         for (method, origin, allowed, expected) in [
-            (Method::GET, "", false, CorsRequest::ACTUAL),
-            (Method::GET, "https://a.example", true, CorsRequest::ACTUAL),
-            (Method::OPTIONS, "https://a.example", true, CorsRequest::PREFLIGHT),
-            (Method::OPTIONS, "https://b.example", false, CorsRequest::ACTUAL),
+            (Method::GET, "", false, CorsRequest::Actual),
+            (Method::GET, "https://a.example", true, CorsRequest::Actual),
+            (Method::OPTIONS, "https://a.example", true, CorsRequest::Preflight),
+            (Method::OPTIONS, "https://b.example", false, CorsRequest::Actual),
         ] {
             let mut request = HeaderMap::new();
             request.insert(ORIGIN, HeaderValue::from_static(origin));

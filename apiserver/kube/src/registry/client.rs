@@ -12,7 +12,6 @@ use crate::lister::Records;
 use crate::storage::{Attempts, Write, Written, storage_error};
 use crate::write_context::{Deletion, WriteContext};
 
-#[allow(private_interfaces, reason = "as for the trait")]
 impl Client for GenericRegistry {
     fn records(&self) -> &dyn Records {
         &*self.reader

@@ -21,7 +21,7 @@ use crate::storage::{Attempts, Stored};
 use crate::write_context::WriteContext;
 use crate::write_context::server_context;
 
-pub use crate::metadata::new_object::check_namespace;
+use crate::metadata::new_object::check_namespace;
 
 impl GenericRegistry {
     /// Creates `object`, as decoded from a request, in the namespace of `target`.

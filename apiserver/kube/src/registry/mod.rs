@@ -71,21 +71,13 @@ pub(crate) struct Setup {
     pub(crate) admission: Arc<admission::Settings>,
     pub(crate) extensions: Extensions,
     pub(crate) quota_counts: Arc<admission::quota::Counts>,
-    pub(crate) validated: ValidatedRevisions,
 }
 
 impl GenericRegistry {
     /// Creates the registry with its authorization, admission and allocator, which all read through `reader`.
     pub(crate) fn new(reader: Rc<ObjectReader>, setup: Setup) -> GenericRegistry {
-        let Setup {
-            options,
-            authorizers,
-            policy,
-            admission: settings,
-            extensions,
-            validated,
-            quota_counts,
-        } = setup;
+        let Setup { options, authorizers, policy, admission: settings, extensions, quota_counts } =
+            setup;
         let authorization = Authorization {
             authorizers,
             policy,
@@ -111,7 +103,7 @@ impl GenericRegistry {
             reader,
             admission: Rc::new(admission),
             allocator: Rc::new(allocator),
-            validated,
+            validated: ValidatedRevisions::default(),
             event_seconds: options.event_seconds,
             object_bytes: None,
             informers: None,

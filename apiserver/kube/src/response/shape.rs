@@ -9,7 +9,7 @@ use mainstay_resources::table::{RowCell, Table};
 use crate::catalog::{Entry, kinds};
 use crate::crd;
 
-pub use crate::encoding::inner_annotations;
+use crate::encoding::inner_annotations;
 
 /// What shaping needs to know besides the object.
 pub struct ShapeContext<'a> {

@@ -1,7 +1,4 @@
 //! The version of Mainstay's programs. The packages and images take theirs from the programs.
-//!
-//! The crates' own version describes only their Rust API. Cargo takes 0.2 to be incompatible with
-//! 0.1, so they stay at 0.1 while programs that were written against them build.
 
 /// The version as a literal, for `concat!`.
 #[macro_export]

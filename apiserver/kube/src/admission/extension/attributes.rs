@@ -37,9 +37,8 @@ impl Operation {
     }
 }
 
-/// The attributes of a request, except for its objects. A reference to one with any `S` coerces to the
-/// default.
-pub struct AdmissionRequest<'a, S: ?Sized = dyn AsRef<Admission> + 'a> {
+/// The attributes of a request, except for its objects.
+pub struct AdmissionRequest<'a> {
     pub operation: Operation,
     pub target: &'a Target,
     /// The name in the request; empty when the server generates it.
@@ -54,8 +53,7 @@ pub struct AdmissionRequest<'a, S: ?Sized = dyn AsRef<Admission> + 'a> {
     namespace: OnceCell<Rc<Object>>,
     /// The last result of [`request`](Self::request) in the version of the target.
     described: Cell<Option<Object>>,
-    /// Leads to the admission chain. Its name is a released one.
-    pub registry: S,
+    admission: &'a Admission,
 }
 
 /// The incoming object (`None` for a delete) and the stored one.
@@ -73,22 +71,16 @@ pub struct VersionedObjects {
     pub old: Option<Object>,
 }
 
-impl AsRef<Admission> for Admission {
-    fn as_ref(&self) -> &Admission {
-        self
-    }
-}
-
-impl<'a, S> AdmissionRequest<'a, S> {
+impl<'a> AdmissionRequest<'a> {
     pub fn new(
-        admission: S,
+        admission: &'a Admission,
         operation: Operation,
         target: &'a Target,
         user: &'a User,
         notes: &'a Warnings,
-    ) -> AdmissionRequest<'a, S> {
+    ) -> AdmissionRequest<'a> {
         AdmissionRequest {
-            registry: admission,
+            admission,
             operation,
             target,
             name: target.name.to_string(),
@@ -101,11 +93,9 @@ impl<'a, S> AdmissionRequest<'a, S> {
             described: Cell::new(None),
         }
     }
-}
 
-impl<S: AsRef<Admission> + ?Sized> AdmissionRequest<'_, S> {
     pub(crate) fn admission(&self) -> &Admission {
-        self.registry.as_ref()
+        self.admission
     }
 
     fn resource(&self) -> &Resource {

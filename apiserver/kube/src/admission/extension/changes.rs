@@ -17,19 +17,7 @@ pub(crate) enum ChangeError<E> {
     Decode(String),
 }
 
-impl<S: AsRef<Admission> + ?Sized> AdmissionRequest<'_, S> {
-    /// Decodes and defaults `changed`, a mutation of `before`, as if a client had sent it.
-    pub fn read_changed(
-        &self,
-        entry: &Entry,
-        before: &Object,
-        changed: Value,
-    ) -> Result<Object, String> {
-        let (changed, warning) = decode(entry, self.has_own_kind(entry), before, changed)?;
-        warning.into_iter().for_each(|warning| self.notes.add(warning));
-        Ok(changed)
-    }
-
+impl AdmissionRequest<'_> {
     /// Calls `apply` with `before` and `patch`, and decodes its result. Returns `None` if the object is
     /// unchanged.
     pub(crate) fn patched<E>(

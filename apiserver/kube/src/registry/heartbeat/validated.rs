@@ -38,7 +38,7 @@ pub(super) struct KnownLayout {
 /// on a collision, an object written directly to the store could be renewed without validation.
 #[derive(Debug)]
 pub struct ValidatedRevisions {
-    /// Only one core locks them. A `RefCell` would do if the type were not released as `Send`.
+    /// Only one core locks them.
     tables: Arc<Lock<Vec<HashTable<Version>>>>,
     /// Random per process.
     seed: u64,

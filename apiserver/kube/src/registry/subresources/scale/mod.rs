@@ -20,7 +20,7 @@ use crate::registry::patch::PatchKind;
 use crate::registry::update::{Change, check_name, check_version, requested_version};
 use crate::write_context::WriteContext;
 
-pub use crate::catalog::scale::{scale_of, set_replicas};
+use crate::catalog::scale::{scale_of, set_replicas};
 
 const SCALE: Named<'_> = Named { group: "autoscaling", kind: "Scale" };
 
