@@ -6,13 +6,13 @@
 //! This crate has the commands and their reports, and is compiled without optimization in every profile.
 //! The load and its measurement are in `mainstay-generator`.
 
-pub mod catchup;
+pub(crate) mod catchup;
 pub mod cli;
 mod cluster;
-pub mod compare;
-pub mod data;
-pub mod failover;
-pub mod floor;
+pub(crate) mod compare;
+pub(crate) mod data;
+pub(crate) mod failover;
+pub(crate) mod floor;
 pub mod load;
 mod replay;
 mod report;

@@ -13,6 +13,7 @@ use crate::compare::statistics::Spread;
 use crate::report::{html, output};
 use mainstay_generator::kube::cleanup::SetupClient;
 use mainstay_generator::kube::objects;
+use mainstay_generator::load::job::Job;
 use mainstay_generator::load::run::{self, Observer, Plan};
 use mainstay_generator::proc;
 use mainstay_generator::result::host::{HostMeter, HostRecord};
@@ -141,5 +142,5 @@ fn fill(api_server: &ApiServer, leases: u64) -> Result<Plan, String> {
     plan.target = Some(api_server.target().clone());
     let spinner = ProgressBar::new_spinner().with_message("making the Leases");
     spinner.enable_steady_tick(Duration::from_millis(200));
-    run::run(&plan, &mut NoObserver).map(|_| plan).map_err(|error| error.to_string())
+    run::run_job(&Job::of(&plan), &mut NoObserver).map(|_| plan).map_err(|error| error.to_string())
 }

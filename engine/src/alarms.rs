@@ -76,14 +76,6 @@ impl Alarms {
         self.bits.store(self.bits_of(content), Ordering::SeqCst);
     }
 
-    /// Sets CORRUPT on this member alone, until the document changes.
-    pub(crate) fn set_corrupt(&self, corrupt: bool) {
-        match corrupt {
-            true => self.bits.fetch_or(CORRUPT, Ordering::SeqCst),
-            false => self.bits.fetch_and(!CORRUPT, Ordering::SeqCst),
-        };
-    }
-
     fn bits_of(&self, content: &[u8]) -> u8 {
         let raised = self.document.get().map_or_else(Raised::default, |one| (one.decode)(content));
         LOADED | (u8::from(raised.no_space) * NO_SPACE) | (u8::from(raised.corrupt) * CORRUPT)

@@ -145,7 +145,7 @@ impl Default for ClusterOptions {
 
 impl ClusterOptions {
     /// Raft's options, with one tick per heartbeat interval.
-    pub fn raft_options(&self) -> mainstay_raft::Options {
+    pub(crate) fn raft_options(&self) -> mainstay_raft::Options {
         let ticks = self.election_ms.div_ceil(self.heartbeat_ms.max(1)).clamp(2, 1000);
         mainstay_raft::Options {
             election_ticks: u32::try_from(ticks).expect("clamped"),
@@ -161,14 +161,14 @@ impl ClusterOptions {
 
 impl MemberInfo {
     /// The name of the document that holds the attributes of member `id`.
-    pub fn document_name(id: u64) -> Bytes {
+    pub(crate) fn document_name(id: u64) -> Bytes {
         let mut name = MEMBER_PREFIX.to_vec();
         name.extend_from_slice(format!("{id:016x}").as_bytes());
         name.into()
     }
 
     /// The member that a document of this name is about.
-    pub fn id_of_document(name: &[u8]) -> Option<u64> {
+    pub(crate) fn id_of_document(name: &[u8]) -> Option<u64> {
         let hex = std::str::from_utf8(name.strip_prefix(MEMBER_PREFIX)?).ok()?;
         u64::from_str_radix(hex, 16).ok().filter(|_| hex.len() == 16)
     }

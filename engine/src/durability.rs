@@ -24,7 +24,7 @@ use crate::effect::{Control, Effect};
 use crate::record::Revision;
 
 /// Name of the document that holds the revision ceiling, so that snapshots include it.
-pub const CEILING: &[u8] = b"revision-ceiling";
+pub(crate) const CEILING: &[u8] = b"revision-ceiling";
 
 /// When a write becomes visible and is acknowledged, from loosest to strictest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -87,7 +87,7 @@ impl Classes {
     }
 
     /// Whether some key is of class `replicated`.
-    pub fn has_replicated(&self) -> bool {
+    pub(crate) fn has_replicated(&self) -> bool {
         self.prefixes.iter().any(|(_, class)| *class == Class::Replicated)
     }
 

@@ -49,7 +49,7 @@ pub struct Effect {
 
 impl Effect {
     /// Approximate size in memory, including the previous versions.
-    pub fn bytes_with_previous(&self) -> usize {
+    pub(crate) fn bytes_with_previous(&self) -> usize {
         const OVERHEAD: usize = 64;
         let previous = self.changes.iter().filter_map(|change| change.previous.as_ref());
         let bytes = |record: &Record| record.key().len() + record.value().len() + OVERHEAD;
@@ -85,7 +85,7 @@ pub struct Deleted {
 
 impl Deleted {
     /// Takes records with distinct keys, in any order.
-    pub fn new(mut records: Vec<Record>) -> Deleted {
+    pub(crate) fn new(mut records: Vec<Record>) -> Deleted {
         records.sort_by(|left, right| left.key().cmp(right.key()));
         records.shrink_to_fit();
         let bytes = records.iter().map(|record| record.key().len() + record.value().len() + 64);
@@ -102,7 +102,7 @@ impl Deleted {
     }
 
     /// The last versions in `range`.
-    pub fn records_in(&self, range: &KeyRange) -> &[Record] {
+    pub(crate) fn records_in(&self, range: &KeyRange) -> &[Record] {
         let start = self.records.partition_point(|record| record.key() < &range.start()[..]);
         let rest = &self.records[start..];
         &rest[..rest.partition_point(|record| range.contains(record.key()))]
@@ -199,17 +199,13 @@ impl Batch {
     }
 
     /// All items that consumed a revision, in order and without gaps.
-    pub fn revised(&self) -> impl Iterator<Item = Revised<'_>> {
+    #[cfg(test)]
+    pub(crate) fn revised(&self) -> impl Iterator<Item = Revised<'_>> {
         self.items.iter().filter_map(|item| match item {
             Item::Effect(effect) => Some(Revised::Effect(effect)),
             Item::Deletion(deletion) => Some(Revised::Deletion(deletion)),
             Item::Control(_) => None,
         })
-    }
-
-    /// Whether the batch contains a compaction.
-    pub fn compacts(&self) -> bool {
-        self.items.iter().any(|item| matches!(item, Item::Control(Control::Compact { .. })))
     }
 }
 

@@ -25,7 +25,7 @@ pub mod obstacle;
 pub mod peer;
 pub mod placement;
 mod prefetch;
-pub mod reconfiguration;
+pub(crate) mod reconfiguration;
 pub mod record;
 pub mod replica;
 pub mod request;

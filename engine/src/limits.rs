@@ -1,8 +1,6 @@
 //! The engine's limits, each with its reason. The API layers have their own.
 
-pub use mainstay_runtime::limits::{
-    BATCHED_BYTES, BLOCKING_THREADS, CORES, SENDS_AT_ONCE, SOCKETS_AT_ONCE,
-};
+pub use mainstay_runtime::limits::CORES;
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -15,14 +13,14 @@ pub const REQUEST_BYTES: usize = 1_572_864;
 /// Uncommitted revisions over all cores, above which requests fail with
 /// [`TooManyRequests`](crate::StoreError::TooManyRequests). Far more than a healthy disk leaves
 /// pending (a batch takes about 0.3 ms), and low enough to bound memory and latency.
-pub const UNCOMMITTED_REVISIONS: i64 = 65_536;
+pub(crate) const UNCOMMITTED_REVISIONS: i64 = 65_536;
 
 /// The same limit in bytes of keys and values, with a large memory budget.
-pub const UNCOMMITTED_BYTES: usize = 256 << 20;
+pub(crate) const UNCOMMITTED_BYTES: usize = 256 << 20;
 
 /// Bytes of encoded effects per log entry. A larger effect (a transaction of 128 large puts) gets
 /// an entry of its own.
-pub const ENTRY_BYTES: usize = 1 << 20;
+pub(crate) const ENTRY_BYTES: usize = 1 << 20;
 
 /// Entries whose changed keys and summaries the sequencer keeps for the WAL and the watchers. They are
 /// taken when the entry is written or committed, so this is far more than a pipeline holds.
@@ -30,7 +28,7 @@ pub(crate) const DERIVED_ENTRIES: usize = 1024;
 
 /// The largest capacity of a ring between two cores, which those to and from core 0 have; further
 /// messages queue at the sender. Such a ring takes about 70 KB.
-pub const RING_SLOTS: usize = 512;
+pub(crate) const RING_SLOTS: usize = 512;
 
 /// The capacity of all of one core's other rings together. There is a ring for each ordered pair of
 /// cores, and a core's requests spread evenly over its rings. At full size, those of 64 cores would
@@ -74,19 +72,19 @@ pub(crate) const OVERSIZED_BATCH_MS: u64 = 3_000;
 
 /// Changes that a watcher examines before it yields, about a millisecond of work. Only a watcher
 /// that starts in the past examines changes that it does not match.
-pub const WATCH_STEP_CHANGES: usize = 16_384;
+pub(crate) const WATCH_STEP_CHANGES: usize = 16_384;
 
 /// Bytes of keys, plus [`DELETE_OVERHEAD_BYTES`] each, that one effect may delete, so that it fits
 /// in a log frame with the rest of its entry. A larger `DeleteRange` is rejected; a lease
 /// revocation is split.
-pub const DELETE_KEY_BYTES: usize = LOG_PAYLOAD_BYTES - (256 << 20);
+pub(crate) const DELETE_KEY_BYTES: usize = LOG_PAYLOAD_BYTES - (256 << 20);
 
 /// The most bytes that a deleted key takes in the log beyond the key itself.
-pub const DELETE_OVERHEAD_BYTES: usize = 8;
+pub(crate) const DELETE_OVERHEAD_BYTES: usize = 8;
 
 /// Bytes of the log that are decoded as one page for watchers behind the ring: about a millisecond
 /// of reading.
-pub const WATCH_LOG_BYTES: usize = 1 << 20;
+pub(crate) const WATCH_LOG_BYTES: usize = 1 << 20;
 
 /// Revisions of the ring that are indexed as one page. A watcher that is less far behind scans.
 pub(crate) const WATCH_RING_PAGE_REVISIONS: usize = 1024;
@@ -137,45 +135,45 @@ pub(crate) const LEASE_DELAY_MS: u64 = 7_000;
 
 /// Seconds between checkpoints of a lease's remaining time, as in etcd. Leases with no longer a TTL
 /// get none.
-pub const LEASE_CHECKPOINT_SECONDS: i64 = 300;
+pub(crate) const LEASE_CHECKPOINT_SECONDS: i64 = 300;
 
 /// The maximum number of leases. Each takes about 150 bytes on core 0 and 20 on each other core.
-pub const LEASES: usize = 8 << 20;
+pub(crate) const LEASES: usize = 8 << 20;
 
 /// Controls (grants, revocations, compactions, documents) that wait for the disk, before more are
 /// refused with [`TooManyRequests`](crate::StoreError::TooManyRequests).
-pub const CONTROLS: usize = 16_384;
+pub(crate) const CONTROLS: usize = 16_384;
 
 /// The same limit in bytes; only documents are large.
 pub const CONTROL_BYTES: usize = 64 << 20;
 
 /// Revisions by which the ceiling of relaxed writes is raised, and so the most that a crash may
 /// skip.
-pub const CEILING_RESERVE: i64 = 100_000;
+pub(crate) const CEILING_RESERVE: i64 = 100_000;
 
 /// Bytes of relaxed writes that may be committed before they are durable. They and the versions
 /// that they replace must stay in the watch ring until the log can serve them.
-pub const RELAXED_BYTES: usize = WATCH_RING_BYTES / 4;
+pub(crate) const RELAXED_BYTES: usize = WATCH_RING_BYTES / 4;
 
 /// Relaxed batches that may be in flight to the disk.
-pub const RELAXED_IN_FLIGHT: usize = 64;
+pub(crate) const RELAXED_IN_FLIGHT: usize = 64;
 
 /// Responses per core that wait for a commit. Further transactions are rejected; nothing else
 /// bounds read-only ones while the disk is stalled.
-pub const PENDING_RESPONSES: usize = 65_536;
+pub(crate) const PENDING_RESPONSES: usize = 65_536;
 
 /// Transactions per shard that wait, for one log round trip, to learn whether their lease exists.
-pub const UNKNOWN_LEASE_REQUESTS: usize = 1024;
+pub(crate) const UNKNOWN_LEASE_REQUESTS: usize = 1024;
 
 /// Reads per core that wait for a read index: about as many as its connections can hold.
-pub const CONFIRMATIONS: usize = 65_536;
+pub(crate) const CONFIRMATIONS: usize = 65_536;
 
 /// Requests that a member holds for forwarding to the leader or, as leader, for other members. Each
 /// may have the maximum request size.
 pub const FORWARDED_REQUESTS: usize = 16_384;
 
 /// Queued membership changes.
-pub const MEMBER_CHANGES: usize = 64;
+pub(crate) const MEMBER_CHANGES: usize = 64;
 
 /// Multi-slice reads in progress per core.
 pub const READS: usize = 16_384;
@@ -195,7 +193,7 @@ pub(crate) const SMALL_GROWTH_BYTES: usize = 4 << 10;
 pub(crate) const TRANSFER_DRAIN_ELECTIONS: u64 = 2;
 
 /// Requests queued for the coordinator. Each may have the maximum request size.
-pub const COORDINATED_REQUESTS: usize = 1024;
+pub(crate) const COORDINATED_REQUESTS: usize = 1024;
 
 /// The pauses after which a transaction that found that queue full is submitted again. Together they are
 /// shorter than etcd's request timeout.
@@ -208,7 +206,7 @@ pub(crate) const REVOKED_AT_ONCE: usize = 256;
 
 /// Requests that a shard defers while keys are frozen for a cross-shard transaction. A freeze lasts
 /// a few hops between cores, or the second that deleting a million keys takes.
-pub const DEFERRED_REQUESTS: usize = 1024;
+pub(crate) const DEFERRED_REQUESTS: usize = 1024;
 
 /// By default, one CPU of every so many gets no executor. It is for the kernel's network and disk
 /// work and for snapshots, since an executor that waits for a CPU delays the others too.
@@ -224,16 +222,16 @@ pub(crate) const SERIAL_CORE_FROM: usize = 4;
 
 /// Bytes of a log segment. A few seconds of a busy store: small enough to free space soon after a
 /// snapshot, large enough that changing segments costs nothing.
-pub const LOG_SEGMENT_BYTES: u64 = 64 << 20;
+pub(crate) const LOG_SEGMENT_BYTES: u64 = 64 << 20;
 
 /// The most revisions from the start of a segment to the start of an entry in it, and within one
 /// entry: half of the 32-bit range. Only imported data that was compacted elsewhere can have such
 /// gaps.
-pub const LOG_SEGMENT_REVISIONS: i64 = 1 << 31;
+pub(crate) const LOG_SEGMENT_REVISIONS: i64 = 1 << 31;
 
 /// Bytes of a new log's first segment, which is zero-filled during start-up. Later ones grow to
 /// [`LOG_SEGMENT_BYTES`] and are prepared in the background.
-pub const LOG_FIRST_SEGMENT_BYTES: u64 = 1 << 20;
+pub(crate) const LOG_FIRST_SEGMENT_BYTES: u64 = 1 << 20;
 
 /// The factor between two sizes of segments, and how many segments have each size at most. Two or three files
 /// serve them all, so under a fifth of the WAL's bytes are zeros.
@@ -247,7 +245,7 @@ pub(crate) const LOG_SEGMENT_WRITES: usize = 200;
 /// Free bytes that ordinary writes leave on the file system, besides the room for a snapshot. Below
 /// that, requests that add data fail with [`NoSpace`](crate::StoreError::NoSpace). The reserve is for
 /// writes in flight, deletions and compactions.
-pub const DISK_RESERVE_BYTES: u64 = 64 << 20;
+pub(crate) const DISK_RESERVE_BYTES: u64 = 64 << 20;
 
 /// What a snapshot needs for each key and lease besides the live bytes.
 pub(crate) const SNAPSHOT_ROW_BYTES: u64 = 80;
@@ -354,7 +352,7 @@ pub(crate) const PACK_RETRY_MS: u64 = 30_000;
 
 /// Frames in flight to the disk, above which no further write starts. Before format 4 it also ends a
 /// write, because the recovery of older versions takes more frames in flight for damage.
-pub const LOG_FRAMES_IN_FLIGHT: usize = 64;
+pub(crate) const LOG_FRAMES_IN_FLIGHT: usize = 64;
 
 /// After a write that took this many microseconds, only one is in flight. Such a disk flushes one
 /// thing at a time, so each further write would add a flush to the wait of those behind it.
@@ -380,11 +378,11 @@ pub(crate) const EARLIER_WRITES_MS: u64 = 60_000;
 
 /// Changes per chunk of the newest segment's key index: small enough to copy for each reader, large
 /// enough that chunks are few.
-pub const LOG_KEYS_AT_ONCE: usize = 4096;
+pub(crate) const LOG_KEYS_AT_ONCE: usize = 4096;
 
 /// Older versions that a reader looks up in the log before it yields: some tens of milliseconds on
 /// a blocking thread.
-pub const LOOKUPS_AT_ONCE: usize = 1024;
+pub(crate) const LOOKUPS_AT_ONCE: usize = 1024;
 
 /// Bytes of previous values that are read from the log for one batch of a watcher, unless a single
 /// revision has more. Such a batch, and a read at an old revision, may take as much when memory is
@@ -393,7 +391,7 @@ pub(crate) const LOOKUP_BYTES: usize = 8 << 20;
 
 /// Lookups of older versions that may be running or queued per core; a read that needs more is
 /// rejected. About a hundred reads, and some tens of megabytes of keys.
-pub const LOOKUPS_WAITING: usize = 256 * 1024;
+pub(crate) const LOOKUPS_WAITING: usize = 256 * 1024;
 
 /// Lookup batches that run concurrently per core: fewer than its blocking threads, so that watchers
 /// that read the log also get one.
@@ -401,7 +399,7 @@ pub(crate) const LOOKUP_BATCHES: usize = 2;
 
 /// Bytes of entries sent to a member and not yet acknowledged as durable. A small entry counts as
 /// one log block.
-pub const PEER_WINDOW_BYTES: usize = 32 << 20;
+pub(crate) const PEER_WINDOW_BYTES: usize = 32 << 20;
 
 /// Bytes of entries in one message to a member, counted likewise. A member that catches up needs at
 /// most one flush per message.
@@ -409,14 +407,14 @@ pub(crate) const PEER_MESSAGE_BYTES: usize = 4 << 20;
 
 /// Appends that may be outstanding, in flight or queued: what several successive leaders send to a
 /// member whose disk is stalled.
-pub const LOG_APPENDS: usize = 64 << 10;
+pub(crate) const LOG_APPENDS: usize = 64 << 10;
 
 /// Entries that a bulk writer appends before it waits for them.
 pub(crate) const LOG_BATCH: usize = 1024;
 
 /// Acknowledged entries with an unreadable payload that a starting cluster member repairs from its
 /// peers. With more, the disk counts as lost.
-pub const DAMAGED_ENTRIES: usize = 1024;
+pub(crate) const DAMAGED_ENTRIES: usize = 1024;
 
 /// Bytes of durable entries not known to be committed that start-up holds in memory. Further ones,
 /// which exist if the recorded commit index is old, are read again when needed.
@@ -428,14 +426,14 @@ pub const LOG_PAYLOAD_BYTES: usize = 3 << 30;
 
 /// Payloads of at least this many bytes are written before their frame has a position in the log,
 /// because other writes should not wait the milliseconds that they take.
-pub const LOG_STAGED_BYTES: usize = 2 << 20;
+pub(crate) const LOG_STAGED_BYTES: usize = 2 << 20;
 
 /// The least bytes of log after the last snapshot that make another one due. Replaying less takes
 /// no noticeable time.
-pub const SNAPSHOT_LOG_BYTES: u64 = 64 << 20;
+pub(crate) const SNAPSHOT_LOG_BYTES: u64 = 64 << 20;
 
 /// The same threshold after a compaction, and when the store is idle.
-pub const SNAPSHOT_QUIET_LOG_BYTES: u64 = 16 << 20;
+pub(crate) const SNAPSHOT_QUIET_LOG_BYTES: u64 = 16 << 20;
 
 /// A busy store logs this many times its live data between two snapshots, which so add a quarter to what
 /// it writes.
@@ -446,19 +444,19 @@ pub(crate) const SNAPSHOT_PAYLOAD_FACTOR: u64 = 4;
 pub(crate) const SNAPSHOT_REPLAY_FACTOR: u64 = 16;
 
 /// Milliseconds without a write after which a store counts as idle.
-pub const SNAPSHOT_IDLE_MS: u64 = 10_000;
+pub(crate) const SNAPSHOT_IDLE_MS: u64 = 10_000;
 
 /// Bytes of a snapshot written in a second, at most: a tenth of what an ordinary NVMe disk takes,
 /// so that the log hardly notices.
-pub const SNAPSHOT_BYTES_PER_SECOND: u64 = 128 << 20;
+pub(crate) const SNAPSHOT_BYTES_PER_SECOND: u64 = 128 << 20;
 
 /// Milliseconds for which a snapshot that is being sent, and the log after it, are retained after
 /// the last request for a part.
-pub const SNAPSHOT_SENDING_MS: u64 = 60_000;
+pub(crate) const SNAPSHOT_SENDING_MS: u64 = 60_000;
 
 /// Bytes of log retained for lagging members; those further behind get a snapshot. etcd retains
 /// 5000 entries.
-pub const LOG_BYTES_FOR_PEERS: u64 = 1 << 30;
+pub(crate) const LOG_BYTES_FOR_PEERS: u64 = 1 << 30;
 
 /// Stored bytes of log retained for an archive that is behind: hours of a large cluster's writes.
 /// Beyond it the archive gets a gap, so that it cannot fill the disk.
@@ -468,7 +466,7 @@ pub(crate) const LOG_BYTES_FOR_ARCHIVE: u64 = 1 << 30;
 pub(crate) const SNAPSHOT_FAILING_MS: u64 = 15_000;
 
 /// Milliseconds until a snapshot that failed is tried again.
-pub const SNAPSHOT_RETRY_MS: u64 = 60_000;
+pub(crate) const SNAPSHOT_RETRY_MS: u64 = 60_000;
 
 const _: () = assert!(ENTRY_BYTES < LOG_SEGMENT_BYTES as usize);
 const _: () = assert!(ENTRY_BYTES < UNCOMMITTED_BYTES);

@@ -153,7 +153,7 @@ pub struct ReleaseCondition {
 
 impl ReleaseCondition {
     #[inline]
-    pub fn epoch(&self) -> LeadershipEpoch {
+    pub(crate) fn epoch(&self) -> LeadershipEpoch {
         self.reign
     }
 

@@ -9,7 +9,7 @@ use crate::error::StoreError;
 
 /// The configured checks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Reconfiguration {
+pub(crate) struct Reconfiguration {
     /// Reject changes that could lose the quorum.
     pub strict: bool,
     /// The maximum number of learners.
@@ -17,7 +17,7 @@ pub struct Reconfiguration {
 }
 
 impl Reconfiguration {
-    pub fn of(options: &ClusterOptions) -> Reconfiguration {
+    pub(crate) fn of(options: &ClusterOptions) -> Reconfiguration {
         Reconfiguration { strict: options.strict_reconfig, learners_max: options.max_learners }
     }
 }
@@ -30,7 +30,7 @@ impl Default for Reconfiguration {
 }
 
 /// The leader's view of the cluster when a change is requested.
-pub struct Situation<'a> {
+pub(crate) struct Situation<'a> {
     /// All members, including this one.
     pub members: &'a [MemberInfo],
     /// This member, which leads.
@@ -77,7 +77,10 @@ fn quorum(voters: usize) -> usize {
 /// # Errors
 /// `MemberNotFound`, `MemberExists`, `PeerUrlExists`, `MemberNotLearner`, `TooManyLearners`; and, if the rules are strict, `NotEnoughStartedMembers` and
 /// `UnhealthyCluster`.
-pub fn check_change(situation: &Situation<'_>, change: &MemberChange) -> Result<(), StoreError> {
+pub(crate) fn check_change(
+    situation: &Situation<'_>,
+    change: &MemberChange,
+) -> Result<(), StoreError> {
     match change {
         MemberChange::Add { id, peer_urls, is_learner } => {
             check_quorum_of_addition(situation, *is_learner)?;
@@ -112,7 +115,10 @@ pub fn check_change(situation: &Situation<'_>, change: &MemberChange) -> Result<
 ///
 /// # Errors
 /// `MemberNotFound`, `PeerUrlExists`.
-pub fn check_update(situation: &Situation<'_>, update: &MemberUpdate) -> Result<(), StoreError> {
+pub(crate) fn check_update(
+    situation: &Situation<'_>,
+    update: &MemberUpdate,
+) -> Result<(), StoreError> {
     if situation.find(update.id).is_none() {
         return Err(StoreError::MemberNotFound(update.id));
     }

@@ -35,7 +35,7 @@ pub struct Rest {
 
 impl State {
     /// An empty store for so many cores.
-    pub fn new(cores: usize) -> State {
+    pub(crate) fn new(cores: usize) -> State {
         State { shards: (0..cores).map(|_| Shard::default()).collect(), rest: Rest::default() }
     }
 
@@ -44,7 +44,7 @@ impl State {
     ///
     /// # Errors
     /// The snapshot is damaged.
-    pub fn load_rest(
+    pub(crate) fn load_rest(
         &mut self,
         layout: &Layout,
         bytes: &impl SnapshotBytes,
@@ -69,7 +69,7 @@ impl State {
     }
 
     /// Marks history before `revision` as compacted.
-    pub fn forget_history_before(&mut self, revision: Revision) {
+    pub(crate) fn forget_history_before(&mut self, revision: Revision) {
         if revision > self.rest.compacted {
             self.control(&Control::Compact { revision });
         }
@@ -93,7 +93,7 @@ impl Rest {
     }
 
     /// Applies the controls of a logged batch.
-    pub fn follow_batch(&mut self, batch: &RawBatch) {
+    pub(crate) fn follow_batch(&mut self, batch: &RawBatch) {
         batch.controls().for_each(|control| self.follow(control));
     }
 
@@ -110,7 +110,7 @@ impl Rest {
     }
 
     /// Core 0's state for a single node whose log ends at `reached`, with the given hard state.
-    pub fn into_lone_member(
+    pub(crate) fn into_lone_member(
         self,
         cores: usize,
         persisted_state: log::HardState,
@@ -134,7 +134,7 @@ impl Rest {
     }
 
     /// Core 0's state for a restarting member, clustered or not.
-    pub fn into_member(self, cores: usize, restart: Restart) -> StoreController {
+    pub(crate) fn into_member(self, cores: usize, restart: Restart) -> StoreController {
         let Restart { config, revision, pending } = restart;
         let (applied, seed) = (config.applied, config.seed);
         let damaged: Vec<u64> = config.damaged.iter().map(|damage| damage.index).collect();
@@ -167,7 +167,7 @@ pub struct Restart {
 impl Restart {
     /// The restart state of member `id` with `incarnation` after log replay. `known` is the
     /// snapshot's hard state, used if the log no longer has one.
-    pub fn after_replay(
+    pub(crate) fn after_replay(
         (id, incarnation): (u64, u64),
         replayed: &Replayed,
         known: log::HardState,
@@ -211,15 +211,7 @@ impl Restart {
 pub type Portion = Arc<Vec<RawBatch>>;
 
 /// Installs in shard `number` of `count` what the log has for it.
-pub fn follow(
-    shard: &mut Shard,
-    (number, count): (usize, usize),
-    portions: impl IntoIterator<Item = Portion>,
-) {
-    follow_within(shard, (number, count), portions, |_, _| {});
-}
-
-/// Like [`follow`]. `make_room` is called before each batch.
+/// `make_room` is called before each batch.
 pub(crate) fn follow_within(
     shard: &mut Shard,
     (number, count): (usize, usize),

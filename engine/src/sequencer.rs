@@ -25,8 +25,9 @@ pub(crate) use packing::EncodedEffect;
 use packing::{Packed, Packing};
 use tail::Tail;
 pub(crate) use tail::{Next, Own};
+pub use write::LogEntry;
+pub(crate) use write::LogWrite;
 pub(crate) use write::revisions;
-pub use write::{LogEntry, LogWrite};
 
 use crate::durability::{Class, Classes, ceiling};
 use crate::effect::{Batch, Control, Deletion, Effect, Item, SharedBatch};
@@ -80,7 +81,7 @@ struct InFlight {
 }
 
 /// The ID of controls that nobody waits for.
-pub const NOBODY: u64 = 0;
+pub(crate) const NOBODY: u64 = 0;
 
 /// The result of a log write completing.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -101,7 +102,8 @@ pub struct Committed {
 
 impl Committed {
     #[inline]
-    pub fn control_ids(&self) -> &[u64] {
+    #[cfg(test)]
+    pub(crate) fn control_ids(&self) -> &[u64] {
         &self.tickets
     }
 }
@@ -159,7 +161,8 @@ pub struct Sequencer {
 
 impl Sequencer {
     /// Continues after `revision`, the newest in the log, with the payloads that `encode` makes.
-    pub fn new(node: Node, revision: Revision, encode: fn(&Batch) -> Bytes) -> Sequencer {
+    #[cfg(test)]
+    pub(crate) fn new(node: Node, revision: Revision, encode: fn(&Batch) -> Bytes) -> Sequencer {
         Sequencer { encode: Some(encode), ..Sequencer::after(node, revision) }
     }
 
@@ -191,34 +194,34 @@ impl Sequencer {
     }
 
     /// Sets the durability classes of key prefixes.
-    pub fn set_classes(&mut self, classes: Classes) {
+    pub(crate) fn set_classes(&mut self, classes: Classes) {
         self.classes = classes;
     }
 
-    pub fn classes(&self) -> &Classes {
+    pub(crate) fn classes(&self) -> &Classes {
         &self.classes
     }
 
     /// Makes the term begin with an entry that skips revisions up to `revision`, which a crashed
     /// process may have exposed without logging them. Must be called before anything else.
-    pub fn skip_to(&mut self, revision: Revision) {
+    pub(crate) fn skip_to(&mut self, revision: Revision) {
         assert!(self.effects.is_empty() && revision >= self.next_revision);
         self.skipped_after = Some(self.next_revision - 1);
         self.next_revision = revision + 1;
     }
 
     /// Whether the ceiling allows revisions to be visible that are not durable.
-    pub fn has_open_ceiling(&self) -> bool {
+    pub(crate) fn has_open_ceiling(&self) -> bool {
         self.ceiling_ordered >= self.next_revision
     }
 
     /// How many relaxed batches there have been.
-    pub fn relaxed_batches(&self) -> u64 {
+    pub(crate) fn relaxed_batches(&self) -> u64 {
         self.relaxed_batches
     }
 
     /// Lowers the ceiling: the next batch records that no later revision was visible.
-    pub fn close_ceiling(&mut self) {
+    pub(crate) fn close_ceiling(&mut self) {
         self.ceiling_closes = self.has_open_ceiling();
     }
 
@@ -238,7 +241,7 @@ impl Sequencer {
     }
 
     /// Whether the log can take one more batch, if `max` may wait for it to be durable.
-    pub fn may_append(&self, max: usize) -> bool {
+    pub(crate) fn may_append(&self, max: usize) -> bool {
         if let Some(tail) = &self.tail {
             return tail.in_pipeline() < max;
         }
@@ -280,7 +283,7 @@ impl Sequencer {
     }
 
     /// Queues a deletion with its [payload](crate::log::encode::encode_deletion).
-    pub fn deletion(&mut self, deletion: Deletion, payload: Payload) {
+    pub(crate) fn deletion(&mut self, deletion: Deletion, payload: Payload) {
         self.queue(deletion.revision, Queued::Deletion(deletion, payload));
     }
 
@@ -304,7 +307,7 @@ impl Sequencer {
     }
 
     /// Whether there is something that could be put in a batch.
-    pub fn has_work(&self) -> bool {
+    pub(crate) fn has_work(&self) -> bool {
         if self.is_paused {
             return self.ceiling_closes;
         }
@@ -315,7 +318,7 @@ impl Sequencer {
 
     /// Packs the gapless prefix of the queue into the next batch, up to a byte limit. Single node
     /// only.
-    pub fn pack(&mut self) -> Option<Append> {
+    pub(crate) fn pack(&mut self) -> Option<Append> {
         if let Some(append) = self.term_start() {
             return Some(append);
         }

@@ -11,10 +11,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bulk_deletion::BulkDeletion;
-pub use footprint::Footprint;
+pub(crate) use footprint::Footprint;
 use footprint::LeaseView;
 use freeze::{Access, FreezeTable, Waiting};
-pub use restoring::Restoring;
+pub(crate) use restoring::Restoring;
 
 use crate::compare_cache::CompareCache;
 use crate::directories::DirectoryOwners;
@@ -90,7 +90,7 @@ impl Shard {
     }
 
     /// The leases and their keys of this shard, for reading.
-    pub fn attachments(&self) -> &Attachments {
+    pub(crate) fn attachments(&self) -> &Attachments {
         &self.attachments
     }
 
@@ -262,7 +262,7 @@ impl Shard {
     /// After leadership is lost, removes everything newer than `revision` and all freezes, and
     /// returns the waiting requests. Bulk deletions up to that revision still need
     /// [`end_slice`](Shard::end_slice).
-    pub fn rollback(&mut self, revision: Revision) -> Vec<RequestId> {
+    pub(crate) fn rollback(&mut self, revision: Revision) -> Vec<RequestId> {
         for (removed, now) in self.mvcc.rollback(revision) {
             self.attachments.update_key(removed.key(), Some(&removed), now.as_ref());
         }
@@ -317,7 +317,7 @@ impl Shard {
     }
 
     /// Freezes all keys attached to `leases` and blocks new attachments.
-    pub fn freeze_leases(&mut self, freeze_id: FreezeId, leases: &[LeaseId]) -> bool {
+    pub(crate) fn freeze_leases(&mut self, freeze_id: FreezeId, leases: &[LeaseId]) -> bool {
         let mut whole_leases = leases.to_vec();
         whole_leases.sort_unstable();
         self.enter(freeze_id, Access::exclusive(Footprint { whole_leases, ..Footprint::default() }))

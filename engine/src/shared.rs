@@ -253,12 +253,12 @@ impl Shared {
     }
 
     /// Raises the newest assigned revision to `revision`.
-    pub fn skip_to(&self, revision: Revision) {
+    pub(crate) fn skip_to(&self, revision: Revision) {
         self.uncommitted.revision.fetch_max(revision, Ordering::SeqCst);
     }
 
     /// Takes the next revision. Called while evaluating, when there is a change to give it to.
-    pub fn take_revision(&self) -> Revision {
+    pub(crate) fn take_revision(&self) -> Revision {
         self.uncommitted.revision.fetch_add(1, Ordering::SeqCst) + 1
     }
 
@@ -284,7 +284,7 @@ impl Shared {
         self.committed.index.load(Ordering::SeqCst)
     }
 
-    pub fn committed_term(&self) -> u64 {
+    pub(crate) fn committed_term(&self) -> u64 {
         self.committed.term.load(Ordering::Relaxed)
     }
 
@@ -320,7 +320,7 @@ impl Shared {
         }
     }
 
-    pub fn set_compacted(&self, revision: Revision) {
+    pub(crate) fn set_compacted(&self, revision: Revision) {
         self.compacted.fetch_max(revision, Ordering::SeqCst);
     }
 
@@ -349,21 +349,21 @@ impl Shared {
 
     /// Publishes a committed document change. Called before the change is acknowledged, so that
     /// every core sees it by then.
-    pub fn document_changed(&self) {
+    pub(crate) fn document_changed(&self) {
         self.documents_version.fetch_add(1, Ordering::SeqCst);
     }
 
-    pub fn add_uncommitted(&self, bytes: usize) {
+    pub(crate) fn add_uncommitted(&self, bytes: usize) {
         self.uncommitted.bytes.fetch_add(bytes, Ordering::Relaxed);
     }
 
-    pub fn remove_uncommitted(&self, bytes: usize) {
+    pub(crate) fn remove_uncommitted(&self, bytes: usize) {
         let before = self.uncommitted.bytes.fetch_sub(bytes, Ordering::Relaxed);
         assert!(before >= bytes, "committed more than was taken");
     }
 
     /// Whether so much waits for the disk, or for a core, that new writes have to be refused.
-    pub fn is_overloaded(&self) -> bool {
+    pub(crate) fn is_overloaded(&self) -> bool {
         let open = self.uncommitted.revision.load(Ordering::Relaxed)
             - self.committed.revision.load(Ordering::Relaxed);
         let max_bytes = self.uncommitted_bytes_max.load(Ordering::Relaxed);
@@ -435,7 +435,7 @@ impl Shared {
     }
 
     /// Returns the previous value.
-    pub fn set_disk_is_full(&self, full: bool) -> bool {
+    pub(crate) fn set_disk_is_full(&self, full: bool) -> bool {
         self.disk_is_full.swap(full, Ordering::Relaxed)
     }
 
@@ -499,11 +499,11 @@ impl Shared {
 
     /// The quota on bytes of live keys and values, at which requests that add data are rejected; 0
     /// for none.
-    pub fn quota_bytes(&self) -> u64 {
+    pub(crate) fn quota_bytes(&self) -> u64 {
         self.quota_bytes.load(Ordering::Relaxed)
     }
 
-    pub fn set_quota_bytes(&self, bytes: u64) {
+    pub(crate) fn set_quota_bytes(&self, bytes: u64) {
         self.quota_bytes.store(bytes, Ordering::Relaxed);
     }
 
@@ -514,15 +514,6 @@ impl Shared {
     /// The memory quota, if the live bytes have reached it.
     pub(crate) fn reached_memory_quota(&self) -> Option<MemoryQuota> {
         Some(self.memory_quota.get()).filter(|quota| self.live_bytes() >= quota.bytes)
-    }
-
-    /// Whether the CORRUPT alarm blocks writes.
-    pub fn is_corrupt(&self) -> bool {
-        self.alarms.raised().corrupt
-    }
-
-    pub fn set_corrupt(&self, corrupt: bool) {
-        self.alarms.set_corrupt(corrupt);
     }
 
     pub(crate) fn alarms(&self) -> &Alarms {
@@ -558,7 +549,7 @@ impl Shared {
     }
 
     /// How often another member, or none, has become the leader.
-    pub fn leader_changes(&self) -> u64 {
+    pub(crate) fn leader_changes(&self) -> u64 {
         self.leader_changes.load(Ordering::Relaxed)
     }
 
@@ -635,12 +626,13 @@ impl Shared {
     /// Sets whether requests of `core` wait for commits. Sequentially consistent with
     /// [`set_committed`](Shared::set_committed), so a core that sets it and then reads the
     /// committed revision misses no commit.
-    pub fn set_interested(&self, core: usize, interested: bool) {
+    pub(crate) fn set_interested(&self, core: usize, interested: bool) {
         self.interests[core].has_requests.store(interested, Ordering::SeqCst);
     }
 
     /// Whether requests or watchers of `core` wait for commits.
-    pub fn is_interested(&self, core: usize) -> bool {
+    #[cfg(test)]
+    pub(crate) fn is_interested(&self, core: usize) -> bool {
         let interest = &self.interests[core];
         interest.has_requests.load(Ordering::SeqCst) || !interest.watched.is_empty()
     }
@@ -725,16 +717,16 @@ impl Shared {
     }
 
     /// A batch of so many bytes became durable after `us` microseconds.
-    pub fn count_logged(&self, bytes: u64, us: u64) {
+    pub(crate) fn count_logged(&self, bytes: u64, us: u64) {
         self.log_times.record(us);
         self.logged_bytes.fetch_add(bytes, Ordering::Relaxed);
     }
 
-    pub fn log_times(&self) -> DurationCounts {
+    pub(crate) fn log_times(&self) -> DurationCounts {
         self.log_times.counts()
     }
 
-    pub fn logged_bytes(&self) -> u64 {
+    pub(crate) fn logged_bytes(&self) -> u64 {
         self.logged_bytes.load(Ordering::Relaxed)
     }
 
@@ -742,7 +734,7 @@ impl Shared {
         &self.mailboxes[core]
     }
 
-    pub fn core_statuses(&self) -> &[CoreStatus] {
+    pub(crate) fn core_statuses(&self) -> &[CoreStatus] {
         &self.core_statuses
     }
 }

@@ -79,7 +79,7 @@ mod options;
 mod progress;
 mod quorum;
 mod random;
-pub mod read_index;
+pub(crate) mod read_index;
 mod reconfigure;
 pub mod repair;
 mod replication;

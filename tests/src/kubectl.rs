@@ -115,13 +115,6 @@ impl Kubectl {
         serde_json::from_str(&self.ok(&arguments)).expect("kubectl prints JSON")
     }
 
-    /// `kubectl edit` with a shell command as the editor; it gets the file as its last word.
-    pub fn edit(&self, arguments: &[&str], editor: &str) -> CommandOutput {
-        let mut command = self.command(&[&["edit"], arguments].concat());
-        command.env("KUBE_EDITOR", editor);
-        Kubectl::finish(command, "")
-    }
-
     /// Repeats a command until its output satisfies `condition`.
     pub fn until(
         &self,

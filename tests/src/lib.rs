@@ -19,7 +19,7 @@ pub mod memory;
 pub mod migration;
 mod mock;
 pub mod process;
-pub mod proxy;
+pub(crate) mod proxy;
 pub mod python;
 pub mod raw;
 pub mod signer;
@@ -30,6 +30,6 @@ pub mod users;
 pub mod webhook;
 
 pub use mainstay_simulation as simulation;
-pub use mainstay_simulation::{linearizability, watch_history};
+pub(crate) use mainstay_simulation::linearizability;
 pub use mainstay_test_support::skip;
 pub use mainstay_test_support::wait;

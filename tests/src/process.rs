@@ -298,7 +298,7 @@ pub fn refusal(mut command: Command) -> String {
 /// Applies `MAINSTAY_TEST_CORES`, `MAINSTAY_TEST_IO_BACKEND` and `MAINSTAY_TEST_IO_POLLING`, unless
 /// the test sets the flag. A request that lacks a check of its limits ends the server, unless
 /// `MAINSTAY_TEST_UNCHECKED` says otherwise.
-pub fn add_runtime_flags(command: &mut Command) {
+pub(crate) fn add_runtime_flags(command: &mut Command) {
     if std::env::var_os("MAINSTAY_TEST_UNCHECKED").is_none() {
         command.env("MAINSTAY_TEST_UNCHECKED", "abort");
     }

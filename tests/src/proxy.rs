@@ -22,7 +22,7 @@ const PIECES_IN_FLIGHT: usize = 1024;
 
 /// The state of all links. A link is one direction between two members, whoever dialed.
 #[derive(Debug, Clone, Default)]
-pub struct Links {
+pub(crate) struct Links {
     cut: BTreeSet<(usize, usize)>,
     delays: BTreeMap<(usize, usize), Duration>,
     /// The bytes that each connection carries before it stalls.
@@ -36,11 +36,11 @@ pub struct Links {
 }
 
 impl Links {
-    pub fn cut(&mut self, from: usize, to: usize) {
+    pub(crate) fn cut(&mut self, from: usize, to: usize) {
         self.cut.insert((from, to));
     }
 
-    pub fn delay(&mut self, from: usize, to: usize, delay: Duration) {
+    pub(crate) fn delay(&mut self, from: usize, to: usize, delay: Duration) {
         self.delays.insert((from, to), delay);
     }
 
@@ -56,12 +56,12 @@ impl Links {
         self.undialable.insert(to);
     }
 
-    pub fn break_connections(&mut self, one: usize, other: usize) {
+    pub(crate) fn break_connections(&mut self, one: usize, other: usize) {
         *self.breaks.entry(pair(one, other)).or_default() += 1;
     }
 
     /// Nothing is cut and nothing slow.
-    pub fn heal(&mut self) {
+    pub(crate) fn heal(&mut self) {
         self.cut.clear();
         self.delays.clear();
         self.limits.clear();
@@ -94,7 +94,7 @@ pub struct Proxy {
 
 impl Proxy {
     /// One in front of each of these addresses (`127.0.0.1:PORT`), which need not listen yet.
-    pub fn start(targets: Vec<String>) -> Proxy {
+    pub(crate) fn start(targets: Vec<String>) -> Proxy {
         let (links, link_updates) = watch::channel(Links::default());
         let processes = Arc::new(Mutex::new(BTreeMap::new()));
         let (end, ended) = oneshot::channel();
@@ -124,19 +124,19 @@ impl Proxy {
     }
 
     /// Where the members are found through it.
-    pub fn addresses(&self) -> &[String] {
+    pub(crate) fn addresses(&self) -> &[String] {
         &self.addresses
     }
 
     /// Registers a member's current process.
-    pub fn runs(&self, member: usize, process: u32) {
+    pub(crate) fn runs(&self, member: usize, process: u32) {
         let mut processes = self.processes.lock().expect("no panic while held");
         processes.retain(|_, of| *of != member);
         processes.insert(process, member);
     }
 
     /// Changes what links do, for connections that are open, too.
-    pub fn change(&self, change: impl FnOnce(&mut Links)) {
+    pub(crate) fn change(&self, change: impl FnOnce(&mut Links)) {
         self.links.send_modify(change);
     }
 }

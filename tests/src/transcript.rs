@@ -27,7 +27,7 @@ pub struct Step {
     pub expected: Vec<String>,
 }
 
-pub fn parse(text: &str) -> Vec<Step> {
+pub(crate) fn parse(text: &str) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let step = steps.last_mut();

@@ -61,12 +61,12 @@ struct Pages {
 
 impl Writer {
     /// The first pass.
-    pub fn measure() -> Writer {
+    pub(crate) fn measure() -> Writer {
         Writer::new(None)
     }
 
     /// The second pass, which must receive the same buckets, keys and values.
-    pub fn write(plan: Plan) -> Writer {
+    pub(crate) fn write(plan: Plan) -> Writer {
         let mut writer = Writer::new(Some(plan));
         let bytes = &mut writer.pages.bytes;
         for transaction in 0..2 {
@@ -91,7 +91,7 @@ impl Writer {
     }
 
     /// Starts a bucket. Names must ascend.
-    pub fn begin_bucket(&mut self, name: &[u8]) {
+    pub(crate) fn begin_bucket(&mut self, name: &[u8]) {
         self.end_bucket();
         self.bucket = Some((name.to_vec(), Tree::new()));
     }
@@ -111,7 +111,7 @@ impl Writer {
     }
 
     /// The number of output bytes not yet taken.
-    pub fn bytes_waiting(&self) -> usize {
+    pub(crate) fn bytes_waiting(&self) -> usize {
         self.pages.bytes.len()
     }
 

@@ -8,7 +8,7 @@ use crate::value::Value;
 
 /// One problem of a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Issue {
+pub(crate) struct Issue {
     /// The offset in characters; `None` if the issue concerns the whole source.
     pub position: Option<u32>,
     pub message: String,
@@ -36,10 +36,6 @@ impl CompileErrors {
     /// prefixes these errors differently.
     pub fn is_of_constant(&self) -> bool {
         self.constant.is_some()
-    }
-
-    pub fn issues(&self) -> &[Issue] {
-        &self.issues
     }
 }
 

@@ -38,7 +38,7 @@
 //!   `variables` as a [`Structure`] with the types of the expressions, or as [`Type::Dyn`].
 //! * `authorizer` is an [`Authorizer`] and has the type [`types::Named::Authorizer`].
 //! * [`Program::of`] is the type of the result: callers refuse a condition that is no
-//!   [`Type::Bool`]. Messages of [`CompileErrors`] and [`EvaluationError`] are cel-go's, to be put
+//!   [`Type::Bool`]. Messages of [`CompileErrors`](error::CompileErrors) and [`EvaluationError`] are cel-go's, to be put
 //!   behind the caller's own words.
 //!
 //! The stages: `parse` builds the tree (`ast`) and expands macros, `check` infers types and reports
@@ -66,7 +66,7 @@ pub mod value;
 
 pub use self::declared::{Declared, Structure};
 pub use self::environment::Environment;
-pub use self::error::{CompileErrors, EvaluationError, Issue};
+pub use self::error::EvaluationError;
 pub use self::evaluate::{Budget, Variables, attempt};
 pub use self::library::authorizer::{Attributes, Authorizer, Decision, ResourceAttributes};
 pub use self::names::{escape, is_reserved};

@@ -79,7 +79,7 @@ impl Type {
         Type::Map(Arc::new((keys, values)))
     }
 
-    pub fn optional(of: Type) -> Type {
+    pub(crate) fn optional(of: Type) -> Type {
         Type::Optional(Arc::new(of))
     }
 

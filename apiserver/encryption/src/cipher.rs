@@ -38,7 +38,7 @@ fn wrong_length(key: &[u8]) -> CipherError {
 }
 
 impl Cipher {
-    pub fn aes_gcm(key: &[u8]) -> Result<Cipher, CipherError> {
+    pub(crate) fn aes_gcm(key: &[u8]) -> Result<Cipher, CipherError> {
         let algorithm = match key.len() {
             16 => &aead::AES_128_GCM,
             24 => &aead::AES_192_GCM,
@@ -49,11 +49,11 @@ impl Cipher {
         Ok(Cipher::AesGcm(LessSafeKey::new(key)))
     }
 
-    pub fn aes_cbc(key: &[u8]) -> Result<Cipher, CipherError> {
+    pub(crate) fn aes_cbc(key: &[u8]) -> Result<Cipher, CipherError> {
         block_key(key).map(|_| Cipher::AesCbc(key.to_vec()))
     }
 
-    pub fn secretbox(key: &[u8]) -> Result<Cipher, CipherError> {
+    pub(crate) fn secretbox(key: &[u8]) -> Result<Cipher, CipherError> {
         let key = key.try_into().map_err(|_| {
             CipherError(format!("expected key size 32 for secretbox provider, got {}", key.len()))
         })?;

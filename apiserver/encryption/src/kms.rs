@@ -81,7 +81,7 @@ impl std::fmt::Debug for Kms {
 }
 
 impl Kms {
-    pub fn new(name: &str) -> Kms {
+    pub(crate) fn new(name: &str) -> Kms {
         Kms { name: name.to_owned(), state: Mutex::default() }
     }
 

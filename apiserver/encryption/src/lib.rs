@@ -8,13 +8,13 @@
 //! This crate does no I/O. A value whose key must be decrypted by a KMS plugin is returned with the
 //! request to send ([`Opened::Asks`](providers::Opened)).
 
-pub mod cipher;
+pub(crate) mod cipher;
 pub mod config;
 pub mod envelope;
 pub mod kms;
 pub mod plugin;
 pub mod providers;
-pub mod secretbox;
+pub(crate) mod secretbox;
 mod seed;
 
 /// Fills a slice with random bytes.

@@ -76,10 +76,10 @@ use crate::metrics::{CallGuard, CoreHandle};
 pub const ETCD_VERSION: &str = "3.6.13";
 
 /// The cluster version reported to clients.
-pub const ETCD_CLUSTER_VERSION: &str = "3.6.0";
+pub(crate) const ETCD_CLUSTER_VERSION: &str = "3.6.0";
 
 /// The cluster version without its patch number.
-pub const ETCD_MINOR_VERSION: &str = "3.6";
+pub(crate) const ETCD_MINOR_VERSION: &str = "3.6";
 
 /// The member's identity and the settings of the etcd API.
 #[derive(Debug, Clone)]

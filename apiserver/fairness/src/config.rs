@@ -162,28 +162,28 @@ impl LevelSpec {
         matches!(self, LevelSpec::Exempt { .. })
     }
 
-    pub fn shares(&self) -> u32 {
+    pub(crate) fn shares(&self) -> u32 {
         match self {
             LevelSpec::Exempt { exempt } => exempt.nominal_concurrency_shares,
             LevelSpec::Limited { limited } => limited.nominal_concurrency_shares,
         }
     }
 
-    pub fn lendable_percent(&self) -> u32 {
+    pub(crate) fn lendable_percent(&self) -> u32 {
         match self {
             LevelSpec::Exempt { exempt } => exempt.lendable_percent,
             LevelSpec::Limited { limited } => limited.lendable_percent,
         }
     }
 
-    pub fn borrowing_limit_percent(&self) -> Option<u32> {
+    pub(crate) fn borrowing_limit_percent(&self) -> Option<u32> {
         match self {
             LevelSpec::Exempt { .. } => None,
             LevelSpec::Limited { limited } => limited.borrowing_limit_percent,
         }
     }
 
-    pub fn queuing(&self) -> Option<Queuing> {
+    pub(crate) fn queuing(&self) -> Option<Queuing> {
         match self {
             LevelSpec::Limited {
                 limited: LimitedLevel { limit_response: LimitResponse::Queue { queuing }, .. },

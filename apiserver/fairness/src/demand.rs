@@ -24,7 +24,7 @@ pub struct Observed {
 }
 
 impl Meter {
-    pub fn new(now_us: u64) -> Meter {
+    pub(crate) fn new(now_us: u64) -> Meter {
         Meter { begun_us: now_us, changed_us: now_us, ..Meter::default() }
     }
 

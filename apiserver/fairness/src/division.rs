@@ -31,7 +31,7 @@ impl Claim {
 ///
 /// The total is piecewise linear in the proportion, with a breakpoint wherever a claim reaches a
 /// bound, so the solution is interpolated between two breakpoints.
-pub fn divide(sum: f64, claims: &[Claim]) -> Option<(Vec<f64>, f64)> {
+pub(crate) fn divide(sum: f64, claims: &[Claim]) -> Option<(Vec<f64>, f64)> {
     let sane = |claim: &Claim| 0.0 <= claim.lower && claim.lower <= claim.upper;
     if !claims.iter().all(sane) {
         return None;

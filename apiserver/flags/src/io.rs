@@ -33,11 +33,12 @@ impl IoFlags {
     /// Selects the back end of this process.
     #[doc(hidden)]
     pub fn select(&self, polling: &PollingFlags) -> Result<(), String> {
-        let mut options = IoOptions::default();
-        options.backend = self.io_backend;
-        options.sqpoll = self.io_uring_sqpoll;
-        options.iopoll = self.io_uring_iopoll;
-        options.polling = polling.io_polling;
+        let options = IoOptions {
+            backend: self.io_backend,
+            sqpoll: self.io_uring_sqpoll,
+            iopoll: self.io_uring_iopoll,
+            polling: polling.io_polling,
+        };
         io_backend::select(options).map(drop).map_err(|error| error.to_string())
     }
 }

@@ -110,7 +110,7 @@ impl PartialEq for Expression {
 }
 
 impl Expression {
-    pub fn new(source: &str, subject: Subject) -> Result<Expression, String> {
+    pub(crate) fn new(source: &str, subject: Subject) -> Result<Expression, String> {
         let program = compile(source, &subject.environment())
             .map_err(|errors| format!("compilation failed: {errors}"))?;
         Ok(Expression { source: source.to_owned(), subject, program: Arc::new(program) })
@@ -137,7 +137,7 @@ impl Expression {
     }
 
     /// Whether the expression refers to the claim `name`.
-    pub fn uses_claim(&self, name: &str) -> bool {
+    pub(crate) fn uses_claim(&self, name: &str) -> bool {
         let uses = |text: &str| {
             self.source.match_indices(text).any(|(at, _)| {
                 let next = self.source[at + text.len()..].bytes().next();
@@ -169,7 +169,7 @@ impl Condition {
         self.expression.source()
     }
 
-    pub fn expression(&self) -> &Expression {
+    pub(crate) fn expression(&self) -> &Expression {
         &self.expression
     }
 
@@ -179,7 +179,7 @@ impl Condition {
     }
 
     /// Returns an error unless the condition holds.
-    pub fn demand(&self, subject: &Value) -> Result<(), String> {
+    pub(crate) fn demand(&self, subject: &Value) -> Result<(), String> {
         match self.holds(subject)? {
             true => Ok(()),
             false => {

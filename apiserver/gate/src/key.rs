@@ -86,7 +86,7 @@ impl PublicKey {
     }
 
     /// As a JSON Web Key.
-    pub fn to_jwk(&self) -> Value {
+    pub(crate) fn to_jwk(&self) -> Value {
         let mut jwk = match &self.material {
             Material::Rsa { modulus, exponent, .. } => json!({
                 "use": "sig", "kty": "RSA", "kid": self.id, "alg": self.algorithm(),

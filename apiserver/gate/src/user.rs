@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 pub mod names {
     pub const ANONYMOUS: &str = "system:anonymous";
     pub const UNAUTHENTICATED_GROUP: &str = "system:unauthenticated";
-    pub const AUTHENTICATED_GROUP: &str = "system:authenticated";
+    pub(crate) const AUTHENTICATED_GROUP: &str = "system:authenticated";
     /// Members of this group bypass authorization.
     pub const MASTERS_GROUP: &str = "system:masters";
     /// The prefix of service account user names.

@@ -68,7 +68,7 @@ impl Token {
     }
 
     /// The pinned certificate alone, if `pem` begins with it.
-    pub fn pinned(&self, pem: &str) -> Option<String> {
+    pub(crate) fn pinned(&self, pem: &str) -> Option<String> {
         let (first, pin) = pin_of(pem);
         (pin == self.pin).then_some(first)
     }

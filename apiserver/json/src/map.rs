@@ -5,11 +5,12 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use self::iterate::Either;
-pub use self::iterate::{IntoIter, Iter, IterMut};
+pub(crate) use self::iterate::IterMut;
+pub use self::iterate::{IntoIter, Iter};
 pub use self::members::is_same_name;
 use self::members::{FEW, Members, order};
+pub use self::memo::Extent;
 use self::memo::Memo;
-pub use self::memo::{Derived, Extent};
 use crate::{Text, Value};
 
 mod iterate;

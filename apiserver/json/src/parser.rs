@@ -15,7 +15,7 @@ mod value;
 
 pub use glance::{glance, glance_at_text, may_mention};
 pub use pull::Skipped;
-pub use tree::Tree;
+pub(crate) use tree::Tree;
 
 /// The nesting depth of objects and lists. kube-apiserver allows 10,000. This is far above real use
 /// and needs less than 2 MiB of stack even in an unoptimized build.

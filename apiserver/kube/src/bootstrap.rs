@@ -56,11 +56,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 const RBAC_CONCURRENCY: usize = 32;
 
 /// Creates the missing objects, retrying until it succeeds or the server shuts down.
-pub async fn run(client: &dyn Client, options: &KubeOptions, shutdown: &Shutdown) {
-    create_until_done(client, options, None, &DeploymentOptions::default(), shutdown).await;
-}
-
-/// Like [`run`]. While `keys` fails, this server's CAs are not the cluster's, and are not published.
+/// While `keys` fails, this server's CAs are not the cluster's, and are not published.
 pub(crate) async fn create_until_done(
     client: &dyn Client,
     options: &KubeOptions,

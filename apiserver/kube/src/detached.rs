@@ -19,7 +19,7 @@ struct Slot<T> {
 
 /// Splits `work` into a future to spawn and a future for its result, which may be dropped. A panic
 /// in the work resumes in the waiter.
-pub fn detach<F>(work: F) -> (impl Future<Output = ()>, impl Future<Output = F::Output>)
+pub(crate) fn detach<F>(work: F) -> (impl Future<Output = ()>, impl Future<Output = F::Output>)
 where
     F: Future,
 {

@@ -52,7 +52,7 @@ impl From<BodyFormat> for codec::Format {
 }
 
 /// Decodes JSON, YAML or CBOR without a schema.
-pub fn decode_value(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> {
+pub(crate) fn decode_value(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> {
     let read = match format {
         BodyFormat::Json => mainstay_json::parser::parse(body).map(Node::into_value),
         BodyFormat::Yaml => codec::yaml::parse(body).map(|document| document.node.into_value()),
@@ -80,7 +80,7 @@ pub(crate) fn json_of_cbor_patch(
 }
 
 /// Decodes a `DeleteOptions` body.
-pub fn decode_delete_options(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> {
+pub(crate) fn decode_delete_options(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> {
     const TYPE: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions";
     if format != BodyFormat::Protobuf {
         return decode_value(body, format).map_err(|error| {
@@ -96,7 +96,11 @@ pub fn decode_delete_options(body: &[u8], format: BodyFormat) -> Result<Value, A
 }
 
 /// Decodes an object that is stored as protobuf.
-pub fn decode_stored_protobuf(schema: &Schema, key: &[u8], bytes: &[u8]) -> Result<Object, String> {
+pub(crate) fn decode_stored_protobuf(
+    schema: &Schema,
+    key: &[u8],
+    bytes: &[u8],
+) -> Result<Object, String> {
     let malformed = |reason: String| {
         let key = String::from_utf8_lossy(key).into_owned();
         value::ValueError::Malformed { key, why: reason }.to_string()
@@ -131,7 +135,7 @@ pub(crate) fn smaller_as_protobuf(entry: &Entry, object: &Object, json: Bytes) -
 }
 
 /// Encodes any document.
-pub fn encode_value(document: &Value, encoding: Encoding, pretty: bool) -> Bytes {
+pub(crate) fn encode_value(document: &Value, encoding: Encoding, pretty: bool) -> Bytes {
     let mut out = Vec::with_capacity(512);
     match (encoding, document) {
         (Encoding::Yaml, _) => return Bytes::from(codec::yaml_text::write(document)),
@@ -172,25 +176,25 @@ pub fn stored_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<
 }
 
 /// Like [`stored_message`], wrapped in the protobuf envelope.
-pub fn stored_as_protobuf(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
+pub(crate) fn stored_as_protobuf(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
     Some(enclose(entry, &stored_message(entry, value, revision)?))
 }
 
 /// Wraps a message in the protobuf envelope.
-pub fn enclose(entry: &Entry, message: &[u8]) -> Vec<u8> {
+pub(crate) fn enclose(entry: &Entry, message: &[u8]) -> Vec<u8> {
     let kind = entry.resource.kind.clone();
     protobuf::enclose(&TypeMeta { api_version: entry.api_version.clone(), kind }, message)
 }
 
 /// A list encoder for a built-in resource.
-pub fn list_encoder(entry: &Entry) -> protobuf::ListEncoder<'static> {
+pub(crate) fn list_encoder(entry: &Entry) -> protobuf::ListEncoder<'static> {
     let (row, api_version) = (&entry.resource, entry.api_version.clone());
     let type_meta = TypeMeta { api_version, kind: format!("{}List", row.kind) };
     protobuf::ListEncoder { schema: Schema::builtin(), item_type: row.type_id, type_meta }
 }
 
 /// A list encoder for `PartialObjectMetadataList`.
-pub fn metadata_list_encoder(api_version: &str) -> protobuf::ListEncoder<'static> {
+pub(crate) fn metadata_list_encoder(api_version: &str) -> protobuf::ListEncoder<'static> {
     let [_, (kind, _)] = METADATA_ONLY;
     let type_meta = TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() };
     protobuf::ListEncoder { schema: Schema::builtin(), item_type: metadata_type(), type_meta }
@@ -230,17 +234,8 @@ pub fn stored_metadata_message(entry: &Entry, value: &[u8], revision: i64) -> Op
     )
 }
 
-/// Wraps a `PartialObjectMetadata` message in the protobuf envelope.
-pub fn enclose_metadata(api_version: &str, message: &[u8]) -> Vec<u8> {
-    let [(kind, _), _] = METADATA_ONLY;
-    protobuf::enclose(
-        &TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() },
-        message,
-    )
-}
-
 /// Whether a document has a protobuf form.
-pub fn has_protobuf(document: &Value) -> bool {
+pub(crate) fn has_protobuf(document: &Value) -> bool {
     protobuf_type(document).is_some()
 }
 
@@ -268,6 +263,6 @@ fn encode_protobuf(document: &Value) -> Bytes {
 
 /// The annotations of any kind that kube-apiserver converts to internal fields, so
 /// that partial metadata omits them.
-pub fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
+pub(crate) fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
     kinds::ALL.iter().flat_map(|kind| kind.internal_annotations)
 }

@@ -16,10 +16,10 @@ use crate::storage::informers::Informers;
 use crate::storage::{Change, Stored, informer};
 
 /// Namespaces and names.
-pub type Names = BTreeSet<(String, String)>;
+pub(crate) type Names = BTreeSet<(String, String)>;
 
 /// An informer event.
-pub enum Event<'a> {
+pub(crate) enum Event<'a> {
     /// An object of the initial list.
     Found(&'a Object),
     /// The list is complete: any object that is not named here no longer exists.

@@ -47,7 +47,7 @@ impl Kubelet {
 }
 
 impl Kubelets {
-    pub fn new(options: KubeletOptions) -> Kubelets {
+    pub(crate) fn new(options: KubeletOptions) -> Kubelets {
         let files = TlsFiles::new(options.tls.clone());
         Kubelets { options, files }
     }

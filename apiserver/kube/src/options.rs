@@ -46,26 +46,26 @@ impl Default for RegistryOptions {
 
 impl ServingOptions {
     /// A watch's duration in seconds, randomized so that clients do not reconnect together.
-    pub fn watch_seconds(&self, random: &Random) -> u64 {
+    pub(crate) fn watch_seconds(&self, random: &Random) -> u64 {
         match self.shortest_watch_seconds.min(WATCH_SECONDS_MAX) {
             0 => WATCH_SECONDS_MAX,
             shortest => shortest + random.below(shortest),
         }
     }
 
-    pub fn should_send_goaway(&self, random: &Random) -> bool {
+    pub(crate) fn should_send_goaway(&self, random: &Random) -> bool {
         const PARTS: u64 = 1 << 32;
         self.goaway_chance() > 0.0
             && (random.below(PARTS) as f64) < self.goaway_chance() * PARTS as f64
     }
 
     #[inline]
-    pub fn cors(&self) -> &CorsPolicy {
+    pub(crate) fn cors(&self) -> &CorsPolicy {
         &self.browsers
     }
 
     #[inline]
-    pub fn goaway_chance(&self) -> f64 {
+    pub(crate) fn goaway_chance(&self) -> f64 {
         self.connect_anew
     }
 }

@@ -46,7 +46,7 @@ impl Random {
     }
 
     /// A random UUID (version 4).
-    pub fn uuid(&self) -> String {
+    pub(crate) fn uuid(&self) -> String {
         str::from_utf8(&self.uuid_letters()).expect("digits are ASCII").to_owned()
     }
 
@@ -57,7 +57,7 @@ impl Random {
     }
 
     /// A random UUID as ASCII bytes.
-    pub fn uuid_letters(&self) -> [u8; 36] {
+    pub(crate) fn uuid_letters(&self) -> [u8; 36] {
         Random::letters_of(self.sixteen())
     }
 
@@ -74,7 +74,7 @@ impl Random {
     }
 
     /// The random suffix of a generated name.
-    pub fn name_suffix(&self) -> String {
+    pub(crate) fn name_suffix(&self) -> String {
         const LENGTH: usize = 5;
         let (base, mut number) =
             (NAME_ALPHABET.len() as u128, u128::from_le_bytes(journal::random(self.sixteen())));

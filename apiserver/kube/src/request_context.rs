@@ -102,7 +102,7 @@ impl RequestContext {
     }
 
     /// Negotiates the response's representation.
-    pub fn representation(&self, offer: Offer) -> Result<Representation, ApiError> {
+    pub(crate) fn representation(&self, offer: Offer) -> Result<Representation, ApiError> {
         let mut representation = negotiation::representation(self.accept(), offer, self.gates())?;
         representation.pretty = self.wants_pretty();
         if let Shape::Table(_) = representation.shape {
@@ -139,7 +139,7 @@ impl RequestContext {
     }
 
     #[inline]
-    pub fn audit(&self) -> &AuditContext {
+    pub(crate) fn audit(&self) -> &AuditContext {
         &self.trail
     }
 

@@ -99,7 +99,7 @@ impl KubeOptions {
     }
 
     #[inline]
-    pub fn registry_options(&self) -> RegistryOptions {
+    pub(crate) fn registry_options(&self) -> RegistryOptions {
         self.choices
     }
 
@@ -219,7 +219,6 @@ impl Kube {
             extensions: Extensions::sharing(&shared.extensions),
             quota_counts: shared.quota_counts.clone(),
             admission: options.admission.clone(),
-            ..Setup::default()
         };
         let generic_registry = GenericRegistry::new(reader.clone(), setup)
             .with_size_limit(api.object_bytes)
@@ -282,7 +281,7 @@ impl Kube {
     }
 
     /// The aggregated API servers.
-    pub fn remotes(&self) -> Remotes {
+    pub(crate) fn remotes(&self) -> Remotes {
         let table = &self.options.aggregated;
         let mut known = self.remotes.borrow_mut();
         let generation = table.generation();
@@ -293,17 +292,17 @@ impl Kube {
     }
 
     /// The aggregated API server that serves a request, if any.
-    pub fn remote(&self, info: &RequestInfo) -> Option<Arc<Remote>> {
+    pub(crate) fn remote(&self, info: &RequestInfo) -> Option<Arc<Remote>> {
         remotes::find(&self.remotes(), info).cloned()
     }
 
     /// The discovery documents, custom resources among them.
-    pub fn discovery(&self) -> Rc<Discovery> {
+    pub(crate) fn discovery(&self) -> Rc<Discovery> {
         self.discovered().documents.clone()
     }
 
     /// The OpenAPI documents of custom resources.
-    pub fn custom_open_api(&self) -> Rc<CustomOpenApi> {
+    pub(crate) fn custom_open_api(&self) -> Rc<CustomOpenApi> {
         self.discovered().custom.clone()
     }
 

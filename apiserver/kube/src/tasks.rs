@@ -320,7 +320,7 @@ impl Kube {
     }
 
     /// Like [`wait_for_bootstrap`](Self::wait_for_bootstrap), with the caller's timeout.
-    pub async fn is_bootstrapped_within(&self, timeout: Duration) -> bool {
+    pub(crate) async fn is_bootstrapped_within(&self, timeout: Duration) -> bool {
         startup::wait(self, timeout, Kube::is_bootstrapped).await || self.shutdown.is_requested()
     }
 }

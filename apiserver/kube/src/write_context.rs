@@ -54,12 +54,12 @@ impl Warnings {
     }
 
     /// Adds an annotation to the audit event. The first value of a key wins.
-    pub fn annotate(&self, key: impl Into<String>, value: impl Into<String>) {
+    pub(crate) fn annotate(&self, key: impl Into<String>, value: impl Into<String>) {
         self.insert(key.into(), Annotation { value: value.into(), of_request: false });
     }
 
     /// Like [`annotate`](Self::annotate), for the Request level and above.
-    pub fn annotate_request(&self, key: impl Into<String>, value: impl Into<String>) {
+    pub(crate) fn annotate_request(&self, key: impl Into<String>, value: impl Into<String>) {
         self.insert(key.into(), Annotation { value: value.into(), of_request: true });
     }
 
@@ -67,12 +67,12 @@ impl Warnings {
         self.annotations.borrow_mut().entry(key).or_insert(annotation);
     }
 
-    pub fn take_annotations(&self) -> BTreeMap<String, Annotation> {
+    pub(crate) fn take_annotations(&self) -> BTreeMap<String, Annotation> {
         self.annotations.take()
     }
 
     /// Moves all warnings and annotations of `other` here.
-    pub fn absorb(&self, other: &Warnings) {
+    pub(crate) fn absorb(&self, other: &Warnings) {
         other.take().into_iter().for_each(|text| self.add(text));
         let annotations = other.take_annotations();
         annotations.into_iter().for_each(|(key, annotation)| self.insert(key, annotation));

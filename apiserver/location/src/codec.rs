@@ -8,7 +8,7 @@ use crate::upload::Stored;
 
 /// A public key, `age1...`.
 #[expect(deprecated, reason = "users have these keys, and `age-keygen` makes them by default")]
-pub type Recipient = age::x25519::Recipient;
+pub(crate) type Recipient = age::x25519::Recipient;
 
 const AGE: &[u8] = b"age-encryption.org/";
 const GZIP: &[u8] = b"\x1f\x8b";

@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bucket::Bucket;
-pub use codec::{Codec, Recipient, is_encoded, without_suffix};
+pub use codec::{Codec, is_encoded, without_suffix};
 pub use folder::Entry;
 use mainstay_net::disk_room::Room;
 pub use upload::Upload;

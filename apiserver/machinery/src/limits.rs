@@ -13,4 +13,4 @@ pub(crate) const WHOLE_ERRORS_BYTES: usize = 1 << 20;
 pub(crate) const SHORT_ERROR_BYTES: usize = 512;
 
 /// The longest label or field selector, in bytes.
-pub const SELECTOR_BYTES: usize = 64 * 1024;
+pub(crate) const SELECTOR_BYTES: usize = 64 * 1024;

@@ -83,7 +83,7 @@ pub struct Releases {
 }
 
 impl Releases {
-    pub const ALL: Releases = Releases { first: Release::OLDEST, last: Release::NEWEST };
+    pub(crate) const ALL: Releases = Releases { first: Release::OLDEST, last: Release::NEWEST };
 
     pub fn contains(self, release: Release) -> bool {
         self.first <= release && release <= self.last

@@ -102,10 +102,6 @@ impl ApiError {
         self
     }
 
-    pub fn origin(&self) -> Option<Origin> {
-        self.0.origin
-    }
-
     pub fn is_from(&self, origin: Origin) -> bool {
         self.0.origin == Some(origin)
     }

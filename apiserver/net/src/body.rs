@@ -110,7 +110,7 @@ impl BoxedBody {
     }
 
     /// `bytes` followed by trailers: a unary gRPC response.
-    pub fn with_trailers(bytes: Bytes, trailers: &'static HeaderMap) -> BoxedBody {
+    pub(crate) fn with_trailers(bytes: Bytes, trailers: &'static HeaderMap) -> BoxedBody {
         BoxedBody::of(Inner::Whole { data: Some(bytes), trailers: Some(trailers) })
     }
 

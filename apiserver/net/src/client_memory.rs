@@ -17,7 +17,8 @@ use std::thread::LocalKey;
 pub use account::identify;
 pub(crate) use account::{Account, Name, current_user, is_dismissed, is_identified};
 pub(crate) use charge::Charge;
-pub use charge::{charged, charged_response};
+pub(crate) use charge::charged;
+pub use charge::charged_response;
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::memory::{self, Level};
 pub use reservation::{Requester, Reservation};
@@ -197,7 +198,7 @@ pub struct ReservedBytes {
 
 impl ReservedBytes {
     /// A share for a request that is being received.
-    pub fn received() -> ReservedBytes {
+    pub(crate) fn received() -> ReservedBytes {
         ReservedBytes::of(&RECEIVED)
     }
 
@@ -228,7 +229,7 @@ impl ReservedBytes {
     }
 
     /// The sum of all shares of this kind on this core.
-    pub fn total(&self) -> usize {
+    pub(crate) fn total(&self) -> usize {
         self.total.get()
     }
 }

@@ -8,13 +8,13 @@ use std::time::Duration;
 pub const CONNECTIONS: usize = 100_000;
 
 /// Connections per core that are being sent a refusal. Further ones are closed silently.
-pub const REFUSALS_PER_CORE: usize = 64;
+pub(crate) const REFUSALS_PER_CORE: usize = 64;
 
 /// The time allowed for sending a refusal.
-pub const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
+pub(crate) const REFUSAL_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The minimum interval between log lines about refused connections.
-pub const REFUSAL_LOG_MS: u64 = 10_000;
+pub(crate) const REFUSAL_LOG_MS: u64 = 10_000;
 
 /// The default of `--max-concurrent-streams`: open HTTP/2 streams per connection. etcd has no
 /// limit, and a client with a watch on every stream blocks forever when it reaches one, so this is
@@ -22,11 +22,11 @@ pub const REFUSAL_LOG_MS: u64 = 10_000;
 pub const STREAMS_PER_CONNECTION: u32 = 10_000;
 
 /// The approximate memory of an open stream: its state, handler and table entries.
-pub const STREAM_BYTES: usize = 4 << 10;
+pub(crate) const STREAM_BYTES: usize = 4 << 10;
 
 /// Streams that a connection may open even when the memory budget is exhausted, so that light
 /// clients are still served.
-pub const STREAMS_ALWAYS: usize = 100;
+pub(crate) const STREAMS_ALWAYS: usize = 100;
 
 /// What a request that waits for its scheduling class holds beyond [`STREAM_BYTES`].
 pub(crate) const WAITING_REQUEST_BYTES: usize = 4 << 10;
@@ -36,11 +36,11 @@ pub(crate) const WAITING_REQUESTS_ALWAYS: usize = 8;
 
 /// The maximum decoded header size of an HTTP/2 request. grpc-go allows 16 MiB and kube-apiserver 1
 /// MiB; impersonation and tokens need a few KiB.
-pub const HEADER_LIST_BYTES: u32 = 256 << 10;
+pub(crate) const HEADER_LIST_BYTES: u32 = 256 << 10;
 
 /// The maximum size of an HTTP/1.1 request line and headers; Go's default is 1 MiB. hyper buffers as
 /// much of a response for each slow reader.
-pub const HTTP1_HEADER_BYTES: usize = 256 << 10;
+pub(crate) const HTTP1_HEADER_BYTES: usize = 256 << 10;
 
 /// The header fields of an HTTP/1.1 message: about as many groups as fit into [`HEADER_LIST_BYTES`].
 pub(crate) const HTTP1_HEADER_FIELDS: usize = 4096;
@@ -60,50 +60,50 @@ pub(crate) const SERVING_WAIT: Duration = Duration::from_secs(10);
 pub(crate) const HELD_INPUT_BYTES: usize = 4 << 10;
 
 /// The time for a client's first bytes, because a silent connection occupies a slot.
-pub const FIRST_BYTES_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const FIRST_BYTES_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The time for the head of the first HTTP/1.1 request once it has begun (slowloris), as in
 /// kube-apiserver.
-pub const FIRST_HEAD_TIMEOUT: Duration = Duration::from_secs(32);
+pub(crate) const FIRST_HEAD_TIMEOUT: Duration = Duration::from_secs(32);
 
 /// A request body that is read whole must deliver [`BODY_PACE_BYTES`] in each such interval
 /// (R.U.D.Y.). kube-apiserver allows as long for a whole request. Message streams may pause
 /// indefinitely.
-pub const BODY_PACE: Duration = Duration::from_secs(60);
+pub(crate) const BODY_PACE: Duration = Duration::from_secs(60);
 
 /// Far below the rate of the slowest usable network.
-pub const BODY_PACE_BYTES: usize = 1 << 10;
+pub(crate) const BODY_PACE_BYTES: usize = 1 << 10;
 
 /// The interval between progress checks of a busy HTTP/2 connection.
-pub const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+pub(crate) const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The initial and maximum delay before a write to a full socket is retried without a readiness
 /// notification.
-pub const WRITE_RETRY: Duration = Duration::from_millis(20);
-pub const WRITE_RETRY_MAX: Duration = Duration::from_secs(1);
+pub(crate) const WRITE_RETRY: Duration = Duration::from_millis(20);
+pub(crate) const WRITE_RETRY_MAX: Duration = Duration::from_secs(1);
 
 /// Checks allowed for a header block or the connection's first frames: 30 to 35 s.
-pub const HEADER_CHECKS: u32 = 6;
+pub(crate) const HEADER_CHECKS: u32 = 6;
 
 /// Checks allowed for a single frame of at most 16 KiB: as long as [`BODY_PACE`].
-pub const FRAME_CHECKS: u32 = 12;
+pub(crate) const FRAME_CHECKS: u32 = 12;
 
 /// Checks after which a socket that takes nothing is closed, however little waits for it, if the
 /// connection has ended or the budget needs its memory: 30 to 35 s.
-pub const STALLED_CHECKS: u32 = 6;
+pub(crate) const STALLED_CHECKS: u32 = 6;
 
 /// Reading less of a response than this between two checks counts as no progress.
-pub const PROGRESS_BYTES: usize = 16 << 10;
+pub(crate) const PROGRESS_BYTES: usize = 16 << 10;
 
 /// So does reading less than this fraction of the largest backlog: while memory is short, a response
 /// must drain within about 64 checks, or five minutes.
-pub const PROGRESS_SHARE: usize = 64;
+pub(crate) const PROGRESS_SHARE: usize = 64;
 
 /// Checks between renewals of the [`CONTROL_FRAMES`] and [`RESETS`] allowances: 30 s.
-pub const RENEWAL_CHECKS: u32 = 6;
+pub(crate) const RENEWAL_CHECKS: u32 = 6;
 
 /// How long a closing connection waits for the client to read the final error.
-pub const LINGER: Duration = Duration::from_secs(1);
+pub(crate) const LINGER: Duration = Duration::from_secs(1);
 
 /// How long a server's task holds a core before liveness probes are served without it, and up to when.
 /// No request may take longer, so the process is then due for a restart.
@@ -128,24 +128,24 @@ pub(crate) const STANDBY_RETURNED: usize = 1024;
 
 /// Input discarded during that time, so that the kernel does not reset the connection and destroy
 /// the error.
-pub const LINGER_BYTES: usize = 1 << 20;
+pub(crate) const LINGER_BYTES: usize = 1 << 20;
 
 /// The time for a TLS handshake, because a silent connection occupies a slot.
-pub const TLS_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const TLS_HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum size of a sent gRPC message, as in etcd. Larger results must be paginated.
-pub const SENT_MESSAGE_BYTES: usize = i32::MAX as usize;
+pub(crate) const SENT_MESSAGE_BYTES: usize = i32::MAX as usize;
 
 /// How often handshakes check for changed certificate files. Each check is a system call per file.
 pub const FILE_CHECK_INTERVAL_MS: u64 = 1000;
 
 /// Files written this recently are reread, because some file systems have one-second timestamps
 /// that would hide a second change.
-pub const FILE_TIME_GRAIN: Duration = Duration::from_secs(2);
+pub(crate) const FILE_TIME_GRAIN: Duration = Duration::from_secs(2);
 
 /// The default of `--grpc-keepalive-interval`: an idle HTTP/2 connection is pinged after this long,
 /// as in etcd. A busy client acknowledges no ping, so dead ones are left to TCP keepalive.
-pub const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2 * 3600);
+pub(crate) const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2 * 3600);
 
 /// The connection is closed if the ping is unacknowledged for this long, as in grpc-go.
 pub const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -155,66 +155,66 @@ pub const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(20);
 pub(crate) const FIRST_STREAM_WINDOW_BYTES: u32 = 65_535;
 
 /// The receive window of a stream whose body is being read: one large request.
-pub const STREAM_WINDOW_BYTES: u32 = 2 << 20;
+pub(crate) const STREAM_WINDOW_BYTES: u32 = 2 << 20;
 
 /// The receive window of a connection, beside the first window of each of its streams.
 pub const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
 
 /// The data buffered per stream for a slow reader. A watch is a cursor, so nothing more is encoded
 /// until the client reads.
-pub const STREAM_SEND_BUFFER_BYTES: usize = 128 << 10;
+pub(crate) const STREAM_SEND_BUFFER_BYTES: usize = 128 << 10;
 
 /// The queued output at which an HTTP/2 connection stops producing and reading: about sixteen full
 /// frames. Large writes save system calls.
-pub const CONNECTION_OUTPUT_BYTES: usize = 256 << 10;
+pub(crate) const CONNECTION_OUTPUT_BYTES: usize = 256 << 10;
 
 /// The queued output at which streamed responses pause, so that they are encrypted and sent while
 /// still in the CPU cache.
-pub const PRODUCED_BYTES: usize = 48 << 10;
+pub(crate) const PRODUCED_BYTES: usize = 48 << 10;
 
 /// CONTINUATION frames per header block (CVE-2024-27316). The largest block needs 16 full ones.
-pub const CONTINUATION_FRAMES: u32 = 64;
+pub(crate) const CONTINUATION_FRAMES: u32 = 64;
 
 /// Control frames (PING, SETTINGS, PRIORITY, empty DATA, ...) allowed in [`RENEWAL_CHECKS`], beyond
 /// those earned by requests and DATA frames (CVE-2019-9511 to 9518). Go's server allows 10,000
 /// queued ones.
-pub const CONTROL_FRAMES: u32 = 10_000;
+pub(crate) const CONTROL_FRAMES: u32 = 10_000;
 
 /// Shorter DATA frames count as control frames, unless they end a body or a gRPC message: a client
 /// may renew all its leases at once.
-pub const TINY_DATA_BYTES: usize = 64;
+pub(crate) const TINY_DATA_BYTES: usize = 64;
 
 /// Unread DATA frames shorter than this are concatenated, to avoid per-frame overhead.
-pub const SMALL_DATA_BYTES: usize = 1 << 10;
+pub(crate) const SMALL_DATA_BYTES: usize = 1 << 10;
 
 /// Streams reset before their response in [`RENEWAL_CHECKS`] (CVE-2023-44487). A client may cancel
 /// all its streams twice.
-pub const RESETS: u32 = 2 * STREAMS_PER_CONNECTION;
+pub(crate) const RESETS: u32 = 2 * STREAMS_PER_CONNECTION;
 
 /// The minimum interval between pings without an open stream, as in gRPC.
-pub const IDLE_PING_MS: u64 = 2 * 3600 * 1000;
+pub(crate) const IDLE_PING_MS: u64 = 2 * 3600 * 1000;
 
 /// Early pings tolerated before the connection is closed, as in gRPC.
-pub const PING_STRIKES: u32 = 2;
+pub(crate) const PING_STRIKES: u32 = 2;
 
 /// The size of a socket read, and of each core's read buffer.
-pub const READ_BYTES: usize = 64 << 10;
+pub(crate) const READ_BYTES: usize = 64 << 10;
 
 /// How long in-flight requests may take to finish at shutdown.
-pub const SHUTDOWN_GRACE: Duration = Duration::from_secs(3);
+pub(crate) const SHUTDOWN_GRACE: Duration = Duration::from_secs(3);
 
 /// The delay after a failed `accept`, usually caused by running out of file descriptors.
-pub const ACCEPT_RETRY: Duration = Duration::from_millis(100);
+pub(crate) const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
 /// The granularity of connection timers, whose deadlines are seconds.
-pub const TIMER_TICK: Duration = Duration::from_millis(100);
+pub(crate) const TIMER_TICK: Duration = Duration::from_millis(100);
 
 /// The default limit of a collected body. kube-apiserver accepts 3 MiB of JSON.
 pub const BODY_BYTES: usize = 3 << 20;
 
 /// Bytes of incomplete request bodies and messages per core: eighty of the largest requests.
 /// Further ones get a retryable error.
-pub const RECEIVED_BYTES_PER_CORE: usize = 256 << 20;
+pub(crate) const RECEIVED_BYTES_PER_CORE: usize = 256 << 20;
 
 /// Response bytes buffered for a client that does not read. Above this its new streams and further
 /// responses are refused, because a client that opens no window would make the server buffer them
@@ -222,10 +222,10 @@ pub const RECEIVED_BYTES_PER_CORE: usize = 256 << 20;
 pub const PENDING_BYTES: usize = 8 << 20;
 
 /// The same limit for a client that reads: several lists of a large store at once.
-pub const PENDING_BYTES_MOVING: usize = 256 << 20;
+pub(crate) const PENDING_BYTES_MOVING: usize = 256 << 20;
 
 /// Response bytes that a connection may still buffer when its user is being refused.
-pub const PENDING_BYTES_FREE: usize = 1 << 20;
+pub(crate) const PENDING_BYTES_FREE: usize = 1 << 20;
 
 /// The request or response size that is allowed even when the budget is exhausted, so that
 /// well-behaved clients are still served.
@@ -236,13 +236,10 @@ pub const CLIENT_MEMORY_BYTES_ALWAYS: usize = 16 << 10;
 pub(crate) const UNRESERVED_RESPONSE_BYTES: usize = 256 << 10;
 
 /// The approximate fixed memory of a connection: protocol and TLS buffers, and tables.
-pub const CONNECTION_BYTES: usize = 16 << 10;
+pub(crate) const CONNECTION_BYTES: usize = 16 << 10;
 
 /// The memory budget for all clients, if none is configured and the machine's memory is unknown.
-pub const CLIENT_MEMORY_BYTES: usize = 1 << 30;
-
-/// A budget for sixteen of the largest requests on each of four cores: the default with 512 MiB.
-pub const HELD_BYTES_MIN: usize = 128 << 20;
+pub(crate) const CLIENT_MEMORY_BYTES: usize = 1 << 30;
 
 /// The smallest default budget, whose reserve still holds one of the largest requests.
 pub(crate) const CLIENT_MEMORY_BYTES_LEAST: usize = 32 << 20;
@@ -293,25 +290,25 @@ pub(crate) const DISMISSED_GRACE: Duration = Duration::from_secs(2);
 
 /// The chunk size in which cores reserve from the budget, so that they rarely touch the shared
 /// counter.
-pub const CLIENT_MEMORY_PIECE_BYTES: usize = 1 << 20;
+pub(crate) const CLIENT_MEMORY_PIECE_BYTES: usize = 1 << 20;
 
 /// Large responses leave this fraction of the clients' memory to the buffers of their connections, which fill
 /// after a response has been admitted.
 pub(crate) const CONNECTION_BUFFERS_SHARE: usize = 16;
 
 /// The connect timeout for each address of a peer.
-pub const PEER_CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const PEER_CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The connect timeout of outbound requests, as in Go.
-pub const DIAL_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const DIAL_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The ping interval and timeout of outbound HTTP/2 connections, as kube-apiserver uses for etcd.
-pub const CLIENT_PING_INTERVAL: Duration = Duration::from_secs(30);
-pub const CLIENT_PING_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const CLIENT_PING_INTERVAL: Duration = Duration::from_secs(30);
+pub(crate) const CLIENT_PING_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The stream and connection receive windows of outbound HTTP/2 connections.
-pub const CLIENT_STREAM_BYTES: u32 = 1 << 20;
-pub const CLIENT_CONNECTION_BYTES: u32 = 16 << 20;
+pub(crate) const CLIENT_STREAM_BYTES: u32 = 1 << 20;
+pub(crate) const CLIENT_CONNECTION_BYTES: u32 = 16 << 20;
 
 /// The stream window towards an aggregated server or a webhook: what HTTP/1.1 buffers for a slow reader.
 pub(crate) const PROXIED_STREAM_BYTES: u32 = HTTP1_HEADER_BYTES as u32;
@@ -330,22 +327,22 @@ pub const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The default size limit of a response to an outbound request: enough for the largest OpenAPI
 /// documents.
-pub const FETCHED_BYTES: usize = 32 << 20;
+pub(crate) const FETCHED_BYTES: usize = 32 << 20;
 
 /// Idle connections per core and destination, as in kube-apiserver.
-pub const POOLED_PER_SERVER: usize = 25;
+pub(crate) const POOLED_PER_SERVER: usize = 25;
 
 /// Idle connections per core in total: enough for log requests to this many nodes.
-pub const POOLED_CONNECTIONS: usize = 500;
+pub(crate) const POOLED_CONNECTIONS: usize = 500;
 
 /// An idle connection that is not ready at once is stuck.
-pub const POOLED_READY_TIMEOUT: Duration = Duration::from_millis(100);
+pub(crate) const POOLED_READY_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// How often connections idle for longer than [`IDLE_TIMEOUT`] are closed.
-pub const POOL_SWEEP_INTERVAL: Duration = Duration::from_secs(15);
+pub(crate) const POOL_SWEEP_INTERVAL: Duration = Duration::from_secs(15);
 
 /// Cached client TLS configurations per core, one for each CA bundle.
-pub const CLIENT_CONFIGURATIONS: usize = 1000;
+pub(crate) const CLIENT_CONFIGURATIONS: usize = 1000;
 
 /// The buffer for each direction of a proxied connection.
 pub const PASSED_BYTES: usize = 32 << 10;

@@ -17,7 +17,7 @@ pub enum Level {
 
 impl Level {
     /// Parses a level. The error is the validation detail.
-    pub fn parse(text: &str) -> Result<Level, &'static str> {
+    pub(crate) fn parse(text: &str) -> Result<Level, &'static str> {
         match text {
             "privileged" => Ok(Level::Privileged),
             "baseline" => Ok(Level::Baseline),
@@ -47,7 +47,7 @@ pub enum Version {
 
 impl Version {
     /// Parses `latest` or `v1.N`. The error is the validation detail.
-    pub fn parse(text: &str) -> Result<Version, &'static str> {
+    pub(crate) fn parse(text: &str) -> Result<Version, &'static str> {
         const WRONG: &str = "must be \"latest\" or \"v1.x\"";
         if text == "latest" {
             return Ok(Version::Latest);
@@ -153,7 +153,7 @@ impl Policy {
     }
 
     /// Whether all three modes are privileged.
-    pub fn is_fully_privileged(&self) -> bool {
+    pub(crate) fn is_fully_privileged(&self) -> bool {
         [self.enforce, self.audit, self.warn].iter().all(|one| one.level == Level::Privileged)
     }
 

@@ -122,7 +122,7 @@ impl CelEnvironment {
     }
 
     /// This environment without `variables`, for match conditions.
-    pub fn without_variables(&self) -> CelEnvironment {
+    pub(crate) fn without_variables(&self) -> CelEnvironment {
         CelEnvironment { variables: None, ..self.clone() }
     }
 

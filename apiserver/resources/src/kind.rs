@@ -325,7 +325,7 @@ impl Kind {
 }
 
 impl Generation {
-    pub const NONE: Generation = Generation {
+    pub(crate) const NONE: Generation = Generation {
         starts_at_one: false,
         increment: Increment::Never,
         metadata: &[],
@@ -395,7 +395,8 @@ impl Delete {
 }
 
 impl Heartbeat {
-    pub const DEFAULT: Heartbeat = Heartbeat { renewed: &[], conditions: &[], repeated: &[] };
+    pub(crate) const DEFAULT: Heartbeat =
+        Heartbeat { renewed: &[], conditions: &[], repeated: &[] };
 }
 
 impl Storage {

@@ -73,7 +73,7 @@ pub(super) async fn etcd_call(
 ) -> Response<BoxedBody> {
     let span = Span::grpc_server(&tracer, request.uri().path(), request.headers());
     span.clone().enter();
-    let response = etcd.handle(request, connection).await;
+    let response = etcd.handle_boxed(Box::new(request), connection).await;
     if !span.is_sampled() {
         return response;
     }

@@ -15,18 +15,18 @@ pub const VALUE_SIZE_BYTES_MAX: usize = 1024 * 1024;
 /// Watchers of one run.
 pub const WATCHERS_MAX: usize = 100_000;
 /// The largest response taken: a list of 500 objects of 1 MiB would be wrong usage.
-pub const RESPONSE_BYTES_MAX: usize = 64 * 1024 * 1024;
+pub(crate) const RESPONSE_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Retries of one optimistic update before it counts as an error, as a client would give up.
-pub const CONFLICT_RETRIES_MAX: u32 = 32;
+pub(crate) const CONFLICT_RETRIES_MAX: u32 = 32;
 /// Distinct kinds of errors counted; the rest falls under "other".
-pub const ERROR_KINDS_MAX: usize = 32;
+pub(crate) const ERROR_KINDS_MAX: usize = 32;
 /// Characters kept of a server's error message within a kind.
-pub const ERROR_MESSAGE_CHARS_MAX: usize = 120;
+pub(crate) const ERROR_MESSAGE_CHARS_MAX: usize = 120;
 /// Writes in flight per thread while keys are prepared before a measurement.
-pub const PREPARE_IN_FLIGHT: usize = 128;
+pub(crate) const PREPARE_IN_FLIGHT: usize = 128;
 /// Pause after a broken connection before it is opened again, so that a dead server does not
 /// turn into a busy loop.
-pub const RECONNECT_PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const RECONNECT_PAUSE: Duration = Duration::from_millis(100);
 /// Ready sockets that an event loop takes at once. tokio runs 61 tasks before it takes more, and a socket
 /// wakes two or three. With more, a fan-out to thousands of connections would queue in front of every timer.
 pub(crate) const SOCKETS_PER_TICK: usize = 16;
@@ -36,31 +36,31 @@ pub(crate) const QUEUED_POLLS_PER_TICK: usize = 4;
 /// Time to open one connection. The handshakes of HTTP/2 get as much again.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time for all connections and prepared keys of a run.
-pub const PREPARE_TIMEOUT: Duration = Duration::from_secs(300);
+pub(crate) const PREPARE_TIMEOUT: Duration = Duration::from_secs(300);
 /// HTTP/2 receive window of a stream and of a connection: never the limit of a measurement.
-pub const STREAM_WINDOW_BYTES: u32 = 4 * 1024 * 1024;
+pub(crate) const STREAM_WINDOW_BYTES: u32 = 4 * 1024 * 1024;
 /// See [`STREAM_WINDOW_BYTES`].
-pub const CONNECTION_WINDOW_BYTES: u32 = 64 * 1024 * 1024;
+pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 64 * 1024 * 1024;
 /// The largest latency recorded; anything longer is recorded as this.
-pub const LATENCY_NS_MAX: u64 = 3_600_000_000_000;
+pub(crate) const LATENCY_NS_MAX: u64 = 3_600_000_000_000;
 /// Significant decimal digits of a recorded latency (0.1 %).
-pub const LATENCY_DIGITS: u8 = 3;
+pub(crate) const LATENCY_DIGITS: u8 = 3;
 /// Open-loop rate per second: above it the schedule's period is under a microsecond.
 pub const RATE_MAX: f64 = 1_000_000.0;
 
 const _: () = assert!(STREAM_WINDOW_BYTES <= CONNECTION_WINDOW_BYTES);
 
 /// Timeout for a started server's first read.
-pub const SERVER_READY_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const SERVER_READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout of one readiness probe.
-pub const SERVER_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const SERVER_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The shortest pause between probes: the resolution of a short start time.
-pub const SERVER_PROBE_PAUSE: Duration = Duration::from_millis(2);
+pub(crate) const SERVER_PROBE_PAUSE: Duration = Duration::from_millis(2);
 /// Later pauses are the time so far divided by this. Each probe costs the starting server a
 /// connection, so a slow start would otherwise be prolonged by its measurement.
 pub(crate) const SERVER_PROBE_PAUSE_DIVISOR: u32 = 100;
 /// Time for a server to end on SIGTERM before it is killed.
-pub const SERVER_STOP_TIMEOUT: Duration = Duration::from_secs(20);
+pub(crate) const SERVER_STOP_TIMEOUT: Duration = Duration::from_secs(20);
 /// The wait between a server's first response and the load of `scaling`. The first executor can
 /// respond before the others listen, and would then get all connections.
 pub const LISTENERS_WAIT: Duration = Duration::from_millis(500);
@@ -74,13 +74,13 @@ pub(crate) const SETTLE_PERIOD: Duration = Duration::from_secs(1);
 /// Periods after which servers that are still busy are measured anyway, with a warning.
 pub(crate) const SETTLE_PERIODS_MAX: u32 = 30;
 /// Pause between checks that the started servers still run.
-pub const EXIT_CHECK_PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const EXIT_CHECK_PAUSE: Duration = Duration::from_millis(100);
 /// Connections to the webhook of `--production`: above the writes that API servers have in flight.
 pub(crate) const WEBHOOK_CONNECTIONS_MAX: usize = 4096;
 /// Pause between a start with data and the next stop.
 pub const SERVER_RESTART_PAUSE: Duration = Duration::from_secs(2);
 /// Lines of a server's log that go with an error.
-pub const SERVER_LOG_LINES: usize = 20;
+pub(crate) const SERVER_LOG_LINES: usize = 20;
 /// Peers of a comparison: as many as the charts have colours for.
 pub const PEERS_MAX: usize = 4;
 /// Runs of a comparison: peers x workloads x client counts x rounds.
@@ -89,17 +89,17 @@ pub const RUNS_MAX: usize = 2_000;
 pub const MEMBERS_MAX: usize = 7;
 /// Ports for servers. They lie below the ephemeral range, so that a restarted member finds its port
 /// free and no connection attempt connects to itself.
-pub const SERVER_PORTS: std::ops::Range<u16> = 20_000..32_000;
+pub(crate) const SERVER_PORTS: std::ops::Range<u16> = 20_000..32_000;
 /// Time for the members of a cluster to agree on a leader.
-pub const LEADER_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const LEADER_TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between status requests to a member.
 pub const STATUS_PAUSE: Duration = Duration::from_millis(20);
 /// Pause before a rejected MemberAdd is retried.
-pub const MEMBER_ADD_PAUSE: Duration = Duration::from_millis(500);
+pub(crate) const MEMBER_ADD_PAUSE: Duration = Duration::from_millis(500);
 /// Kills of a fail-over measurement.
 pub const KILLS_MAX: usize = 1_000;
 /// Probe writes in flight during a failover measurement.
-pub const PROBES_MAX: usize = 4_096;
+pub(crate) const PROBES_MAX: usize = 4_096;
 /// The longest accepted write outage after a leader is killed.
 pub const GAP_MAX: Duration = Duration::from_secs(60);
 /// How long writes are observed after the first acknowledgement that follows a kill.

@@ -84,7 +84,7 @@ pub fn reset_resident_peak(pid: u32) {
 
 /// The processor time of this process so far.
 #[must_use]
-pub fn own_cpu_time() -> Duration {
+pub(crate) fn own_cpu_time() -> Duration {
     sample(std::process::id()).map(|sample| sample.cpu).unwrap_or_default()
 }
 
@@ -93,7 +93,7 @@ pub fn own_cpu_time() -> Duration {
 ///
 /// # Errors
 /// When `/proc/stat` cannot be read.
-pub fn machine_busy_time() -> io::Result<Duration> {
+pub(crate) fn machine_busy_time() -> io::Result<Duration> {
     let stat = std::fs::read_to_string("/proc/stat")?;
     parse_machine(&stat, sys::clock_ticks_per_second())
         .ok_or_else(|| io::Error::other("/proc/stat has an unknown format"))

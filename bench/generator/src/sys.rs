@@ -13,7 +13,7 @@ use tokio::io::unix::AsyncFd;
 /// A non-blocking monotonic `timerfd`. tokio's own timer has a grain of a millisecond, which
 /// would be the larger part of a latency measured from an intended send time. Must be called
 /// within a tokio runtime.
-pub fn timer_create() -> io::Result<AsyncFd<OwnedFd>> {
+pub(crate) fn timer_create() -> io::Result<AsyncFd<OwnedFd>> {
     // SAFETY: no pointers are passed; the result is checked before it is used.
     let fd = unsafe {
         libc::timerfd_create(libc::CLOCK_MONOTONIC, libc::TFD_NONBLOCK | libc::TFD_CLOEXEC)
@@ -40,7 +40,7 @@ pub(crate) fn cpu_time(pid: u32) -> Option<Duration> {
 }
 
 /// Arms the timer once, `delay` from now (at least a nanosecond: zero would disarm it).
-pub fn timer_arm(timer: &OwnedFd, delay: Duration) -> io::Result<()> {
+pub(crate) fn timer_arm(timer: &OwnedFd, delay: Duration) -> io::Result<()> {
     let delay = delay.max(Duration::from_nanos(1));
     let spec = libc::itimerspec {
         it_interval: libc::timespec { tv_sec: 0, tv_nsec: 0 },
@@ -57,7 +57,7 @@ pub fn timer_arm(timer: &OwnedFd, delay: Duration) -> io::Result<()> {
 }
 
 /// Takes the expirations of a timer that is readable, so that it is not any more.
-pub fn timer_drain(timer: &OwnedFd) -> io::Result<()> {
+pub(crate) fn timer_drain(timer: &OwnedFd) -> io::Result<()> {
     let mut expirations = 0u64;
     // SAFETY: the buffer is a u64 of our own, and its size is the length that is passed.
     let read =
@@ -66,7 +66,7 @@ pub fn timer_drain(timer: &OwnedFd) -> io::Result<()> {
 }
 
 /// Makes the command a process group of its own that the kernel kills when we die first.
-pub fn end_with_parent(command: &mut Command) {
+pub(crate) fn end_with_parent(command: &mut Command) {
     command.process_group(0);
     // SAFETY: prctl is async-signal-safe and the closure touches no memory of the parent.
     unsafe {
@@ -80,7 +80,7 @@ pub fn end_with_parent(command: &mut Command) {
 }
 
 /// Sends a signal to a whole process group; a group that has ended already is not an error.
-pub fn signal_group(group: u32, signal: i32) {
+pub(crate) fn signal_group(group: u32, signal: i32) {
     let Ok(group) = libc::pid_t::try_from(group) else { return };
     assert!(group > 1, "a process group of one's own child, never 0 (ours) or 1");
     // SAFETY: plain integers; the worst outcome is an error code, which means it is gone.
@@ -89,7 +89,7 @@ pub fn signal_group(group: u32, signal: i32) {
 
 /// Clock ticks per second in which `/proc/PID/stat` counts processor time.
 #[must_use]
-pub fn clock_ticks_per_second() -> u64 {
+pub(crate) fn clock_ticks_per_second() -> u64 {
     // SAFETY: no pointers are passed.
     let ticks = unsafe { libc::sysconf(libc::_SC_CLK_TCK) };
     u64::try_from(ticks).ok().filter(|ticks| *ticks > 0).unwrap_or(100)

@@ -24,7 +24,7 @@ use mainstay_generator::{interrupt, limits};
 
 /// Client latency during one phase.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct PhaseLatency {
+pub(crate) struct PhaseLatency {
     /// Acknowledged writes.
     pub operations: u64,
     /// Their latencies, from the time at which each should have been sent.
@@ -33,7 +33,7 @@ pub struct PhaseLatency {
 
 /// Latency within one interval.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct Point {
+pub(crate) struct Point {
     /// Seconds since the load began to be measured, at the interval's end.
     pub seconds: f64,
     /// 99th percentile within the interval.
@@ -42,7 +42,7 @@ pub struct Point {
 
 /// What was measured of one cluster.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// The peer's name.
     pub peer: String,
     /// Bytes of all keys and values that it was filled with.
@@ -63,7 +63,7 @@ pub struct Outcome {
 
 impl Outcome {
     #[inline]
-    pub fn latencies(&self) -> &[PhaseLatency; 3] {
+    pub(crate) fn latencies(&self) -> &[PhaseLatency; 3] {
         &self.felt
     }
 }

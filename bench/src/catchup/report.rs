@@ -14,7 +14,7 @@ use mainstay_generator::servers::peer::PeerInfo;
 
 /// The parameters and results of the command.
 #[derive(Clone, Debug, Serialize)]
-pub struct Report {
+pub(crate) struct Report {
     /// The machine.
     pub facts: MachineInfo,
     /// The servers under test.
@@ -97,11 +97,6 @@ fn rows(
 }
 
 /// The table for a terminal.
-#[must_use]
-pub fn text(report: &Report) -> String {
-    text_with(report, &[], &[], None)
-}
-
 pub(super) fn text_with(
     report: &Report,
     clusters: &[Members],
@@ -119,12 +114,6 @@ pub(super) fn text_with(
     lines.extend(html::text_alarms(&members::warnings(&report.peers, clusters)));
     lines.extend(record.iter().flat_map(|record| record.lines()));
     lines.join("\n") + "\n"
-}
-
-/// The page.
-#[must_use]
-pub fn page(report: &Report) -> String {
-    page_with(report, &[], &[], None)
 }
 
 pub(super) fn page_with(
@@ -206,7 +195,7 @@ mod tests {
 
     #[test]
     fn text_contains_every_figure() {
-        let text = text(&example());
+        let text = text_with(&example(), &[], &[], None);
         for part in
             ["One more for 3 with 1,000,000 keys", "8.0 s", "128.0 MiB", "1.50 ms", "30.00 ms"]
         {
@@ -216,7 +205,7 @@ mod tests {
 
     #[test]
     fn page_is_complete_and_escaped() {
-        let page = page(&example());
+        let page = page_with(&example(), &[], &[], None);
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));
         assert!(page.contains("<polyline") && page.contains("new &lt;1&gt; caught up"));

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 /// The workloads by name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum WorkloadName {
+pub(crate) enum WorkloadName {
     /// Puts of random keys.
     Put,
     /// Kubernetes' optimistic update of random keys: a put if the revision is unchanged, else a

@@ -22,9 +22,7 @@ use std::time::Duration;
 use clap::Args;
 pub(crate) use dispatch::parse_load;
 pub use dispatch::{definition, run};
-pub use etcd::WorkloadName;
 pub(crate) use given::Given;
-use mainstay_generator::duration::parse_duration;
 pub(crate) use peers::check_peer_flags;
 
 use mainstay_generator::limits;
@@ -40,7 +38,7 @@ pub(crate) fn parse<'a, T: Args>(words: impl IntoIterator<Item = &'a str>) -> Re
 ///
 /// # Errors
 /// States the valid range.
-pub fn check_members(members: usize, least: usize) -> Result<(), String> {
+pub(crate) fn check_members(members: usize, least: usize) -> Result<(), String> {
     match (least..=limits::MEMBERS_MAX).contains(&members) {
         true => Ok(()),
         false => Err(format!("--members {members}, expected {least} to {}", limits::MEMBERS_MAX)),
@@ -78,7 +76,7 @@ fn check_times(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use mainstay_generator::duration::parse_duration;
 
     #[test]
     fn durations() {

@@ -116,8 +116,8 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
             }
             outcome?;
         } else {
-            let CompareArgs { idle, members, dir: ref parent, .. } = *options;
-            let request = Request { peer, plan: job.plan.clone(), round, idle, members, parent };
+            let CompareArgs { idle, dir: ref parent, .. } = *options;
+            let request = Request { peer, round, idle, parent };
             let Measured { mut run, result, .. } = measure::measure_job(&testbed, &request, job)?;
             if run.figures.interrupted {
                 return interrupt::check();
@@ -249,7 +249,7 @@ pub(crate) fn locate_peers(options: &PeerArgs) -> Result<Vec<Peer>, String> {
 
 /// The version and command line of a server, or of the first member of a cluster.
 #[must_use]
-pub fn peer_info(peer: &Peer, members: usize) -> PeerInfo {
+pub(crate) fn peer_info(peer: &Peer, members: usize) -> PeerInfo {
     let urls = (0..members).map(|member| format!("m{member}=http://127.0.0.1:0"));
     let cluster = urls.collect::<Vec<_>>().join(",");
     let position = MemberConfig { name: "m0", ports: [0, 0], cluster: &cluster, state: "new" };

@@ -11,7 +11,7 @@ use mainstay_generator::servers::peer::PeerInfo;
 
 /// One measurement of one server.
 #[derive(Clone, Debug, Serialize)]
-pub struct Run {
+pub(crate) struct Run {
     /// The peer's name.
     pub peer: String,
     /// Workload name.
@@ -44,7 +44,7 @@ pub struct Run {
 
 /// A whole comparison.
 #[derive(Clone, Debug, Serialize)]
-pub struct Comparison {
+pub(crate) struct Comparison {
     /// The machine.
     pub facts: MachineInfo,
     /// The servers; ratios are to the first.
@@ -60,7 +60,7 @@ pub struct Comparison {
 }
 
 /// A value extracted from each run.
-pub struct Metric {
+pub(crate) struct Metric {
     /// The label in reports.
     pub title: &'static str,
     /// Its unit.
@@ -81,60 +81,62 @@ const fn metric(
 }
 
 /// Operations per second.
-pub static THROUGHPUT: Metric =
+pub(crate) static THROUGHPUT: Metric =
     metric("Throughput", Unit::PerSecond, true, |run| run.figures.operations_per_second);
 /// Median latency.
-pub static P50: Metric =
+pub(crate) static P50: Metric =
     metric("Latency p50", Unit::Microseconds, false, |run| run.figures.latency.p50_us);
 /// 99th percentile.
-pub static P99: Metric =
+pub(crate) static P99: Metric =
     metric("Latency p99", Unit::Microseconds, false, |run| run.figures.latency.p99_us);
 /// 99.9th percentile.
-pub static P999: Metric =
+pub(crate) static P999: Metric =
     metric("Latency p99.9", Unit::Microseconds, false, |run| run.figures.latency.p999_us);
 /// The slowest operation.
-pub static SLOWEST: Metric =
+pub(crate) static SLOWEST: Metric =
     metric("Latency max", Unit::Microseconds, false, |run| run.figures.latency.max_us);
 /// The server's processor time per operation.
-pub static CPU: Metric =
+pub(crate) static CPU: Metric =
     metric("CPU per operation", Unit::Microseconds, false, |run| run.cpu_us_per_operation);
 /// Cores that the server kept busy.
-pub static CORES: Metric = metric("Cores busy", Unit::Plain, false, |run| run.cpu_cores);
+pub(crate) static CORES: Metric = metric("Cores busy", Unit::Plain, false, |run| run.cpu_cores);
 /// Largest memory under load.
-pub static MEMORY_PEAK: Metric =
+pub(crate) static MEMORY_PEAK: Metric =
     metric("Memory peak", Unit::Bytes, false, |run| run.resident_peak_bytes);
 /// Disk writes per operation.
-pub static DISK: Metric =
+pub(crate) static DISK: Metric =
     metric("Disk written per operation", Unit::Bytes, false, |run| run.written_bytes_per_operation);
 /// The load generator's CPU time per operation.
-pub static LOADER: Metric =
+pub(crate) static LOADER: Metric =
     metric("Loader CPU", Unit::Microseconds, false, |run| run.figures.loader_cpu_us_per_operation);
 /// Cores that everything else on the machine kept busy.
-pub static OTHERS: Metric = metric("Others’ cores", Unit::Plain, false, |run| run.other_cores);
+pub(crate) static OTHERS: Metric =
+    metric("Others’ cores", Unit::Plain, false, |run| run.other_cores);
 /// From process start to the first response.
-pub static START: Metric =
+pub(crate) static START: Metric =
     metric("Start to first response", Unit::Milliseconds, false, |run| run.start_ms);
 /// Memory before the load.
-pub static IDLE_MEMORY: Metric =
+pub(crate) static IDLE_MEMORY: Metric =
     metric("Memory when idle", Unit::Bytes, false, |run| run.idle_resident_bytes);
 /// Processor time before the load.
-pub static IDLE_CPU: Metric =
+pub(crate) static IDLE_CPU: Metric =
     metric("CPU when idle", Unit::Percent, false, |run| run.idle_cpu_percent);
 
 /// The metrics of the client-side table.
-pub static CLIENT_METRICS: [&Metric; 5] = [&THROUGHPUT, &P50, &P99, &P999, &SLOWEST];
+pub(crate) static CLIENT_METRICS: [&Metric; 5] = [&THROUGHPUT, &P50, &P99, &P999, &SLOWEST];
 /// The metrics of the cost table.
-pub static COST_METRICS: [&Metric; 6] = [&CPU, &CORES, &MEMORY_PEAK, &DISK, &LOADER, &OTHERS];
+pub(crate) static COST_METRICS: [&Metric; 6] =
+    [&CPU, &CORES, &MEMORY_PEAK, &DISK, &LOADER, &OTHERS];
 /// The metrics of the summary table.
-pub static SHORT: [&Metric; 6] = [&THROUGHPUT, &P50, &P99, &CPU, &MEMORY_PEAK, &DISK];
+pub(crate) static SHORT: [&Metric; 6] = [&THROUGHPUT, &P50, &P99, &CPU, &MEMORY_PEAK, &DISK];
 /// The metrics drawn as bars for each workload.
-pub static BARS: [&Metric; 4] = [&THROUGHPUT, &CPU, &MEMORY_PEAK, &DISK];
+pub(crate) static BARS: [&Metric; 4] = [&THROUGHPUT, &CPU, &MEMORY_PEAK, &DISK];
 /// The metrics that do not depend on a workload.
-pub static IDLE: [&Metric; 3] = [&START, &IDLE_MEMORY, &IDLE_CPU];
+pub(crate) static IDLE: [&Metric; 3] = [&START, &IDLE_MEMORY, &IDLE_CPU];
 
 /// A point of a latency curve over all rounds.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct CurvePoint {
+pub(crate) struct CurvePoint {
     /// 0 to 100.
     pub percentile: f64,
     /// Microseconds.
@@ -144,18 +146,18 @@ pub struct CurvePoint {
 impl Comparison {
     /// The workloads in the order in which they were run.
     #[must_use]
-    pub fn workloads(&self) -> Vec<&str> {
+    pub(crate) fn workloads(&self) -> Vec<&str> {
         distinct(self.runs.iter().map(|run| run.workload.as_str()))
     }
 
     /// The client counts of a workload.
     #[must_use]
-    pub fn clients(&self, workload: &str) -> Vec<usize> {
+    pub(crate) fn clients(&self, workload: &str) -> Vec<usize> {
         distinct(self.runs.iter().filter(|run| run.workload == workload).map(|run| run.clients))
     }
 
     /// All rounds of one server, one workload and one client count.
-    pub fn cell<'a>(
+    pub(crate) fn cell<'a>(
         &'a self,
         peer: &'a str,
         workload: &'a str,
@@ -168,7 +170,7 @@ impl Comparison {
 
     /// A metric over the rounds of a cell.
     #[must_use]
-    pub fn spread(
+    pub(crate) fn spread(
         &self,
         metric: &Metric,
         peer: &str,
@@ -180,13 +182,13 @@ impl Comparison {
 
     /// A metric over all runs of a server.
     #[must_use]
-    pub fn spread_of_all(&self, metric: &Metric, peer: &str) -> Option<Spread> {
+    pub(crate) fn spread_of_all(&self, metric: &Metric, peer: &str) -> Option<Spread> {
         Spread::of(self.runs.iter().filter(|run| run.peer == peer).map(metric.read))
     }
 
     /// The latency curve of a cell: at each percentile that all rounds have, their spread.
     #[must_use]
-    pub fn curve(&self, peer: &str, workload: &str, clients: usize) -> Vec<CurvePoint> {
+    pub(crate) fn curve(&self, peer: &str, workload: &str, clients: usize) -> Vec<CurvePoint> {
         let curves: Vec<_> =
             self.cell(peer, workload, clients).map(|run| &run.figures.curve).collect();
         let Some(first) = curves.first() else { return Vec::new() };
@@ -204,13 +206,13 @@ impl Comparison {
 
     /// Failed requests of all runs.
     #[must_use]
-    pub fn error_count(&self) -> u64 {
+    pub(crate) fn error_count(&self) -> u64 {
         self.runs.iter().map(|run| run.figures.error_count()).sum()
     }
 }
 
 #[cfg(test)]
-pub mod tests {
+pub(crate) mod tests {
     use std::time::{Duration, SystemTime};
 
     use super::*;
@@ -252,7 +254,7 @@ pub mod tests {
     }
 
     /// Two peers, two client counts, three rounds; "new" does twice as much.
-    pub fn example() -> Comparison {
+    pub(crate) fn example() -> Comparison {
         let mut runs = Vec::new();
         for round in 0..3 {
             for clients in [1, 64] {

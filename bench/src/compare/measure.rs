@@ -13,7 +13,7 @@ use mainstay_generator::servers::testbed::Testbed;
 use mainstay_generator::load::grpc::Endpoint;
 use mainstay_generator::load::job::Job;
 use mainstay_generator::load::recorder::{KEYS_MISSING, Metrics};
-use mainstay_generator::load::run::{self, Kind, Observer, Plan};
+use mainstay_generator::load::run::{self, Kind, Observer};
 use mainstay_generator::load::runtime::block_on;
 use mainstay_generator::proc::{self, Sample};
 use mainstay_generator::result::figures::Figures;
@@ -24,17 +24,13 @@ use mainstay_generator::result::warnings::LEADER_CHANGED;
 
 /// What to measure.
 #[derive(Clone, Debug)]
-pub struct Request<'a> {
+pub(crate) struct Request<'a> {
     /// The server.
     pub peer: &'a Peer,
-    /// The load; its endpoint is filled in.
-    pub plan: Plan,
     /// Which repetition.
     pub round: usize,
     /// How long the server idles before the load.
     pub idle: Duration,
-    /// How many members the server has; their figures are added up.
-    pub members: usize,
     /// Where its data directory is made.
     pub parent: &'a Path,
 }
@@ -47,17 +43,7 @@ pub(crate) struct Measured {
     pub(crate) busiest_thread_share: f64,
 }
 
-/// Runs the measurement on a fresh server.
-///
-/// # Errors
-/// When the server does not start, ends on the way, or cannot be reached.
-pub fn measure(request: &Request<'_>) -> Result<Run, String> {
-    let testbed = Testbed::plain(request.parent, request.members);
-    Ok(measure_job(&testbed, request, &Job::of(&request.plan))?.run)
-}
-
-/// Like [`measure`], with `job` in place of the request's plan, and `testbed` in place of its
-/// members and its directory.
+/// Starts the server on `testbed`, and measures it under `job`.
 pub(crate) fn measure_job(
     testbed: &Testbed,
     request: &Request<'_>,

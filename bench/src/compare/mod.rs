@@ -1,9 +1,9 @@
 //! `mainstay-bench compare`: one measurement (`measure`), the results (`results`, `comparison`, `statistics`) and the
 //! report (`page`).
 
-pub mod command;
-pub mod comparison;
-pub mod measure;
-pub mod page;
+pub(crate) mod command;
+pub(crate) mod comparison;
+pub(crate) mod measure;
+pub(crate) mod page;
 mod results;
-pub mod statistics;
+pub(crate) mod statistics;

@@ -20,12 +20,6 @@ use mainstay_generator::servers::peer::PeerInfo;
 
 const SERVER_AND_LOAD: &str = "Server and load";
 
-/// The whole page.
-#[must_use]
-pub fn page(comparison: &Comparison) -> String {
-    page_with(comparison, &[], None)
-}
-
 /// The page with histograms and timelines. `saved` has the details of each of the runs.
 pub(crate) fn page_with(
     comparison: &Comparison,
@@ -456,7 +450,7 @@ mod tests {
 
     #[test]
     fn page_is_complete_and_self_contained() {
-        let page = page(&example());
+        let page = page_with(&example(), &[], None);
         for part in ["<!doctype html>", "</html>", "prefers-color-scheme", "viewport", "In short"] {
             assert!(page.contains(part), "{part}");
         }
@@ -481,9 +475,9 @@ mod tests {
     #[test]
     fn page_names_the_cluster_size() {
         let mut example = example();
-        assert!(!page(&example).contains("cluster"));
+        assert!(!page_with(&example, &[], None).contains("cluster"));
         example.members = 3;
-        let page = page(&example);
+        let page = page_with(&example, &[], None);
         assert!(
             page.contains("clusters of 3, side by side") && page.contains("sum over its members")
         );
@@ -492,19 +486,19 @@ mod tests {
     #[test]
     fn errors_cannot_be_overlooked() {
         let mut example = example();
-        assert!(!page(&example).contains("requests failed"));
+        assert!(!page_with(&example, &[], None).contains("requests failed"));
         example.runs[0].figures.errors.insert("no answer".to_owned(), 1234);
-        let page = page(&example);
+        let page = page_with(&example, &[], None);
         assert!(page.contains("1,234 requests failed") && page.contains("<td class=\"bad\">1,234"));
     }
 
     #[test]
     fn page_warns_of_a_busy_machine() {
         let mut example = example();
-        assert!(!page(&example).contains("Other processes"));
+        assert!(!page_with(&example, &[], None).contains("Other processes"));
         example.runs[3].other_cores = 1.26;
         assert!(
-            page(&example).contains(
+            page_with(&example, &[], None).contains(
                 "Other processes kept 0.1 cores busy during these runs (median; up to 1.3)"
             )
         );
@@ -515,7 +509,7 @@ mod tests {
         let mut example = example();
         example.peers.truncate(1);
         example.runs.retain(|run| run.peer == "old");
-        let page = page(&example);
+        let page = page_with(&example, &[], None);
         assert!(!page.contains("In short") && page.contains("All numbers"));
     }
 }

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 /// Values of several rounds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
-pub struct Spread {
+pub(crate) struct Spread {
     /// Median.
     pub median: f64,
     /// Smallest.
@@ -16,7 +16,7 @@ pub struct Spread {
 impl Spread {
     /// Reads the values of all rounds; `None` without any.
     #[must_use]
-    pub fn of(values: impl IntoIterator<Item = f64>) -> Option<Self> {
+    pub(crate) fn of(values: impl IntoIterator<Item = f64>) -> Option<Self> {
         let mut values: Vec<f64> = values.into_iter().collect();
         values.sort_by(f64::total_cmp);
         let (min, max) = (*values.first()?, *values.last()?);
@@ -30,13 +30,13 @@ impl Spread {
 
     /// Whether the ranges overlap, in which case the difference may be noise.
     #[must_use]
-    pub fn overlaps(&self, other: &Self) -> bool {
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
         self.min <= other.max && other.min <= self.max
     }
 
     /// How many times `base` this is; `None` when there is nothing to compare with.
     #[must_use]
-    pub fn ratio(&self, base: &Self) -> Option<f64> {
+    pub(crate) fn ratio(&self, base: &Self) -> Option<f64> {
         (base.median > 0.0).then(|| self.median / base.median)
     }
 }

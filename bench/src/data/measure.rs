@@ -19,7 +19,7 @@ use mainstay_generator::servers::server::{ScratchDirectory, Server};
 
 /// A server's memory and disk use at one moment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
-pub struct Moment {
+pub(crate) struct Moment {
     /// Resident memory.
     pub resident_bytes: f64,
     /// Bytes that the files of its data directory take on disk.
@@ -28,7 +28,7 @@ pub struct Moment {
 
 /// One restart with data.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct Restart {
+pub(crate) struct Restart {
     /// From process start to the first linearizable read.
     pub ready_ms: f64,
     /// Processor time until then.
@@ -39,7 +39,7 @@ pub struct Restart {
 
 /// What a server with data costs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Filled {
+pub(crate) struct Filled {
     /// The peer's name.
     pub peer: String,
     /// Bytes of all keys and values.
@@ -62,7 +62,7 @@ pub struct Filled {
 
 /// Memory over time.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct Point {
+pub(crate) struct Point {
     /// Seconds since the rewriting began.
     pub seconds: f64,
     /// Resident memory.
@@ -73,7 +73,7 @@ pub struct Point {
 
 /// What rewriting a few keys costs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Rewritten {
+pub(crate) struct Rewritten {
     /// The peer's name.
     pub peer: String,
     /// Writes in all.
@@ -96,10 +96,6 @@ pub(super) struct Observations {
 ///
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
-pub fn fill(peer: &Peer, plan: &Plan, settle: Duration, parent: &Path) -> Result<Filled, String> {
-    Ok(observed_fill(peer, plan, settle, parent)?.0)
-}
-
 pub(super) fn observed_fill(
     peer: &Peer,
     plan: &Plan,
@@ -169,10 +165,6 @@ fn restart(
 ///
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
-pub fn rewrite(peer: &Peer, plan: &Plan, parent: &Path) -> Result<Rewritten, String> {
-    Ok(observed_rewrite(peer, plan, parent)?.0)
-}
-
 pub(super) fn observed_rewrite(
     peer: &Peer,
     plan: &Plan,

@@ -12,7 +12,7 @@ use mainstay_generator::servers::peer::PeerInfo;
 
 /// The parameters and results of the command.
 #[derive(Clone, Debug, Serialize)]
-pub struct Report {
+pub(crate) struct Report {
     /// The machine.
     pub facts: MachineInfo,
     /// The servers under test.
@@ -81,7 +81,7 @@ fn rows<T>(rows: &[Row<T>], servers: &[T]) -> impl Iterator<Item = Vec<Cell>> {
 
 /// The table for a terminal.
 #[must_use]
-pub fn text(report: &Report) -> String {
+pub(crate) fn text(report: &Report) -> String {
     let columns = html::server_columns(&report.peers);
     let mut lines = vec![filled_title(report)];
     lines.extend(html::text_table(&columns, rows(&ROWS, &report.filled)));
@@ -100,12 +100,6 @@ fn filled_title(report: &Report) -> String {
 fn rewritten_title(report: &Report) -> String {
     let keys = grouped(report.rewrite_keys as f64, 0);
     format!("{keys} keys, rewritten by {} clients", report.rewrite_clients)
-}
-
-/// The page.
-#[must_use]
-pub fn page(report: &Report) -> String {
-    page_with(report, &[])
 }
 
 pub(super) fn page_with(report: &Report, warnings: &[String]) -> String {
@@ -188,7 +182,7 @@ mod tests {
 
     #[test]
     fn page_is_complete_and_escaped() {
-        let page = page(&example());
+        let page = page_with(&example(), &[]);
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));
         assert!(page.contains("A &amp; B") && page.contains("<polyline"));

@@ -17,7 +17,7 @@ use mainstay_generator::{interrupt, limits};
 
 /// The effect of one kill.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Kill {
+pub(crate) struct Kill {
     /// The longest time without an acknowledged write.
     pub gap_ms: f64,
     /// From the kill to the first acknowledgement of a write sent after it.
@@ -30,7 +30,7 @@ pub struct Kill {
 
 /// All kills of one cluster.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// The peer's name.
     pub peer: String,
     /// In the order in which they happened.

@@ -15,7 +15,7 @@ use mainstay_generator::servers::peer::PeerInfo;
 
 /// The parameters and results of the command.
 #[derive(Clone, Debug, Serialize)]
-pub struct Report {
+pub(crate) struct Report {
     /// The machine.
     pub facts: MachineInfo,
     /// The servers under test.
@@ -94,11 +94,6 @@ fn rows(
 }
 
 /// The table for a terminal.
-#[must_use]
-pub fn text(report: &Report) -> String {
-    text_with(report, &[], Victim::Leader, None)
-}
-
 pub(super) fn text_with(
     report: &Report,
     clusters: &[Members],
@@ -121,12 +116,6 @@ pub(super) fn text_with(
     lines.extend(html::text_alarms(&members::warnings(&report.peers, clusters)));
     lines.extend(record.iter().flat_map(|record| record.lines()));
     lines.join("\n") + "\n"
-}
-
-/// The page.
-#[must_use]
-pub fn page(report: &Report) -> String {
-    page_with(report, &[], Victim::Leader, None)
 }
 
 pub(super) fn page_with(
@@ -204,7 +193,7 @@ mod tests {
 
     #[test]
     fn text_contains_gaps_and_failures() {
-        let text = text(&example());
+        let text = text_with(&example(), &[], Victim::Leader, None);
         for part in ["30 kills of the leader of 3", "1.01 s", "1.5 ms", "old: 90 x no answer"] {
             assert!(text.contains(part), "{part} is missing in\n{text}");
         }
@@ -212,7 +201,7 @@ mod tests {
 
     #[test]
     fn page_is_complete_and_escaped() {
-        let page = page(&example());
+        let page = page_with(&example(), &[], Victim::Leader, None);
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));
         assert_eq!(page.matches("<circle").count(), 60);

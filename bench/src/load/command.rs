@@ -20,7 +20,7 @@ use mainstay_generator::result::saved::{Collector, RunResult};
 use mainstay_generator::result::summary::{grouped, summary_with};
 use mainstay_generator::result::warnings::LEADER_CHANGED;
 use mainstay_generator::servers::machine::MachineInfo;
-use mainstay_generator::{claim, interrupt, proc};
+use mainstay_generator::{claim, interrupt};
 use std::fs::File;
 use std::io::{BufWriter, IsTerminal};
 use std::path::Path;
@@ -148,31 +148,6 @@ fn document(results: &[RunResult]) -> impl serde::Serialize {
     match results {
         [only] => Document::One(only),
         runs => Document::Several { runs },
-    }
-}
-
-/// The loader's own processor time within the measuring window.
-#[derive(Default)]
-pub struct Cpu {
-    begin: Duration,
-    end: Duration,
-}
-
-impl Cpu {
-    /// The window begins.
-    pub fn begin(&mut self) {
-        self.begin = proc::own_cpu_time();
-    }
-
-    /// The window ends.
-    pub fn end(&mut self) {
-        self.end = proc::own_cpu_time();
-    }
-
-    /// Time spent between both.
-    #[must_use]
-    pub fn spent(&self) -> Duration {
-        self.end.saturating_sub(self.begin)
     }
 }
 

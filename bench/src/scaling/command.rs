@@ -160,9 +160,9 @@ fn measure_steps(
     let single = with_cores(peer, 1);
     for round in 0..options.rounds {
         for (&count, (measured, controls)) in cores.iter().zip(&mut rounds) {
-            let (peer, plan, parent) = (&with_cores(peer, count), job.plan.clone(), &options.dir);
+            let (peer, parent) = (&with_cores(peer, count), &options.dir);
             let idle = limits::LISTENERS_WAIT;
-            let request = Request { peer, plan, round, idle, members: 1, parent };
+            let request = Request { peer, round, idle, parent };
             let one = measure::measure_job(&Testbed::plain(parent, 1), &request, job)?;
             interrupt::check()?;
             eprintln!(

@@ -8,6 +8,7 @@ use mainstay_generator::servers::machine::shell_words;
 use mainstay_generator::servers::peer::{Peer, find};
 use mainstay_generator::servers::server::{Logs, ScratchDirectory};
 use mainstay_generator::servers::subject::Subject;
+use mainstay_generator::servers::testbed::Testbed;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
@@ -107,7 +108,7 @@ fn count(
     // valgrind runs one thread at a time, and does not switch while one waits in io_uring_enter.
     peer.arguments.push("--io-backend=threads".to_owned());
     let is_kubernetes = matches!(job.plan.kind, Kind::Kube(_));
-    let subject = Subject::start(&peer, is_kubernetes, parent, "counted", 1)?;
+    let subject = Subject::start_on(&Testbed::plain(parent, 1), &peer, is_kubernetes, "counted")?;
     std::thread::sleep(limits::LISTENERS_WAIT_UNDER_CALLGRIND);
 
     let mut job = job.clone();

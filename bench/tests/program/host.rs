@@ -5,6 +5,7 @@ use crate::{bench_in, command, etcd, has, read_json, scratch};
 use mainstay_generator::servers::fleet::Fleet;
 use mainstay_generator::servers::peer::Peer;
 use mainstay_generator::servers::server::Server;
+use mainstay_generator::servers::testbed::Testbed;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
@@ -100,7 +101,9 @@ fn a_load_can_be_aimed_at_the_leader() {
         return;
     }
     let (files, peer) = (scratch("test-leader"), Peer::parse("etcd=etcd:etcd").unwrap());
-    let fleet = Fleet::start(&peer.locate().unwrap(), files.path(), "leader", 3).unwrap();
+    let fleet =
+        Fleet::start_on(&Testbed::plain(files.path(), 3), &peer.locate().unwrap(), "leader", 3)
+            .unwrap();
     let endpoints = fleet.endpoints().unwrap();
     let [leader, one, other] = [0, 1, 2].map(|member| endpoints[member].authority());
     let load = "etcd --target-leader --clients 1 --total 20 --json run.json --endpoints";

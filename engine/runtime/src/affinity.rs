@@ -44,7 +44,7 @@ pub(crate) fn unpin() {
 }
 
 /// Resets the calling thread's affinity to the process's mask and lowers its priority.
-pub fn unpin_and_lower_priority() {
+pub(crate) fn unpin_and_lower_priority() {
     unpin();
     const NICE: i32 = 10;
     // SAFETY: the arguments are plain integers; on Linux, 0 means only the calling thread.

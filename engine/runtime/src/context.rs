@@ -35,7 +35,7 @@ impl Default for Context {
 
 impl Context {
     /// That of the calling thread.
-    pub fn current() -> Context {
+    pub(crate) fn current() -> Context {
         with_current(Context::clone)
     }
 

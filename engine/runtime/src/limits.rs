@@ -11,7 +11,7 @@ pub const CORES: usize = 64;
 pub(crate) const RESERVED_DESCRIPTORS: u64 = 2048;
 
 /// Threads per core for blocking work: log lookups and reads, and that of the API layers.
-pub const BLOCKING_THREADS: usize = 4;
+pub(crate) const BLOCKING_THREADS: usize = 4;
 
 /// Threads for DNS lookups, started on demand. This many different names can hang before a lookup
 /// of another name has to wait.
@@ -23,11 +23,11 @@ pub(crate) const DNS_NAMES: usize = 4096;
 
 /// Ready sockets that a core takes at once. Serving them takes a few milliseconds before it checks
 /// the log and its timers again, and their requests are still in the CPU cache by then.
-pub const SOCKETS_AT_ONCE: usize = 128;
+pub(crate) const SOCKETS_AT_ONCE: usize = 128;
 
 /// Connections whose staged writes are sent in one system call. The first waits for the work of all
 /// others, and 128 were no cheaper.
-pub const SENDS_AT_ONCE: usize = 32;
+pub(crate) const SENDS_AT_ONCE: usize = 32;
 
 /// Staged writes that share the system call of a core's wait. Each then needs a second entry, so more
 /// are cheaper in a call of their own.
@@ -69,7 +69,7 @@ pub(crate) const BUSY_POLL_NETWORK_US: u32 = 50;
 
 /// Bytes read ahead for a connection, or staged by it. Copying more costs as much as a separate
 /// system call.
-pub const BATCHED_BYTES: usize = 8 << 10;
+pub(crate) const BATCHED_BYTES: usize = 8 << 10;
 
 /// Accepted connections that may wait for another core. A core that is this far behind is stalled,
 /// and gets no more until it has caught up.

@@ -217,7 +217,7 @@ pub fn add(cost: Cost, amount: usize) {
 }
 
 /// Wraps a job for another thread, so that the calling task is charged for it.
-pub fn offloaded<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
+pub(crate) fn offloaded<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
     let meter = current();
     move || {
         let Some(meter) = meter else { return work() };

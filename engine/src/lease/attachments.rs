@@ -9,14 +9,14 @@ use crate::request::KeyRange;
 
 /// A key is attached to the lease of its newest version, committed or not.
 #[derive(Debug, Default)]
-pub struct Attachments {
+pub(crate) struct Attachments {
     known: HashSet<LeaseId>,
     keys: HashMap<LeaseId, BTreeSet<Box<[u8]>>>,
 }
 
 impl Attachments {
     /// Records that a lease was granted or revoked.
-    pub fn set_known(&mut self, lease: LeaseId, known: bool) {
+    pub(crate) fn set_known(&mut self, lease: LeaseId, known: bool) {
         if known {
             self.known.insert(lease);
         } else {
@@ -25,7 +25,7 @@ impl Attachments {
     }
 
     /// Applies a committed control.
-    pub fn apply_control(&mut self, control: &Control) {
+    pub(crate) fn apply_control(&mut self, control: &Control) {
         match control {
             Control::LeaseGrant { id, .. } => self.set_known(*id, true),
             Control::LeaseRevoke { id } => self.set_known(*id, false),
@@ -36,12 +36,17 @@ impl Attachments {
     }
 
     /// Whether keys may be attached to the lease.
-    pub fn is_known(&self, lease: LeaseId) -> bool {
+    pub(crate) fn is_known(&self, lease: LeaseId) -> bool {
         self.known.contains(&lease)
     }
 
     /// Updates the attachment of a key whose newest version changed from `before` to `after`.
-    pub fn update_key(&mut self, key: &[u8], before: Option<&Record>, after: Option<&Record>) {
+    pub(crate) fn update_key(
+        &mut self,
+        key: &[u8],
+        before: Option<&Record>,
+        after: Option<&Record>,
+    ) {
         let lease_of = |record: Option<&Record>| record.map_or(0, Record::lease);
         let (before, after) = (lease_of(before), lease_of(after));
         if before == after {
@@ -66,7 +71,7 @@ impl Attachments {
     }
 
     /// Up to `max` keys of a lease after `after`, in order.
-    pub fn keys_after<'a>(
+    pub(crate) fn keys_after<'a>(
         &'a self,
         lease: LeaseId,
         after: Option<&[u8]>,
@@ -79,7 +84,7 @@ impl Attachments {
     }
 
     /// Whether a key of `range` is attached to the lease.
-    pub fn any_in(&self, lease: LeaseId, range: &KeyRange) -> bool {
+    pub(crate) fn any_in(&self, lease: LeaseId, range: &KeyRange) -> bool {
         let from = (Bound::Included(&range.start()[..]), Bound::Unbounded);
         let first = self.keys.get(&lease).and_then(|keys| keys.range::<[u8], _>(from).next());
         first.is_some_and(|key| range.contains(key))

@@ -8,6 +8,6 @@ mod table;
 #[cfg(test)]
 mod tests;
 
-pub use attachments::Attachments;
+pub(crate) use attachments::Attachments;
 pub(crate) use clock::LeaseClock;
 pub use table::{LeaseTable, Renewal, Time};

@@ -85,7 +85,7 @@ impl LeaseTable {
     }
 
     /// Sets the checkpoint interval. Only leases with a longer TTL are checkpointed.
-    pub fn set_checkpoint_seconds(&mut self, seconds: i64) {
+    pub(crate) fn set_checkpoint_seconds(&mut self, seconds: i64) {
         self.checkpoint_seconds = seconds.max(1);
     }
 
@@ -122,13 +122,6 @@ impl LeaseTable {
             if id != 0 && !self.leases.contains_key(&id) {
                 return id;
             }
-        }
-    }
-
-    /// Cancels a reservation whose control was not logged.
-    pub fn abandon_grant(&mut self, id: LeaseId) {
-        if self.leases.get(&id).is_some_and(|lease| lease.state == State::Granting) {
-            self.leases.remove(&id);
         }
     }
 
@@ -224,7 +217,7 @@ impl LeaseTable {
     ///
     /// # Errors
     /// `LeaseNotFound`, also if another revocation is in progress.
-    pub fn begin_revoke(&mut self, id: LeaseId) -> Result<Control, StoreError> {
+    pub(crate) fn begin_revoke(&mut self, id: LeaseId) -> Result<Control, StoreError> {
         let lease = self
             .leases
             .get_mut(&id)
@@ -236,7 +229,7 @@ impl LeaseTable {
 
     /// Cancels a revocation that was not logged. [`expired`](Self::expired) returns an expired
     /// lease again.
-    pub fn abandon_revoke(&mut self, id: LeaseId) {
+    pub(crate) fn abandon_revoke(&mut self, id: LeaseId) {
         if let Some(lease) = self.leases.get_mut(&id).filter(|lease| lease.state == State::Revoking)
         {
             lease.state = State::Granted;
@@ -269,7 +262,7 @@ impl LeaseTable {
     }
 
     /// When to call [`expired`](Self::expired) next. No lease expires earlier.
-    pub fn next_expiry_ms(&self) -> Option<u64> {
+    pub(crate) fn next_expiry_ms(&self) -> Option<u64> {
         self.expiry.next_ms()
     }
 
@@ -290,7 +283,8 @@ impl LeaseTable {
     }
 
     /// The ids of all leases, in order.
-    pub fn ids(&self) -> impl Iterator<Item = LeaseId> {
+    #[cfg(test)]
+    pub(crate) fn ids(&self) -> impl Iterator<Item = LeaseId> {
         self.entries().map(|(id, ..)| id)
     }
 
@@ -310,7 +304,7 @@ impl LeaseTable {
     }
 
     /// The [`entries`](Self::entries) with larger ids.
-    pub fn entries_after(
+    pub(crate) fn entries_after(
         &self,
         after: Option<LeaseId>,
     ) -> impl Iterator<Item = (LeaseId, i64, i64)> {
@@ -332,7 +326,7 @@ impl LeaseTable {
     }
 
     /// Visits the next `max` leases round-robin and returns a checkpoint for those that are due.
-    pub fn checkpoint_slice(&mut self, now_ms: u64, max: usize) -> Option<Control> {
+    pub(crate) fn checkpoint_slice(&mut self, now_ms: u64, max: usize) -> Option<Control> {
         let interval_ms = self.checkpoint_seconds as u64 * 1000;
         let mut remaining = Vec::new();
         let from = (Bound::Excluded(self.checkpoint_cursor), Bound::Unbounded);

@@ -50,11 +50,6 @@ fn an_id_is_taken_from_the_first_request_on() {
     table.apply(&first.expect("it was free"), 0);
     assert!(table.exists(7));
     assert_eq!(table.begin_grant(7, 60, no_random), Err(StoreError::LeaseExists(7)));
-    table.abandon_grant(7);
-    assert!(table.exists(7), "only a reservation can be abandoned");
-    table.begin_grant(8, 60, no_random).expect("it is free");
-    table.abandon_grant(8);
-    table.begin_grant(8, 60, no_random).expect("it is free again");
 }
 
 #[test]

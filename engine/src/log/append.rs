@@ -45,7 +45,7 @@ pub struct Appender {
 impl Appender {
     /// Continues a log at `end`, in a segment of `capacity` bytes. An empty log (`end.position` 0)
     /// starts in segment 1.
-    pub fn new(salt: u64, end: &LogEnd, capacity: u64, reached: LogPosition) -> Appender {
+    pub(crate) fn new(salt: u64, end: &LogEnd, capacity: u64, reached: LogPosition) -> Appender {
         let segment = end.segment.max(1);
         let LogEnd { offset, position, crc, .. } = *end;
         let base = reached.revision;
@@ -54,23 +54,23 @@ impl Appender {
     }
 
     /// Sets the terms of the entries that may be overwritten.
-    pub fn with_terms(self, terms: Terms) -> Appender {
+    pub(crate) fn with_terms(self, terms: Terms) -> Appender {
         assert_eq!(terms.last(), (self.reached.index, self.reached.term));
         Appender { terms, ..self }
     }
 
     /// Entries up to `index` will never be overwritten.
-    pub fn forget_terms_before(&mut self, index: u64) {
+    pub(crate) fn forget_terms_before(&mut self, index: u64) {
         self.terms.compact(index);
     }
 
     /// Whether the segment still lacks its first frame, of kind `SegmentStart`.
-    pub fn at_segment_start(&self) -> bool {
+    pub(crate) fn at_segment_start(&self) -> bool {
         self.offset == 0
     }
 
     /// Whether a frame of so many bytes on disk fits into the segment.
-    pub fn fits(&self, frame_bytes: u64) -> bool {
+    pub(crate) fn fits(&self, frame_bytes: u64) -> bool {
         frame_bytes <= self.capacity - self.offset
     }
 
@@ -82,12 +82,12 @@ impl Appender {
 
     /// Whether the entry overwrites an existing entry and all later ones. It must then start a
     /// segment: see [`begin_replacing`](Appender::begin_replacing).
-    pub fn replaces(&self, entry: &EntryMeta) -> bool {
+    pub(crate) fn replaces(&self, entry: &EntryMeta) -> bool {
         entry.reached.index <= self.reached.index
     }
 
     /// Rewinds to the position before `entry`, which the new segment's first frame records.
-    pub fn begin_replacing(&mut self, entry: &EntryMeta) {
+    pub(crate) fn begin_replacing(&mut self, entry: &EntryMeta) {
         assert!(self.at_segment_start() && self.replaces(entry));
         let index = entry.reached.index - 1;
         let term = self.terms.at(index).expect("only what may be replaced is");
@@ -97,14 +97,14 @@ impl Appender {
     }
 
     /// Moves to the next segment.
-    pub fn change_segment(&mut self, capacity: u64) {
+    pub(crate) fn change_segment(&mut self, capacity: u64) {
         self.base = self.reached.revision;
         self.segment += 1;
         self.capacity = capacity;
         self.offset = 0;
     }
 
-    pub fn segment(&self) -> u64 {
+    pub(crate) fn segment(&self) -> u64 {
         self.segment
     }
 
@@ -114,7 +114,7 @@ impl Appender {
     }
 
     /// The end of the log once all positioned frames are durable.
-    pub fn known_end(&self) -> KnownEnd {
+    pub(crate) fn known_end(&self) -> KnownEnd {
         KnownEnd { position: self.position, crc: self.crc }
     }
 
@@ -137,7 +137,7 @@ impl Appender {
 
     /// Like [`place`](Appender::place), when only the first blocks are in `beginning` and the rest
     /// is already on disk.
-    pub fn place_beginning(
+    pub(crate) fn place_beginning(
         &mut self,
         meta: &FrameMeta,
         durable_position: u64,

@@ -134,7 +134,7 @@ struct RawPut<'a> {
 }
 
 impl RawChange<'_> {
-    pub fn is_deletion(&self) -> bool {
+    pub(crate) fn is_deletion(&self) -> bool {
         self.put.is_none()
     }
 
@@ -151,7 +151,7 @@ impl RawChange<'_> {
         packer.record((self.key, value), create_revision, self.revision, version, lease)
     }
 
-    pub fn to_record(&self) -> Record {
+    pub(crate) fn to_record(self) -> Record {
         match &self.put {
             None => Record::tombstone(self.key, self.revision),
             Some(put) => Record::new(
@@ -182,7 +182,7 @@ pub fn visit_changes<'a>(
 }
 
 /// Visits the keys in `bytes`, which must hold only consecutive deletions.
-pub fn visit_deletions<'a>(
+pub(crate) fn visit_deletions<'a>(
     bytes: &'a [u8],
     mut visit: impl FnMut(&'a [u8]),
 ) -> Result<(), DecodeError> {

@@ -114,13 +114,8 @@ pub fn encode(batch: &Batch) -> EncodedEntry {
     }
 }
 
-/// Encodes a batch that is a single deletion. The payload does not depend on the revision, so it
-/// can be built before one is assigned.
-pub fn encode_deletion(records: &[Record]) -> Vec<u8> {
-    deletion_payload(records).into()
-}
-
-/// Like [`encode_deletion`], in a buffer that needs no room in memory.
+/// Encodes a batch that is a single deletion, in a buffer that needs no room in memory. The payload does
+/// not depend on the revision, so it can be built before one is assigned.
 pub(crate) fn deletion_payload(records: &[Record]) -> Buffer {
     let keys: usize = records.iter().map(|record| record.key().len() + 4).sum();
     let mut payload = Buffer::with_capacity(32 + keys);

@@ -32,7 +32,7 @@ pub enum FrameKind {
 
 impl FrameKind {
     /// Whether a segment begins with such a frame.
-    pub fn begins_segment(self) -> bool {
+    pub(crate) fn begins_segment(self) -> bool {
         matches!(self, FrameKind::SegmentStart | FrameKind::Restart)
     }
 

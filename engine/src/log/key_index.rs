@@ -38,13 +38,13 @@ use crate::record::Revision;
 pub(crate) type ChangedKey = (u64, Revision);
 
 /// The only supported file version. Files of other versions are rebuilt.
-pub const KEY_INDEX_VERSION: u32 = 1;
+pub(crate) const KEY_INDEX_VERSION: u32 = 1;
 
 /// Bytes of the header and of each block.
-pub const INDEX_BLOCK_BYTES: usize = 4096;
+pub(crate) const INDEX_BLOCK_BYTES: usize = 4096;
 
 /// Items per block, leaving space for the checksum.
-pub const BLOCK_ITEMS: usize = (INDEX_BLOCK_BYTES - ITEM_BYTES) / ITEM_BYTES;
+pub(crate) const BLOCK_ITEMS: usize = (INDEX_BLOCK_BYTES - ITEM_BYTES) / ITEM_BYTES;
 
 const ITEM_BYTES: usize = 16;
 const HEADER_BYTES: usize = 72;
@@ -52,7 +52,7 @@ const MAGIC: [u8; 4] = *b"MSKI";
 
 /// One change of a key. Sorts in file order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct KeyPosition {
+pub(crate) struct KeyPosition {
     /// [`placement::hash`](crate::placement::hash) of the key.
     pub hash: u64,
     /// Revisions since the segment's [`base`](Header::base).
@@ -63,7 +63,7 @@ pub struct KeyPosition {
 
 /// The header of a key index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Header {
+pub(crate) struct Header {
     /// The segment's number.
     pub sequence: u64,
     /// The revision before the segment, which ages are relative to.
@@ -78,7 +78,7 @@ pub struct Header {
 
 /// Why a key index is unusable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum KeyIndexDefect {
+pub(crate) enum KeyIndexDefect {
     #[error("it is too short")]
     Short,
     #[error("it is not a key index, or has another version")]
@@ -91,12 +91,12 @@ pub enum KeyIndexDefect {
 
 impl Header {
     /// The number of blocks after the header.
-    pub fn blocks(&self) -> u64 {
+    pub(crate) fn blocks(&self) -> u64 {
         self.entries.div_ceil(BLOCK_ITEMS as u64)
     }
 
     /// Bytes of the whole file.
-    pub fn file_bytes(&self) -> u64 {
+    pub(crate) fn file_bytes(&self) -> u64 {
         (1 + self.blocks()) * INDEX_BLOCK_BYTES as u64
     }
 
@@ -115,7 +115,7 @@ impl Header {
     }
 
     /// Reads the first block of a file that should be of segment `sequence`.
-    pub fn decode(bytes: &[u8], salt: u64, sequence: u64) -> Result<Header, KeyIndexDefect> {
+    pub(crate) fn decode(bytes: &[u8], salt: u64, sequence: u64) -> Result<Header, KeyIndexDefect> {
         let bytes: &[u8; HEADER_BYTES] = bytes.first_chunk().ok_or(KeyIndexDefect::Short)?;
         let version = u32_at(bytes, 8);
         if bytes[0..4] != MAGIC || version != KEY_INDEX_VERSION {
@@ -139,7 +139,8 @@ impl Header {
 }
 
 /// Encodes a file from sorted entries.
-pub fn encode(header: &Header, entries: &[KeyPosition], salt: u64) -> Vec<u8> {
+#[cfg(test)]
+pub(crate) fn encode(header: &Header, entries: &[KeyPosition], salt: u64) -> Vec<u8> {
     blocks(*header, entries.iter().copied(), salt).flatten().collect()
 }
 
@@ -173,11 +174,11 @@ pub(crate) fn blocks(
 
 /// A block of entries that was read and checked.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Block(Vec<KeyPosition>);
+pub(crate) struct Block(Vec<KeyPosition>);
 
 impl Block {
     /// Decodes block `number`, counted from 0 after the header.
-    pub fn decode(
+    pub(crate) fn decode(
         bytes: &[u8],
         header: &Header,
         number: u64,
@@ -206,7 +207,7 @@ impl Block {
 
 /// Finds the last entry of `hash` with an age of at most `age`, and its ordinal. Hashes are
 /// uniform, so interpolation usually calls `read` for only one or two blocks.
-pub fn find_last<E>(
+pub(crate) fn find_last<E>(
     header: &Header,
     hash: u64,
     age: u32,
@@ -245,7 +246,7 @@ pub fn find_last<E>(
 }
 
 /// Returns the entry before ordinal `number` if it has the same hash. Used after a hash collision.
-pub fn find_before<E>(
+pub(crate) fn find_before<E>(
     number: u64,
     hash: u64,
     read: impl FnOnce(u64) -> Result<Block, E>,

@@ -6,20 +6,20 @@ pub mod decode;
 pub mod encode;
 pub mod error;
 pub mod frame;
-pub mod key_index;
-pub mod outline;
+pub(crate) mod key_index;
+pub(crate) mod outline;
 pub mod packed;
 pub(crate) mod payload;
 pub mod raw;
 pub mod replay;
 pub mod scan;
 pub mod segment;
-pub mod terms;
+pub(crate) mod terms;
 pub(crate) mod verify;
 
 #[cfg(test)]
 mod crash_tests;
 
-pub use encode::{EncodedEntry, HardState};
-pub use error::LogError;
+pub use encode::HardState;
+pub(crate) use error::LogError;
 pub use mainstay_raft::{EntryKind, Membership};

@@ -10,7 +10,10 @@ use super::segment::SegmentBytes;
 const READ_BYTES: usize = 64 << 10;
 
 /// The header of the segment's first frame; `None` if the segment is unused.
-pub fn read_start(segment: &impl SegmentBytes, salt: u64) -> Result<Option<ReadHeader>, LogError> {
+pub(crate) fn read_start(
+    segment: &impl SegmentBytes,
+    salt: u64,
+) -> Result<Option<ReadHeader>, LogError> {
     if segment.length() < BLOCK_BYTES as u64 {
         return Ok(None);
     }
@@ -22,7 +25,7 @@ pub fn read_start(segment: &impl SegmentBytes, salt: u64) -> Result<Option<ReadH
 
 /// The positions of all frames in a segment that has a successor. `next`, the successor's first
 /// header, identifies the last frame. Payloads are not checked.
-pub fn outline(
+pub(crate) fn outline(
     segment: &impl SegmentBytes,
     salt: u64,
     next: &FrameHeader,

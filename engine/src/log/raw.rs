@@ -49,11 +49,7 @@ pub enum Step<'a> {
 
 impl RawBatch {
     /// Validates an entry frame's payload. Fails exactly when [`decode`](decode::decode) does.
-    pub fn read(header: FrameHeader, payload: Vec<u8>) -> Result<RawBatch, DecodeError> {
-        RawBatch::read_shared(header, payload.into())
-    }
-
-    pub(super) fn read_shared(
+    pub(crate) fn read_shared(
         header: FrameHeader,
         payload: Bytes,
     ) -> Result<RawBatch, DecodeError> {
@@ -99,7 +95,7 @@ impl RawBatch {
         self.header.term
     }
 
-    pub fn revision_before(&self) -> Revision {
+    pub(crate) fn revision_before(&self) -> Revision {
         self.header.revision_before
     }
 
@@ -108,7 +104,7 @@ impl RawBatch {
     }
 
     /// The payload that it was read from.
-    pub fn into_payload(self) -> Vec<u8> {
+    pub(crate) fn into_payload(self) -> Vec<u8> {
         self.payload.into()
     }
 
@@ -225,7 +221,7 @@ mod tests {
     fn steps_are_what_the_batch_has_in_its_order() {
         let batch = batch();
         let payload: Vec<u8> = encode(&batch).payload;
-        let raw = RawBatch::read(header(&batch, &payload), payload).unwrap();
+        let raw = RawBatch::read_shared(header(&batch, &payload), payload.into()).unwrap();
         let without = placement::hash(b"b");
         let mut visited = Vec::new();
         raw.steps(
@@ -263,7 +259,7 @@ mod tests {
             let cut = payload[..length].to_vec();
             let header = header(&batch, &cut);
             let expected = decode::decode(&header, &cut).unwrap_err();
-            assert_eq!(RawBatch::read(header, cut).unwrap_err(), expected);
+            assert_eq!(RawBatch::read_shared(header, cut.into()).unwrap_err(), expected);
         }
     }
 }

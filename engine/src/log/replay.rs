@@ -58,7 +58,8 @@ pub struct Voter {
 
 impl Voter {
     /// The sole member of its cluster.
-    pub fn alone(id: u64) -> Voter {
+    #[cfg(test)]
+    pub(crate) fn alone(id: u64) -> Voter {
         let memberships = vec![(0, Membership::of_voters(&[id]))];
         Voter { id, memberships, ..Voter::default() }
     }
@@ -199,7 +200,7 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     /// Skips the entries that a snapshot covers.
-    pub fn after_snapshot(self, snapshot_position: LogPosition) -> Replay<S> {
+    pub(crate) fn after_snapshot(self, snapshot_position: LogPosition) -> Replay<S> {
         Replay { snapshot_position, applied: snapshot_position, ..self }
     }
 
@@ -209,7 +210,7 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     /// Like [`next_batch`](Replay::next_batch), without copying out of the payload.
-    pub fn next_raw(&mut self) -> Result<Option<RawBatch>, LogError> {
+    pub(crate) fn next_raw(&mut self) -> Result<Option<RawBatch>, LogError> {
         loop {
             while let Some(first) = self.next_committed() {
                 self.applied = LogPosition::by(&first.header);
@@ -250,7 +251,7 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     /// The position before the oldest entry; `None` until a frame has been read.
-    pub fn begins_after(&self) -> Option<LogPosition> {
+    pub(crate) fn begins_after(&self) -> Option<LogPosition> {
         self.begins_after
     }
 
@@ -270,7 +271,7 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     /// Takes the positions of the frames read since the last call, in log order.
-    pub fn take_positions(&mut self) -> Vec<FramePosition> {
+    pub(crate) fn take_positions(&mut self) -> Vec<FramePosition> {
         std::mem::take(&mut self.positions)
     }
 
@@ -540,7 +541,7 @@ impl Pending {
 }
 
 /// Builds the entry of a frame.
-pub fn entry_of(header: &FrameHeader, payload: Bytes) -> LogEntry {
+pub(crate) fn entry_of(header: &FrameHeader, payload: Bytes) -> LogEntry {
     let is_membership = header.kind == FrameKind::Membership;
     let changes_nothing = header.revision_before == header.revision_after;
     // An empty batch encodes the no-op entry that starts a term.
@@ -557,7 +558,7 @@ pub fn entry_of(header: &FrameHeader, payload: Bytes) -> LogEntry {
 }
 
 /// The payload of a frame without items.
-pub const EMPTY_BATCH: [u8; 1] = [0];
+pub(crate) const EMPTY_BATCH: [u8; 1] = [0];
 
 fn inconsistent(segment: u64, offset: u64, reason: String) -> LogError {
     LogError::Inconsistent { file: super::segment::file_name(segment), offset, reason }

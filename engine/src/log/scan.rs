@@ -148,7 +148,7 @@ impl<S: SegmentBytes> Scanner<S> {
     }
 
     /// Yields acknowledged entries with damaged payloads, marked as such, instead of failing.
-    pub fn tolerate_damage(self) -> Scanner<S> {
+    pub(crate) fn tolerate_damage(self) -> Scanner<S> {
         Scanner { damages_left: limits::DAMAGED_ENTRIES, ..self }
     }
 
@@ -227,11 +227,6 @@ impl<S: SegmentBytes> Scanner<S> {
     /// The discarded torn tail, if any.
     pub fn cut(&self) -> Option<&CutTail> {
         self.cut.as_ref()
-    }
-
-    /// Returns the segments.
-    pub fn into_segments(self) -> Vec<S> {
-        self.segments
     }
 
     fn continues(&self, header: &FrameHeader) -> bool {

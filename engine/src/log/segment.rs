@@ -13,7 +13,7 @@ use super::decode::decode_hard_state;
 use super::encode::{HARD_STATE_BYTES, HardState};
 
 /// The newest supported format of `member/wal`.
-pub const FORMAT_VERSION: u32 = 1;
+pub(crate) const FORMAT_VERSION: u32 = 1;
 
 /// `0000000000000001.log`: sequence numbers count from 1 and are never used twice.
 pub fn file_name(sequence: u64) -> String {
@@ -50,7 +50,7 @@ impl SegmentStart {
     }
 
     /// `None` if the payload is too short. Newer versions may append fields.
-    pub fn decode(payload: &[u8]) -> Option<SegmentStart> {
+    pub(crate) fn decode(payload: &[u8]) -> Option<SegmentStart> {
         let (words, _) = payload.as_chunks::<4>();
         let [version, _, low, high, ..] = words else { return None };
         Some(SegmentStart {

@@ -12,7 +12,7 @@ pub struct Terms {
 
 impl Terms {
     /// For a log that continues after entry `index` of term `term`.
-    pub fn new(index: u64, term: u64) -> Terms {
+    pub(crate) fn new(index: u64, term: u64) -> Terms {
         Terms { base: (index, term), runs: Vec::new(), last: index }
     }
 

@@ -47,7 +47,7 @@ impl Mvcc {
 
     /// Evicts versions below the floor from up to `max_keys` keys and returns whether it is done.
     /// The total cost is proportional to the changes, not to the keys.
-    pub fn evict_slice(&mut self, max_keys: usize) -> bool {
+    pub(crate) fn evict_slice(&mut self, max_keys: usize) -> bool {
         let due = self.superseded.upto(self.floor).take(max_keys);
         due.filter_map(|handle| self.entries.find(handle)).for_each(Versions::prefetch_oldest);
         for _ in 0..max_keys {

@@ -83,7 +83,7 @@ impl Mvcc {
     }
 
     /// The newest version of a key, committed or not, including a retained tombstone.
-    pub fn newest_or_tombstone(&self, key: &[u8]) -> Option<&Record> {
+    pub(crate) fn newest_or_tombstone(&self, key: &[u8]) -> Option<&Record> {
         Some(self.find(key)?.newest())
     }
 
@@ -96,7 +96,11 @@ impl Mvcc {
     ///
     /// # Errors
     /// `Compacted` and `FutureRevision`.
-    pub fn check_revision(&self, revision: Revision, current: Revision) -> Result<(), StoreError> {
+    pub(crate) fn check_revision(
+        &self,
+        revision: Revision,
+        current: Revision,
+    ) -> Result<(), StoreError> {
         check_revision(revision, self.compacted, current)
     }
 
@@ -229,7 +233,7 @@ impl Mvcc {
 
     /// Removes every version newer than `revision`, which must be at least the settled revision.
     /// Returns, per changed key, the newest removed version and the new newest.
-    pub fn rollback(&mut self, revision: Revision) -> Vec<(Record, Option<Record>)> {
+    pub(crate) fn rollback(&mut self, revision: Revision) -> Vec<(Record, Option<Record>)> {
         assert!(revision >= self.settled, "committed revisions are not rolled back");
         let mut changed = Vec::new();
         while self.unsettled.back().is_some_and(|&(newer, _)| newer > revision) {
@@ -303,7 +307,7 @@ impl Mvcc {
 ///
 /// # Errors
 /// `Compacted` and `FutureRevision`.
-pub fn check_revision(
+pub(crate) fn check_revision(
     revision: Revision,
     compacted: Revision,
     current: Revision,

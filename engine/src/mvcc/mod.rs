@@ -15,13 +15,14 @@ mod sorting;
 pub mod transaction;
 mod version;
 
-pub use index::{Mvcc, Usage, check_revision};
-pub use range::{Chunk, CountChunk, Lookup, Settled, SettledChunk};
-pub use restoring::Restoring;
-pub use transaction::{
-    Evaluation, Gathered, View, evaluate, fill_in_historical, historical_ranges,
-};
-pub use version::Visible;
+pub(crate) use index::check_revision;
+pub use index::{Mvcc, Usage};
+pub(crate) use range::{Chunk, CountChunk};
+pub use range::{Lookup, Settled, SettledChunk};
+pub(crate) use restoring::Restoring;
+pub(crate) use transaction::{Evaluation, Gathered, fill_in_historical, historical_ranges};
+pub use transaction::{View, evaluate};
+pub(crate) use version::Visible;
 
 #[cfg(test)]
 pub(crate) mod tests;

@@ -141,7 +141,12 @@ impl Mvcc {
 
     /// A slice of [`newest_in`](Mvcc::newest_in): up to `max_keys` keys (at least one) after
     /// `after`.
-    pub fn newest_chunk(&self, range: &KeyRange, after: Option<&[u8]>, max_keys: usize) -> Chunk {
+    pub(crate) fn newest_chunk(
+        &self,
+        range: &KeyRange,
+        after: Option<&[u8]>,
+        max_keys: usize,
+    ) -> Chunk {
         if let KeyRange::Single(key) = range {
             let records = self.newest_or_tombstone(key).cloned().into_iter().collect();
             return Chunk { records, ..Chunk::default() };
@@ -158,7 +163,7 @@ impl Mvcc {
 
     /// Whether `range` holds more than about `keys` keys, including tombstones. Counts whole
     /// leaves.
-    pub fn is_larger_than(&self, range: &KeyRange, keys: usize) -> bool {
+    pub(crate) fn is_larger_than(&self, range: &KeyRange, keys: usize) -> bool {
         let parts = match range {
             KeyRange::Single(_) => return false,
             _ => self.order.parts(range, range.start()),
@@ -214,7 +219,7 @@ impl Mvcc {
     /// A snapshot slice of up to `max_keys` keys (at least one) after `after`: each key's version
     /// or tombstone at `committed`, which must be at least the settled revision. Newer keys are
     /// omitted.
-    pub fn settled_chunk(
+    pub(crate) fn settled_chunk(
         &self,
         after: Option<&[u8]>,
         committed: Revision,
@@ -318,7 +323,7 @@ impl Mvcc {
 
 /// How many leading records suffice for `request`: the limit plus one, to determine `more`. `None`
 /// if filtering or sorting needs all.
-pub fn records_needed(request: &RangeRequest) -> Option<usize> {
+pub(crate) fn records_needed(request: &RangeRequest) -> Option<usize> {
     if request.count_only {
         return Some(0);
     }
@@ -330,7 +335,7 @@ pub fn records_needed(request: &RangeRequest) -> Option<usize> {
 
 /// Builds a response as etcd does: filter, sort, then limit. `records` are in key order and number
 /// at least [`records_needed`]. `count` is the number of keys in the range.
-pub fn build_response(
+pub(crate) fn build_response(
     request: &RangeRequest,
     mut records: Vec<Record>,
     count: usize,

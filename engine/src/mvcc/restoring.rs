@@ -9,7 +9,7 @@ use crate::record::{Record, Revision};
 
 /// Keys being restored. Not readable until [`finish`](Restoring::finish).
 #[derive(Debug)]
-pub struct Restoring {
+pub(crate) struct Restoring {
     mvcc: Mvcc,
     /// By handle: whether it still belongs to a key from before this replay. Only those are in the ordered index.
     is_ordered: Vec<bool>,
@@ -17,14 +17,14 @@ pub struct Restoring {
 
 impl Restoring {
     /// Continues from a loaded snapshot or an earlier replay, which must be fully committed.
-    pub fn new(mvcc: Mvcc) -> Restoring {
+    pub(crate) fn new(mvcc: Mvcc) -> Restoring {
         assert!(mvcc.is_settled());
         let is_ordered = mvcc.entries.occupied().collect();
         Restoring { mvcc, is_ordered }
     }
 
     /// Prefetches what [`install`](Restoring::install) will access for these hashes.
-    pub fn expect(&self, hashes: impl Iterator<Item = u64>) {
+    pub(crate) fn expect(&self, hashes: impl Iterator<Item = u64>) {
         self.mvcc.expect(hashes);
     }
 
@@ -53,7 +53,7 @@ impl Restoring {
     ///
     /// Successive changes of a key within one revision have different versions (0 for a deletion),
     /// so the last is skipped only if it is also the first and the snapshot has it.
-    pub fn has(&self, hash: u64, key: &[u8], revision: Revision, version: i64) -> bool {
+    pub(crate) fn has(&self, hash: u64, key: &[u8], revision: Revision, version: i64) -> bool {
         self.mvcc.handle_of(key, hash).is_some_and(|handle| {
             let newest = self.mvcc.entries.get(handle).newest();
             newest.mod_revision() > revision
@@ -65,7 +65,11 @@ impl Restoring {
     /// record of the same revision replaces the existing one, so replay is idempotent for a
     /// transaction that changes a key repeatedly. Returns the previous and the new version, or
     /// `None` if skipped.
-    pub fn install(&mut self, hash: u64, record: Record) -> Option<(Option<Record>, &Record)> {
+    pub(crate) fn install(
+        &mut self,
+        hash: u64,
+        record: Record,
+    ) -> Option<(Option<Record>, &Record)> {
         let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
         let Some(handle) = self.mvcc.handle_of(record.key(), hash) else {
             let handle = self.add(hash, record);
@@ -104,13 +108,13 @@ impl Restoring {
     }
 
     /// Marks everything up to `committed` as committed and installed.
-    pub fn settle(&mut self, committed: Revision) {
+    pub(crate) fn settle(&mut self, committed: Revision) {
         self.mvcc.settle(committed);
         self.mvcc.evict(committed);
     }
 
     /// See [`Mvcc::compact`].
-    pub fn compact(&mut self, revision: Revision) {
+    pub(crate) fn compact(&mut self, revision: Revision) {
         self.mvcc.compact(revision);
     }
 
@@ -137,7 +141,7 @@ impl Restoring {
     }
 
     /// Adds the new keys to the ordered index.
-    pub fn finish(self) -> Mvcc {
+    pub(crate) fn finish(self) -> Mvcc {
         let Restoring { mut mvcc, is_ordered } = self;
         let is_new = |handle: &Handle| is_ordered.get(*handle as usize) != Some(&true);
         let new = Vec::from_iter(mvcc.entries.iter().map(|(handle, _)| handle).filter(is_new));

@@ -21,8 +21,8 @@ use crate::request::{
 mod gathered;
 mod historical;
 mod written;
-pub use gathered::Gathered;
-pub use historical::{fill_in_historical, historical_ranges};
+pub(crate) use gathered::Gathered;
+pub(crate) use historical::{fill_in_historical, historical_ranges};
 use mainstay_request::{allocation, steps};
 use written::Written;
 

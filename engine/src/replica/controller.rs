@@ -62,7 +62,7 @@ pub(super) struct Compaction {
 }
 
 impl StoreController {
-    pub fn new(
+    pub(crate) fn new(
         cores: usize,
         sequencer: Sequencer,
         leases: LeaseTable,
@@ -112,7 +112,7 @@ impl StoreController {
     }
 
     /// Sets the lease checkpoint interval. Shorter leases get no checkpoints.
-    pub fn set_lease_checkpoint_seconds(&mut self, seconds: i64) {
+    pub(crate) fn set_lease_checkpoint_seconds(&mut self, seconds: i64) {
         self.leases.set_checkpoint_seconds(seconds);
     }
 
@@ -130,7 +130,7 @@ impl StoreController {
         self.sequencer.node().cached_bytes()
     }
 
-    pub fn lease_count(&self) -> usize {
+    pub(crate) fn lease_count(&self) -> usize {
         self.leases.len()
     }
 
@@ -172,19 +172,19 @@ impl StoreController {
     }
 
     /// Sets the durability classes of key prefixes.
-    pub fn set_classes(&mut self, classes: Classes) {
+    pub(crate) fn set_classes(&mut self, classes: Classes) {
         self.sequencer.set_classes(classes);
     }
 
     /// Whether some responses wait only for their write to be submitted.
-    pub fn waits_for_begun_writes(&self) -> bool {
+    pub(crate) fn waits_for_begun_writes(&self) -> bool {
         self.sequencer.classes().has_replicated()
     }
 
     /// Skips revisions that may have been visible but are not in the log (see
     /// docs/reference/durability.md). Returns the revision to continue after. Must be called before
     /// the start.
-    pub fn skip_what_was_lost(&mut self, reached: Revision) -> Revision {
+    pub(crate) fn skip_what_was_lost(&mut self, reached: Revision) -> Revision {
         let ceiling = self.documents.get(CEILING).and_then(|content| read_ceiling(content));
         let Some(skip) = durability::skip(reached, ceiling.unwrap_or(0)) else { return reached };
         self.sequencer.skip_to(skip);

@@ -124,7 +124,7 @@ impl StoreController {
 
     /// Sets the URLs and names of the initial configuration, used for members that have not published
     /// theirs.
-    pub fn set_initial_members(&mut self, members: Vec<MemberInfo>) {
+    pub(crate) fn set_initial_members(&mut self, members: Vec<MemberInfo>) {
         self.cluster.initial_members = members;
     }
 
@@ -146,7 +146,7 @@ impl StoreController {
     /// Others count as removed once the leader has marked them, which is after it has responded to
     /// the removal. A single node does not wait for the mark: after `--force-new-cluster` it must
     /// refuse its former peers from the start.
-    pub fn removed_members(&self) -> Vec<u64> {
+    pub(crate) fn removed_members(&self) -> Vec<u64> {
         let node = self.sequencer.node();
         let documents = self.documents.iter().filter(|(_, content)| content.is_empty());
         let marked = documents.filter_map(|(name, _)| MemberInfo::id_of_document(name));

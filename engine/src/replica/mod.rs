@@ -29,10 +29,11 @@ pub use controller::StoreController;
 use dispatch::reply;
 pub(crate) use dispatch::{is_repeatable, may_write};
 pub(crate) use leadership::incarnation::incarnation_after;
-pub use leadership::installing::Installed;
+pub(crate) use leadership::installing::Installed;
 pub use leadership::raft_driver::Rules;
+pub(crate) use output::GlobalRequestId;
 use output::Outbox;
-pub use output::{GlobalRequestId, Output};
+pub use output::Output;
 use owner::Owner;
 pub(crate) use owner::has_one_key;
 use read::barrier::{BarrierWaiter, ReadBarrier};
@@ -46,7 +47,7 @@ pub(crate) use read::state_hash::StateHash;
 use read::usage::UsageByPrefix;
 use write::collect::Collecting;
 use write::coordinator::Coordinator;
-pub use write::offloaded::{OffloadedEvaluation, OffloadedResult};
+pub(crate) use write::offloaded::OffloadedEvaluation;
 use write::responses::PendingResponse;
 
 use crate::auth_version::AuthVersion;
@@ -124,7 +125,7 @@ pub struct Replica {
 
 impl Replica {
     /// The replica of core `core`, with the state recovered up to `applied_index`.
-    pub fn new(
+    pub(crate) fn new(
         core: usize,
         cores: usize,
         shared: Arc<Shared>,
@@ -376,7 +377,7 @@ impl Replica {
 
     /// Whether this core has started to wait for commits. Earlier commits are in its rings without
     /// a wake-up, so it must poll them.
-    pub fn take_interest_rose(&mut self) -> bool {
+    pub(crate) fn take_interest_rose(&mut self) -> bool {
         std::mem::take(&mut self.interest_rose)
     }
 
@@ -400,7 +401,7 @@ impl Replica {
     }
 
     /// Puts what waits into batches, as far as the log may have writes in flight.
-    pub fn pump(&mut self, in_flight_max: usize, out: &mut Output) {
+    pub(crate) fn pump(&mut self, in_flight_max: usize, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 orders");
         if controller.is_clustered() {
             controller.propose(in_flight_max, &self.shared, out);
@@ -424,7 +425,7 @@ impl Replica {
     }
 
     /// A single node's log is durable up to `index`.
-    pub fn persisted(&mut self, index: u64, now_ms: u64, out: &mut Output) {
+    pub(crate) fn persisted(&mut self, index: u64, now_ms: u64, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 has the log");
         let progress = controller.persisted(index);
         self.shared.remove_uncommitted(progress.durable_bytes);

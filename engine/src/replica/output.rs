@@ -60,12 +60,12 @@ pub struct Output {
 
 impl Output {
     #[inline]
-    pub fn responses(&self) -> &[(RequestId, Outcome)] {
+    pub(crate) fn responses(&self) -> &[(RequestId, Outcome)] {
         &self.answers
     }
 
     #[inline]
-    pub fn offloaded(&self) -> &[OffloadedEvaluation] {
+    pub(crate) fn offloaded(&self) -> &[OffloadedEvaluation] {
         &self.heavy
     }
 }
@@ -89,7 +89,7 @@ impl Outbox<'_> {
 
 /// Identifies a request across cores: its core and its ID there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct GlobalRequestId {
+pub(crate) struct GlobalRequestId {
     pub core: usize,
     pub token: RequestId,
 }
@@ -112,7 +112,7 @@ impl GlobalRequestId {
     }
 
     #[inline]
-    pub fn local_id(&self) -> RequestId {
+    pub(crate) fn local_id(&self) -> RequestId {
         self.token
     }
 }

@@ -11,7 +11,7 @@ use crate::snapshot::{Document, End, Header, LeaseRow, Part, Slice};
 impl Replica {
     /// The header of a snapshot that starts now, without Raft's hard state; `None` if nothing is
     /// committed. Core 0 only, since it alone advances these counters.
-    pub fn snapshot_header(&self) -> Option<Header> {
+    pub(crate) fn snapshot_header(&self) -> Option<Header> {
         assert!(self.controller.is_some(), "only core 0 takes snapshots");
         let shared = &self.shared;
         (shared.committed_index() > 0).then(|| Header {
@@ -25,7 +25,7 @@ impl Replica {
     }
 
     /// Where a snapshot ends whose last slice has just been taken.
-    pub fn snapshot_end(&self) -> End {
+    pub(crate) fn snapshot_end(&self) -> End {
         assert!(self.controller.is_some(), "only core 0 takes snapshots");
         End { index: self.shared.committed_index(), revision: self.shared.committed_revision() }
     }

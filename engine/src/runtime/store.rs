@@ -279,12 +279,6 @@ impl Store {
         expect_response!(self.submit(Request::Leases).await, Response::Leases(leases) => leases)
     }
 
-    /// Sets the live size at which writes that add data fail with `NoSpace`; 0 for no limit.
-    /// Applies to all cores until shutdown.
-    pub fn set_quota_bytes(&self, bytes: u64) {
-        self.core().shared().set_quota_bytes(bytes);
-    }
-
     /// Sets the live size at which writes that grow the data fail with `NoSpace`, on all cores.
     pub fn set_memory_quota(&self, quota: MemoryQuota) {
         self.core().shared().set_memory_quota(quota);
@@ -293,12 +287,6 @@ impl Store {
     /// Whether the data has reached this member's memory quota.
     pub fn memory_is_full(&self) -> bool {
         self.core().shared().reached_memory_quota().is_some()
-    }
-
-    /// Sets whether key writes fail with `Corrupt`. Documents stay writable. Applies to all cores
-    /// until shutdown.
-    pub fn set_corrupt(&self, corrupt: bool) {
-        self.core().shared().set_corrupt(corrupt);
     }
 
     /// Refuses writes as the alarms in `document` demand, from now until shutdown.
@@ -456,7 +444,7 @@ impl Store {
     }
 
     /// The number of leader changes.
-    pub fn leader_changes(&self) -> u64 {
+    pub(crate) fn leader_changes(&self) -> u64 {
         self.core().shared().leader_changes()
     }
 

@@ -105,13 +105,13 @@ impl Sequencer {
 
     /// The newest entry that is in the log with the write of this number, for
     /// [`persisted`](Sequencer::persisted).
-    pub fn index_of_write(&self, number: u64) -> Option<u64> {
+    pub(crate) fn index_of_write(&self, number: u64) -> Option<u64> {
         let written = self.in_flight.iter().take_while(|in_flight| in_flight.write <= number);
         written.last().map(|in_flight| in_flight.batch.index)
     }
 
     /// The log is durable up to `index`.
-    pub fn persisted(&mut self, index: u64) -> Progress {
+    pub(crate) fn persisted(&mut self, index: u64) -> Progress {
         self.durable_index = self.durable_index.max(index);
         self.submitted_index = self.submitted_index.max(index);
         let committed = self.commit();

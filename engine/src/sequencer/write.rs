@@ -47,7 +47,7 @@ pub struct LogEntry {
 impl LogWrite {
     /// The hard state to persist. Its commit index is capped below this write's entries, so that
     /// the disk never marks as committed the entries that they replace.
-    pub fn promised(&self) -> Option<log::HardState> {
+    pub(crate) fn promised(&self) -> Option<log::HardState> {
         let before = self.entries.first().map_or(u64::MAX, |first| first.index - 1);
         self.hard_state.map(|state| log::HardState {
             term: state.term,
@@ -60,7 +60,7 @@ impl LogWrite {
 impl LogEntry {
     /// Converts a Raft entry that follows the store's `revision`. `None` if it is malformed or does
     /// not follow it.
-    pub fn of(entry: &Entry, revision: Revision) -> Option<LogEntry> {
+    pub(crate) fn of(entry: &Entry, revision: Revision) -> Option<LogEntry> {
         let mut log_entry = LogEntry {
             index: entry.index,
             term: entry.term,
@@ -111,7 +111,7 @@ impl LogEntry {
     }
 
     /// Converts back to a Raft entry.
-    pub fn to_entry(&self) -> Entry {
+    pub(crate) fn to_entry(&self) -> Entry {
         let (index, term, kind) = (self.index, self.term, self.kind);
         let data = if kind == EntryKind::Normal && !self.payload.is_empty() {
             with_trailer(&self.payload, self.revision_before, self.revision_after)

@@ -35,19 +35,24 @@ impl BulkDeletion {
 impl Shard {
     /// Deletes all keys in `ranges`, which are frozen under `freeze_id`, at `revision`. Call
     /// [`end_slice`](Shard::end_slice) until it is complete.
-    pub fn begin_ending(&mut self, freeze_id: FreezeId, revision: Revision, ranges: Vec<KeyRange>) {
+    pub(crate) fn begin_ending(
+        &mut self,
+        freeze_id: FreezeId,
+        revision: Revision,
+        ranges: Vec<KeyRange>,
+    ) {
         assert!(self.freezes.is_frozen(freeze_id), "only what is frozen can be ended");
         self.endings.push_back(BulkDeletion { freeze_id, revision, ranges, done: 0, after: None });
     }
 
     /// Whether any bulk deletion has tombstones left to install.
-    pub fn is_ending(&self) -> bool {
+    pub(crate) fn is_ending(&self) -> bool {
         !self.endings.is_empty()
     }
 
     /// Installs up to `max_keys` tombstones. Returns the freeze ID of a deletion that this completes,
     /// which can then be released.
-    pub fn end_slice(&mut self, max_keys: usize) -> Option<FreezeId> {
+    pub(crate) fn end_slice(&mut self, max_keys: usize) -> Option<FreezeId> {
         let deletion = self.endings.front_mut()?;
         if let Some(range) = deletion.ranges.get(deletion.done) {
             let chunk = self.mvcc.newest_chunk(range, deletion.after.as_deref(), max_keys);
@@ -67,7 +72,7 @@ impl Shard {
     }
 
     /// Like [`Mvcc::settled_chunk`](crate::mvcc::Mvcc::settled_chunk), with bulk deletions applied.
-    pub fn settled_chunk(
+    pub(crate) fn settled_chunk(
         &self,
         after: Option<&[u8]>,
         committed: Revision,
@@ -88,7 +93,7 @@ impl Shard {
     }
 
     /// Whether a version that MVCC returned for `revision` is not covered by a bulk deletion.
-    pub fn lives(&self, record: &Record, revision: Revision) -> bool {
+    pub(crate) fn lives(&self, record: &Record, revision: Revision) -> bool {
         !self
             .endings
             .iter()

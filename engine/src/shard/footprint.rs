@@ -7,7 +7,7 @@ use crate::request::{KeyRange, Operation, Transaction};
 
 /// Everything that a transaction may read in its newest state, or change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Footprint {
+pub(crate) struct Footprint {
     pub ranges: Vec<KeyRange>,
     /// Leases that keys may be attached to.
     pub leases: Vec<LeaseId>,
@@ -17,7 +17,7 @@ pub struct Footprint {
 
 impl Footprint {
     /// Includes both branches of the transaction and of nested ones.
-    pub fn of(transaction: &Transaction) -> Footprint {
+    pub(crate) fn of(transaction: &Transaction) -> Footprint {
         let mut footprint = Footprint::default();
         footprint.add(transaction);
         footprint

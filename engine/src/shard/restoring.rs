@@ -16,7 +16,7 @@ const PREFETCH_BATCH: usize = 64;
 
 /// A shard's keys and leases during replay; see [`mvcc::Restoring`].
 #[derive(Debug)]
-pub struct Restoring {
+pub(crate) struct Restoring {
     mvcc: mvcc::Restoring,
     attachments: Attachments,
     packer: Packer,
@@ -24,7 +24,7 @@ pub struct Restoring {
 
 impl Restoring {
     /// Continues from an empty shard or one loaded from a snapshot.
-    pub fn new(shard: Shard) -> Restoring {
+    pub(crate) fn new(shard: Shard) -> Restoring {
         let Shard { mvcc, attachments, freezes, endings, compare_cache: _ } = shard;
         assert!(
             freezes.is_empty() && endings.is_empty(),
@@ -39,7 +39,7 @@ impl Restoring {
     }
 
     /// Replays a batch. `wanted` selects this shard's key hashes.
-    pub fn replay(&mut self, batch: &RawBatch, wanted: impl Fn(u64) -> bool) {
+    pub(crate) fn replay(&mut self, batch: &RawBatch, wanted: impl Fn(u64) -> bool) {
         let mut ahead = batch.hashes().filter(|&hash| wanted(hash));
         let mut changes = 0_usize;
         batch.steps(&wanted, |step| match step {
@@ -87,7 +87,7 @@ impl Restoring {
     }
 
     /// The shard, ready for use.
-    pub fn finish(self) -> Shard {
+    pub(crate) fn finish(self) -> Shard {
         let Restoring { mvcc, attachments, .. } = self;
         Shard { mvcc: mvcc.finish(), attachments, ..Shard::default() }
     }

@@ -85,7 +85,7 @@ impl Encoder {
     }
 
     /// Adds an entry. Runs must ascend, and so must the keys within each.
-    pub fn add_entry(&mut self, run: u32, entry: Settled) {
+    pub(crate) fn add_entry(&mut self, run: u32, entry: Settled) {
         assert!(run >= self.run && run < self.runs, "runs come in order");
         if run > self.run {
             self.end_records();
@@ -109,7 +109,7 @@ impl Encoder {
     }
 
     /// Adds leases, after all entries and in id order.
-    pub fn add_leases(&mut self, leases: &[LeaseRow]) {
+    pub(crate) fn add_leases(&mut self, leases: &[LeaseRow]) {
         self.end_records();
         self.footer.leases += leases.len() as u64;
         self.leases.extend_from_slice(leases);
@@ -121,7 +121,7 @@ impl Encoder {
     }
 
     /// Adds documents, after all leases and in name order. Each call makes one block.
-    pub fn add_documents(&mut self, documents: &[Document]) {
+    pub(crate) fn add_documents(&mut self, documents: &[Document]) {
         self.end_records();
         self.end_leases();
         let rows: Vec<DocumentRow<'_>> = documents
@@ -138,7 +138,7 @@ impl Encoder {
 
     /// Adds the membership at the snapshot's first index, after everything else. Cluster snapshots
     /// only.
-    pub fn add_membership(&mut self, membership: &Membership) {
+    pub(crate) fn add_membership(&mut self, membership: &Membership) {
         self.end_records();
         self.end_leases();
         self.block(BlockKind::Membership, 0, 1, &[], &membership.encode());

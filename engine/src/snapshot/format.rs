@@ -61,7 +61,7 @@
 use crate::record::Revision;
 
 /// The newest supported snapshot format.
-pub const FORMAT_VERSION: u32 = 2;
+pub(crate) const FORMAT_VERSION: u32 = 2;
 
 /// The format of single-node snapshots.
 const VERSION_SINGLE_NODE: u32 = 1;
@@ -70,10 +70,10 @@ const VERSION_SINGLE_NODE: u32 = 1;
 const VERSION_CLUSTER: u32 = 2;
 
 /// Block alignment, which rkyv needs for in-place access.
-pub const ALIGNMENT: usize = 16;
+pub(crate) const ALIGNMENT: usize = 16;
 
 /// The file length is a multiple of this, for direct I/O.
-pub const FILE_ALIGNMENT: usize = 4096;
+pub(crate) const FILE_ALIGNMENT: usize = 4096;
 
 pub const HEADER_BYTES: usize = 128;
 
@@ -81,13 +81,13 @@ pub const HEADER_BYTES: usize = 128;
 const SALT_OFFSET: usize = 76;
 
 pub const BLOCK_HEADER_BYTES: usize = 32;
-pub const FOOTER_BYTES: usize = 96;
+pub(crate) const FOOTER_BYTES: usize = 96;
 
 /// The largest block payload: the largest record that the WAL can hold, with its key.
-pub const PAYLOAD_BYTES_MAX: usize = crate::limits::LOG_PAYLOAD_BYTES + (64 << 10);
+pub(crate) const PAYLOAD_BYTES_MAX: usize = crate::limits::LOG_PAYLOAD_BYTES + (64 << 10);
 
 /// Maximum number of runs; far above any core count.
-pub const RUNS_MAX: u32 = 1 << 16;
+pub(crate) const RUNS_MAX: u32 = 1 << 16;
 
 const MAGIC: [u8; 8] = *b"MSTYSNAP";
 const BLOCK_MAGIC: [u8; 4] = *b"MSSB";
@@ -176,7 +176,7 @@ impl BlockKind {
         }
     }
 
-    pub fn from_number(number: u32) -> Option<BlockKind> {
+    pub(crate) fn from_number(number: u32) -> Option<BlockKind> {
         let all = [
             BlockKind::Records,
             BlockKind::Leases,
@@ -225,7 +225,7 @@ pub fn payload_crc(seed: u32, padded: &[u8]) -> u32 {
 }
 
 /// Bytes that a block with this payload takes, header and padding included.
-pub fn block_bytes(payload_length: usize) -> usize {
+pub(crate) fn block_bytes(payload_length: usize) -> usize {
     BLOCK_HEADER_BYTES + payload_length.next_multiple_of(ALIGNMENT)
 }
 
@@ -309,7 +309,7 @@ impl Header {
     }
 
     /// The index in a header, unverified until the header is decoded with it.
-    pub fn claimed_index(bytes: &[u8]) -> Option<u64> {
+    pub(crate) fn claimed_index(bytes: &[u8]) -> Option<u64> {
         let bytes: &[u8; HEADER_BYTES] = bytes.first_chunk()?;
         (bytes[0..8] == MAGIC).then(|| Fields { bytes, offset: 16 }.u64())
     }
@@ -319,7 +319,11 @@ impl Header {
     }
 
     /// Decodes the header and returns it with the checksum salt. Never panics.
-    pub fn decode(bytes: &[u8], owner: Owner, index: u64) -> Result<(Read<Header>, u64), Defect> {
+    pub(crate) fn decode(
+        bytes: &[u8],
+        owner: Owner,
+        index: u64,
+    ) -> Result<(Read<Header>, u64), Defect> {
         let bytes: &[u8; HEADER_BYTES] = bytes.first_chunk().ok_or(Defect::Short)?;
         if bytes[0..8] != MAGIC {
             return Err(Defect::Magic("a snapshot"));
@@ -446,7 +450,7 @@ impl Footer {
     }
 
     /// Never panics.
-    pub fn decode(bytes: &[u8], seed: u32) -> Result<Footer, Defect> {
+    pub(crate) fn decode(bytes: &[u8], seed: u32) -> Result<Footer, Defect> {
         let bytes: &[u8; FOOTER_BYTES] = bytes.first_chunk().ok_or(Defect::Short)?;
         if bytes[0..8] != FOOTER_MAGIC {
             return Err(Defect::Magic("the footer of a complete snapshot"));

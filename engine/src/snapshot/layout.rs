@@ -68,7 +68,7 @@ pub struct Layout {
 
 impl Layout {
     /// Reads the header, footer and directory of snapshot `index`.
-    pub fn read(
+    pub(crate) fn read(
         bytes: &impl SnapshotBytes,
         owner: impl Into<Owner>,
         index: u64,
@@ -114,12 +114,12 @@ impl Layout {
     }
 
     /// Identifies the contents: the footer's checksums cover every byte.
-    pub fn fingerprint(&self) -> u64 {
+    pub(crate) fn fingerprint(&self) -> u64 {
         u64::from(self.header_crc) << 32 | u64::from(self.footer_crc)
     }
 
     /// Whether another member has written it.
-    pub fn is_foreign(&self) -> bool {
+    pub(crate) fn is_foreign(&self) -> bool {
         self.is_foreign
     }
 
@@ -154,7 +154,7 @@ impl Layout {
     }
 
     /// The runs that may hold keys of shard `shard` of `shards`.
-    pub fn runs_of_shard(&self, shard: usize, shards: usize) -> std::ops::Range<u32> {
+    pub(crate) fn runs_of_shard(&self, shard: usize, shards: usize) -> std::ops::Range<u32> {
         // Runs and shards both divide the hash space into equal ranges.
         let (runs, shard, shards) = (u128::from(self.header.runs), shard as u128, shards as u128);
         let first = shard * runs / shards;

@@ -5,10 +5,10 @@
 pub mod encode;
 pub mod error;
 pub mod format;
-pub mod layout;
+pub(crate) mod layout;
 pub mod policy;
 mod rows;
-pub mod taking;
+pub(crate) mod taking;
 pub mod transfer;
 
 #[cfg(test)]
@@ -17,6 +17,7 @@ mod tests;
 pub use encode::Encoder;
 pub use error::SnapshotError;
 pub use format::{End, Header, Owner};
-pub use layout::{Layout, SnapshotBytes};
+pub(crate) use layout::{Layout, SnapshotBytes};
 pub use rows::{Document, LeaseRow};
-pub use taking::{Part, Slice, Step, Taking};
+pub(crate) use taking::Taking;
+pub use taking::{Part, Slice, Step};

@@ -115,7 +115,7 @@ impl Retention {
     /// reads, and the first one after the compaction as the next base, which bounds the WAL however
     /// often snapshots are taken. The WAL before the base can be released; without a base, all of
     /// it is readable history.
-    pub fn of(snapshots: &[RetainedSnapshot], compacted: Revision) -> Retention {
+    pub(crate) fn of(snapshots: &[RetainedSnapshot], compacted: Revision) -> Retention {
         assert!(snapshots.is_sorted_by_key(|snapshot| snapshot.index));
         let base = snapshots.iter().rfind(|snapshot| snapshot.end < compacted);
         let base = base.map(|base| base.index);

@@ -12,13 +12,13 @@ use crate::mvcc::SettledChunk;
 use crate::record::LeaseId;
 
 /// Keys per slice: tens of microseconds of work.
-pub const SLICE_KEYS: usize = 256;
+pub(crate) const SLICE_KEYS: usize = 256;
 
 /// Leases in one slice.
-pub const SLICE_LEASES: usize = 1024;
+pub(crate) const SLICE_LEASES: usize = 1024;
 
 /// Document bytes per slice, unless a single document is larger.
-pub const SLICE_DOCUMENT_BYTES: usize = 1 << 20;
+pub(crate) const SLICE_DOCUMENT_BYTES: usize = 1 << 20;
 
 /// A request for one slice.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,24 +56,20 @@ pub enum Step {
 
 /// A snapshot that is being taken.
 #[derive(Debug, Clone)]
-pub struct Taking {
+pub(crate) struct Taking {
     header: Header,
     next: Option<Part>,
     end: Option<End>,
 }
 
 impl Taking {
-    pub fn new(header: Header) -> Taking {
+    pub(crate) fn new(header: Header) -> Taking {
         assert!(header.runs > 0);
         Taking { header, next: Some(Part::Entries { shard: 0, after: None }), end: None }
     }
 
-    pub fn header(&self) -> &Header {
-        &self.header
-    }
-
     /// The next step, given the WAL's durable index.
-    pub fn step(&self, durable_index: u64) -> Step {
+    pub(crate) fn step(&self, durable_index: u64) -> Step {
         match (&self.next, self.end) {
             (Some(part), _) => Step::Take(part.clone()),
             (None, None) => Step::End,
@@ -83,7 +79,7 @@ impl Taking {
     }
 
     /// Records the slice that [`step`](Taking::step) requested.
-    pub fn took(&mut self, slice: &Slice) {
+    pub(crate) fn took(&mut self, slice: &Slice) {
         let part = self.next.take().expect("nothing is taken behind the end");
         self.next = match (part, slice) {
             (Part::Entries { shard, .. }, Slice::Entries(chunk)) => {
@@ -108,7 +104,7 @@ impl Taking {
     }
 
     /// Records the committed position after the last slice.
-    pub fn end(&mut self, end: End) {
+    pub(crate) fn end(&mut self, end: End) {
         assert!(self.next.is_none() && self.end.is_none());
         assert!(end.index >= self.header.index && end.revision >= self.header.revision);
         self.end = Some(end);

@@ -17,8 +17,8 @@ use mainstay_raft::EntryKind;
 use crate::limits;
 use crate::sequencer::LogEntry;
 
-pub const PROLOGUE_BYTES: usize = 32;
-pub const ENTRY_HEADER_BYTES: usize = 48;
+pub(crate) const PROLOGUE_BYTES: usize = 32;
+pub(crate) const ENTRY_HEADER_BYTES: usize = 48;
 
 const MAGIC: [u8; 8] = *b"MSTYSEND";
 const KIND_BATCH: u32 = 0;
@@ -43,7 +43,7 @@ impl Prologue {
     }
 
     /// `None` if the bytes are not a valid prologue.
-    pub fn decode(bytes: &[u8]) -> Option<Prologue> {
+    pub(crate) fn decode(bytes: &[u8]) -> Option<Prologue> {
         let bytes: &[u8; PROLOGUE_BYTES] = bytes.first_chunk()?;
         let number = |at: usize| bytes[at..].first_chunk().map(|word| u64::from_le_bytes(*word));
         let prologue = Prologue { file_bytes: number(8)?, entries_bytes: number(16)? };
@@ -51,7 +51,7 @@ impl Prologue {
     }
 
     /// The total length; `None` on overflow.
-    pub fn total_bytes(&self) -> Option<u64> {
+    pub(crate) fn total_bytes(&self) -> Option<u64> {
         self.file_bytes.checked_add(self.entries_bytes)?.checked_add(PROLOGUE_BYTES as u64)
     }
 }
@@ -65,7 +65,7 @@ pub struct EntryHeader {
 }
 
 /// Encodes an entry's header.
-pub fn entry_header(entry: &LogEntry) -> [u8; ENTRY_HEADER_BYTES] {
+pub(crate) fn entry_header(entry: &LogEntry) -> [u8; ENTRY_HEADER_BYTES] {
     let mut bytes = [0; ENTRY_HEADER_BYTES];
     bytes[0..8].copy_from_slice(&entry.index.to_le_bytes());
     bytes[8..16].copy_from_slice(&entry.term.to_le_bytes());
@@ -86,7 +86,7 @@ pub fn entry_header(entry: &LogEntry) -> [u8; ENTRY_HEADER_BYTES] {
 
 impl EntryHeader {
     /// `None` if the bytes are not a valid header.
-    pub fn decode(bytes: &[u8]) -> Option<EntryHeader> {
+    pub(crate) fn decode(bytes: &[u8]) -> Option<EntryHeader> {
         let bytes: &[u8; ENTRY_HEADER_BYTES] = bytes.first_chunk()?;
         let u64_at = |at: usize| bytes[at..].first_chunk().map(|word| u64::from_le_bytes(*word));
         let u32_at = |at: usize| bytes[at..].first_chunk().map(|word| u32::from_le_bytes(*word));

@@ -43,7 +43,7 @@ pub enum Step {
 
 /// Events that were read from the log.
 #[derive(Debug, PartialEq, Eq)]
-pub struct FromLog {
+pub(crate) struct FromLog {
     /// As in [`Step::Batch`].
     pub batch: WatchBatch,
     /// Indexes of events whose requested `previous` must be looked up at the preceding revision,
@@ -94,7 +94,11 @@ impl WatchHub {
     }
 
     /// Like [`new`](WatchHub::new), with a custom ring size.
-    pub fn with_ring_bytes(revision: Revision, compacted: Revision, max_bytes: usize) -> WatchHub {
+    pub(crate) fn with_ring_bytes(
+        revision: Revision,
+        compacted: Revision,
+        max_bytes: usize,
+    ) -> WatchHub {
         WatchHub {
             ring: Ring::new(max_bytes),
             groups: Groups::default(),
@@ -263,7 +267,7 @@ impl WatchHub {
     }
 
     /// Takes the deletions evicted from the ring. Dropping one may take long.
-    pub fn take_gone(&mut self) -> Vec<Arc<Deleted>> {
+    pub(crate) fn take_gone(&mut self) -> Vec<Arc<Deleted>> {
         std::mem::take(&mut self.gone)
     }
 
@@ -334,7 +338,8 @@ impl WatchHub {
 
     /// Like [`next`](Self::next), with contiguous WAL batches that start at or before the revision
     /// in [`Step::Behind`].
-    pub fn deliver_from_log(
+    #[cfg(test)]
+    pub(crate) fn deliver_from_log(
         &mut self,
         id: WatcherId,
         batches: &[SharedBatch],

@@ -13,7 +13,8 @@ mod summary;
 mod tests;
 
 pub use hub::Backlog;
-pub use hub::{FromLog, Step, WatchHub, WatcherId};
+pub(crate) use hub::{FromLog, WatcherId};
+pub use hub::{Step, WatchHub};
 pub(crate) use page::Page;
 pub(crate) use prefix_filter::{PrefixFilter, SharedFilter};
 pub(crate) use ring::bytes_of_record;

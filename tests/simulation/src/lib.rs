@@ -6,7 +6,7 @@
 //! one, and [`cluster`] runs those of several members. `host` and `world::network` define the fault
 //! model, and `checks` the invariants. Bugs are `planted` to check that they are detected.
 
-pub mod bugs;
+pub(crate) mod bugs;
 mod checks;
 mod clients;
 pub mod cluster;
@@ -15,9 +15,9 @@ mod host;
 pub mod linearizability;
 mod planted;
 pub mod random;
-pub mod report;
+pub(crate) mod report;
 mod swarm;
-pub mod watch_history;
+pub(crate) mod watch_history;
 mod world;
 
 use std::cell::RefCell;

@@ -12,13 +12,14 @@ pub mod scenario;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-pub use disk::{Frozen, SmallDisk};
-pub use faulty_disk::{FaultyDisk, Held};
+pub use disk::SmallDisk;
+pub use faulty_disk::FaultyDisk;
 use mainstay_proto::cluster::{MemberAddRequest, MemberAddResponse};
 use mainstay_proto::maintenance::{HashKvRequest, HashKvResponse, StatusRequest, StatusResponse};
 pub use member::Kind;
 use member::{Launch, Member};
-pub use network::{Network, NetworkKind};
+pub(crate) use network::Network;
+pub use network::NetworkKind;
 use prost::Message;
 
 use crate::grpc::{Client, Failure, block_on};
@@ -28,7 +29,7 @@ use crate::wait::{TIMEOUT, wait_for};
 /// How long a poll waits for the status of a member, which may be blocked or cut off.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 /// The most members that a test network has addresses for.
-pub const MEMBERS_MAX: usize = 7;
+pub(crate) const MEMBERS_MAX: usize = 7;
 
 /// What a cluster is made of.
 #[derive(Debug)]

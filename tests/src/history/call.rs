@@ -12,7 +12,7 @@ use mainstay_proto::kv::{
 use prost::Message;
 
 use super::{Call, Outcome, PREFIX, PREFIX_END, Pair};
-use crate::grpc::{Client, Failure};
+use crate::grpc::Client;
 
 /// gRPC codes that leave a write's outcome unknown: cancelled, unknown, deadline exceeded,
 /// internal, unavailable, data loss.
@@ -26,17 +26,8 @@ const WITHOUT_EFFECT: [&str; 4] = [
     "etcdserver: unhealthy cluster",
 ];
 
-/// The outcome of one call, and whether the connection is still usable.
-#[derive(Debug)]
-pub struct CallResult {
-    pub outcome: Outcome,
-    /// The gRPC error, if the server returned one.
-    pub failure: Option<Failure>,
-    pub connection_is_good: bool,
-}
-
 /// Sends a call and waits up to `timeout` for the response.
-pub(super) async fn send_call(client: &Client, call: &Call, timeout: Duration) -> CallResult {
+pub(super) async fn send_call(client: &Client, call: &Call, timeout: Duration) -> Outcome {
     match call {
         Call::Put { key, value } => {
             let request = put(key, value);
@@ -72,14 +63,14 @@ pub(super) async fn send_call(client: &Client, call: &Call, timeout: Duration) -
     }
 }
 
-async fn read(client: &Client, request: &RangeRequest, timeout: Duration) -> CallResult {
+async fn read(client: &Client, request: &RangeRequest, timeout: Duration) -> Outcome {
     send(client, "/etcdserverpb.KV/Range", request, timeout, |reply: RangeResponse| {
         done(reply.header, false, pairs(reply.kvs))
     })
     .await
 }
 
-async fn transact(client: &Client, request: &TxnRequest, timeout: Duration) -> CallResult {
+async fn transact(client: &Client, request: &TxnRequest, timeout: Duration) -> Outcome {
     send(client, "/etcdserverpb.KV/Txn", request, timeout, |reply: TxnResponse| {
         let read = reply.responses.into_iter().filter_map(|one| match one.response {
             Some(Response::Range(range)) => Some(pairs(range.kvs)),
@@ -96,27 +87,20 @@ async fn send<Q: Message, A: Message + Default>(
     request: &Q,
     timeout: Duration,
     read: impl FnOnce(A) -> Outcome,
-) -> CallResult {
-    let lost = |reason: &str| CallResult {
-        outcome: Outcome::Unknown(reason.to_owned()),
-        failure: None,
-        connection_is_good: false,
-    };
+) -> Outcome {
+    let lost = |reason: &str| Outcome::Unknown(reason.to_owned());
     match tokio::time::timeout(timeout, client.try_unary(path, request)).await {
         Err(_) => lost("no answer in time"),
         Ok(None) => lost("the connection broke"),
-        Ok(Some(Ok(reply))) => {
-            CallResult { outcome: read(reply), failure: None, connection_is_good: true }
-        }
+        Ok(Some(Ok(reply))) => read(reply),
         Ok(Some(Err(failure))) => {
             let text = format!("{}: {}", failure.code, failure.message);
-            let outcome = match UNCERTAIN.contains(&failure.code)
+            match UNCERTAIN.contains(&failure.code)
                 && !WITHOUT_EFFECT.contains(&failure.message.as_str())
             {
                 true => Outcome::Unknown(text),
                 false => Outcome::Refused(text),
-            };
-            CallResult { outcome, failure: Some(failure), connection_is_good: true }
+            }
         }
     }
 }

@@ -61,14 +61,14 @@ pub fn seed() -> u64 {
 }
 
 /// Running clients, on their own thread.
-pub struct Clients {
+pub(crate) struct Clients {
     stop: Arc<AtomicBool>,
     answered: Arc<AtomicU64>,
     thread: JoinHandle<Vec<Operation>>,
 }
 
 impl Clients {
-    pub fn start(clock: Clock, members: &[String], load: &Load) -> Clients {
+    pub(crate) fn start(clock: Clock, members: &[String], load: &Load) -> Clients {
         let (stop, answered) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
         let mut work = Vec::new();
         for number in 0..load.clients {
@@ -99,12 +99,12 @@ impl Clients {
         Clients { stop, answered, thread }
     }
 
-    pub fn answered(&self) -> u64 {
+    pub(crate) fn answered(&self) -> u64 {
         self.answered.load(Ordering::Relaxed)
     }
 
     /// Waits for the calls in flight and returns the recorded operations.
-    pub fn stop(self) -> Vec<Operation> {
+    pub(crate) fn stop(self) -> Vec<Operation> {
         self.stop.store(true, Ordering::Relaxed);
         self.thread.join().expect("the clients end well")
     }
@@ -137,19 +137,12 @@ impl Worker {
             };
             let call = self.choose();
             let invoked = self.clock.now();
-            let requested = send_call(&client, &call, self.load.timeout).await;
+            let outcome = send_call(&client, &call, self.load.timeout).await;
             let returned = self.clock.now();
-            self.learn(&call, &requested.outcome);
-            let failed = !matches!(requested.outcome, Outcome::Done { .. });
+            self.learn(&call, &outcome);
+            let failed = !matches!(outcome, Outcome::Done { .. });
             let (client, member) = (self.number, self.member);
-            operations.push(Operation {
-                client,
-                member,
-                call,
-                invoked,
-                returned,
-                outcome: requested.outcome,
-            });
+            operations.push(Operation { client, member, call, invoked, returned, outcome });
             if !failed {
                 self.answered.fetch_add(1, Ordering::Relaxed);
             }

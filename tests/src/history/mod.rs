@@ -12,20 +12,21 @@ mod watchers;
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
 
-pub use call::CallResult;
-pub use check::{Summary, check};
-pub use clients::{Clients, Load, seed};
-pub use leases::{LeaseHistory, LeaseHolder};
+pub(crate) use check::Summary;
+pub use check::check;
+pub(crate) use clients::Clients;
+pub use clients::{Load, seed};
+pub use leases::LeaseHolder;
 use mainstay_proto::watch::WatchResponse;
-pub use watchers::{Watched, Watchers};
+pub(crate) use watchers::{Watched, Watchers};
 
 use crate::cluster::Cluster;
 use crate::grpc::{Client, block_on};
 
 /// All keys of a history begin with this.
-pub const PREFIX: &str = "/history/";
+pub(crate) const PREFIX: &str = "/history/";
 /// The end of the range of them.
-pub const PREFIX_END: &str = "/history0";
+pub(crate) const PREFIX_END: &str = "/history0";
 /// Written last, so that watchers know where the end is.
 const END_KEY: &str = "/history/~end";
 
@@ -41,7 +42,7 @@ impl Clock {
         Clock(Instant::now())
     }
 
-    pub fn now(&self) -> Micros {
+    pub(crate) fn now(&self) -> Micros {
         self.0.elapsed().as_micros() as Micros
     }
 }
@@ -78,12 +79,12 @@ pub enum Call {
 }
 
 impl Call {
-    pub fn writes(&self) -> bool {
+    pub(crate) fn writes(&self) -> bool {
         !matches!(self, Call::Get { .. } | Call::List { .. })
     }
 
     /// Whether the response must reflect everything that completed before the request.
-    pub fn is_linearizable(&self) -> bool {
+    pub(crate) fn is_linearizable(&self) -> bool {
         !matches!(self, Call::Get { serializable: true, .. } | Call::List { serializable: true })
     }
 
@@ -174,7 +175,7 @@ impl Run {
     }
 
     /// The number of successful calls so far.
-    pub fn answered(&self) -> u64 {
+    pub(crate) fn answered(&self) -> u64 {
         self.clients.answered()
     }
 
@@ -246,7 +247,7 @@ fn put(
             Some(call::send_call(&client, &call, OWN_TIMEOUT).await)
         });
         // What was never sent is no operation.
-        let Some(outcome) = result.map(|result| result.outcome) else { continue };
+        let Some(outcome) = result else { continue };
         let done = match &outcome {
             Outcome::Done { revision, .. } => Some(*revision),
             _ => None,

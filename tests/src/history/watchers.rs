@@ -35,14 +35,14 @@ pub struct Watched {
 }
 
 /// Running watchers, on their own thread.
-pub struct Watchers {
+pub(crate) struct Watchers {
     /// The revision that ends the watch; 0 while it goes on.
     until: Arc<AtomicI64>,
     thread: JoinHandle<Vec<Watched>>,
 }
 
 impl Watchers {
-    pub fn start(clock: Clock, members: &[String]) -> Watchers {
+    pub(crate) fn start(clock: Clock, members: &[String]) -> Watchers {
         let until = Arc::new(AtomicI64::new(0));
         let watchers: Vec<Watcher> = (0..members.len())
             .map(|member| Watcher {
@@ -64,7 +64,7 @@ impl Watchers {
     }
 
     /// Waits until all have seen revision `last`, which is a change of a watched key.
-    pub fn finish(self, last: i64) -> Vec<Watched> {
+    pub(crate) fn finish(self, last: i64) -> Vec<Watched> {
         self.until.store(last, Ordering::Relaxed);
         self.thread.join().expect("the watchers end well")
     }

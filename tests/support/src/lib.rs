@@ -54,7 +54,7 @@ fn is_listed(list: &str, what: &str) -> bool {
 
 /// The directory of recorded scenarios and Kubernetes test data, which is not part of the
 /// repository: `MAINSTAY_TEST_DATA`, or `shared` beside the checkout.
-pub fn data_directory() -> PathBuf {
+pub(crate) fn data_directory() -> PathBuf {
     match std::env::var_os("MAINSTAY_TEST_DATA") {
         Some(directory) => directory.into(),
         None => Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared"),

@@ -66,7 +66,7 @@ impl RevisionKey {
     }
 
     /// Returns `None` if `bytes` is not a revision key.
-    pub fn decode(bytes: &[u8]) -> Option<RevisionKey> {
+    pub(crate) fn decode(bytes: &[u8]) -> Option<RevisionKey> {
         let (main, rest) = bytes.split_first_chunk::<8>()?;
         let (sub, mark) = rest.strip_prefix(b"_")?.split_first_chunk::<8>()?;
         let tombstone = match mark {

@@ -12,7 +12,7 @@ use crate::limits;
 use crate::types::Type;
 
 /// A value of whatever type the JSON has.
-pub fn from_json(json: &Json) -> Value<'_> {
+pub(crate) fn from_json(json: &Json) -> Value<'_> {
     match json {
         Json::Null => Value::Null,
         Json::Bool(value) => Value::Bool(*value),

@@ -16,7 +16,8 @@ use time::OffsetDateTime;
 
 pub(crate) use self::compare::{compare, equal};
 pub(crate) use self::index::Index;
-pub use self::json::{from_json, typed};
+pub(crate) use self::json::from_json;
+pub use self::json::typed;
 pub use self::list::List;
 pub use self::map::{Fields, Key, Map};
 pub use self::text::Text;

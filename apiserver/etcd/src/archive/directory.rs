@@ -112,7 +112,7 @@ impl Archive {
     }
 
     /// The archives of one history. Those that are named after another are not listed.
-    pub fn of_history(inventory: &Inventory, history: u64) -> io::Result<Vec<Listing>> {
+    pub(crate) fn of_history(inventory: &Inventory, history: u64) -> io::Result<Vec<Listing>> {
         let mut found = Vec::new();
         for archive in
             inventory.archives.iter().filter(|it| it.history.is_none_or(|id| id == history))

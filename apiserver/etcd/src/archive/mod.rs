@@ -17,7 +17,8 @@ mod writer;
 
 use std::io;
 
-pub use archiver::{Archiver, BackupLink};
+pub use archiver::Archiver;
+pub(crate) use archiver::BackupLink;
 pub use directory::{Archive, Listing};
 pub use format::{Base, Point};
 use mainstay_engine::Revision;
@@ -47,14 +48,6 @@ pub enum ArchiveError {
 }
 
 impl ArchiveError {
-    /// The last revision before the gap, if this is one.
-    pub fn revision_before_gap(&self) -> Option<Revision> {
-        match self {
-            ArchiveError::Gap { after, .. } => Some(*after),
-            _ => None,
-        }
-    }
-
     /// Whether a key, a permission or the bucket is missing, which says nothing about the file.
     pub fn is_inaccessible(&self) -> bool {
         matches!(self, ArchiveError::File { source, .. } if mainstay_location::is_inaccessible(source))

@@ -15,6 +15,6 @@ pub use mainstay_engine::runtime::counters::Counter;
 pub use mainstay_net::METRICS_CONTENT_TYPE as CONTENT_TYPE;
 pub use page::render;
 pub(crate) use page::{render_cores, render_serving};
-pub use registry::{CallGuard, CoreMetrics};
+pub(crate) use registry::CallGuard;
 pub(crate) use registry::{CoreHandle, Counted};
-pub use server::{ServerMetrics, of_server};
+pub use server::of_server;

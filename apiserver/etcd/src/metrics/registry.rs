@@ -31,7 +31,7 @@ impl Drop for Counted {
 /// The counters of one core, on cache lines that no other core writes.
 #[derive(Debug)]
 #[repr(align(128))]
-pub struct CoreMetrics {
+pub(crate) struct CoreMetrics {
     pub range_total: Counter,
     pub put_total: Counter,
     pub delete_total: Counter,
@@ -157,7 +157,7 @@ pub(super) fn handling(method: Method) -> DurationCounts {
 
 /// Counts one call. If dropped before `end`, the call counts as cancelled.
 #[derive(Debug)]
-pub struct CallGuard {
+pub(crate) struct CallGuard {
     metrics: CoreHandle,
     method: Method,
     pub(crate) begun_us: u64,
@@ -174,19 +174,19 @@ impl CallGuard {
     }
 
     /// Counts a received message.
-    pub fn received(&self, bytes: usize) {
+    pub(crate) fn received(&self, bytes: usize) {
         usage::add(Cost::ReceivedBytes, bytes);
         self.metrics().received.add_own(1);
         self.metrics.received_bytes.add_own(bytes as u64);
     }
 
     /// Counts a sent message.
-    pub fn sent(&self, bytes: usize) {
+    pub(crate) fn sent(&self, bytes: usize) {
         self.metrics.count_sent(self.method, bytes);
     }
 
     /// Counts the end of the call, once.
-    pub fn end(&self, code: Code) {
+    pub(crate) fn end(&self, code: Code) {
         if !self.ended.replace(true) {
             self.metrics().handled[code as usize].add_own(1);
             if self.method.kind() == Kind::Unary {

@@ -145,7 +145,7 @@ impl ServerMetrics {
     }
 
     /// Counts a check of `/readyz` if `ready`, otherwise of `/livez`.
-    pub fn count_check(&self, ready: bool, name: &str, succeeded: bool) {
+    pub(crate) fn count_check(&self, ready: bool, name: &str, succeeded: bool) {
         let page = if ready { "readyz" } else { "livez" };
         let Some(position) = CHECKS.iter().position(|check| *check == (page, name)) else { return };
         let check = &self.checks[position];
@@ -154,12 +154,12 @@ impl ServerMetrics {
     }
 
     /// Counts an attempt to promote a learner.
-    pub fn count_promotion<T>(&self, promoted: &Result<T, StoreError>) {
+    pub(crate) fn count_promotion<T>(&self, promoted: &Result<T, StoreError>) {
         (if promoted.is_ok() { &self.promotions } else { &self.failed_promotions }).add(1);
     }
 
     /// Sets the alarm gauges.
-    pub fn set_alarms(&self, alarms: &[AlarmMember]) {
+    pub(crate) fn set_alarms(&self, alarms: &[AlarmMember]) {
         let count = |kind: AlarmType| {
             let of_kind = |alarm: &&AlarmMember| alarm.alarm == i32::from(kind);
             alarms.iter().filter(of_kind).count() as u64

@@ -46,7 +46,7 @@ async fn call(server: &Rc<EtcdServer>, method: &str, message: Bytes) -> BoxedBod
         .version(http::Version::HTTP_2)
         .header("content-type", "application/grpc")
         .body(RequestBody::Made(BoxedBody::full(message)));
-    server.clone().handle(request.unwrap(), Rc::default()).await.into_body()
+    server.clone().handle_boxed(Box::new(request.unwrap()), Rc::default()).await.into_body()
 }
 
 /// Reads a backlog with costly sends, and returns how often the stream waited for the bulk class.

@@ -3,7 +3,7 @@
 
 pub mod authentication;
 pub mod authorization;
-pub mod problem;
+pub(crate) mod problem;
 
 use mainstay_json::Value;
 use serde::de::DeserializeOwned;

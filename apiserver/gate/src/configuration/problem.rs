@@ -2,42 +2,42 @@
 
 /// All validation errors of a document.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Problems(Vec<String>);
+pub(crate) struct Problems(Vec<String>);
 
 fn with_detail(what: String, detail: &str) -> String {
     if detail.is_empty() { what } else { format!("{what}: {detail}") }
 }
 
 impl Problems {
-    pub fn required(&mut self, field: &str, detail: &str) {
+    pub(crate) fn required(&mut self, field: &str, detail: &str) {
         self.0.push(with_detail(format!("{field}: Required value"), detail));
     }
 
-    pub fn invalid(&mut self, field: &str, value: &str, detail: &str) {
+    pub(crate) fn invalid(&mut self, field: &str, value: &str, detail: &str) {
         self.0.push(with_detail(format!("{field}: Invalid value: {value:?}"), detail));
     }
 
-    pub fn duplicate(&mut self, field: &str, value: &str) {
+    pub(crate) fn duplicate(&mut self, field: &str, value: &str) {
         self.0.push(format!("{field}: Duplicate value: {value:?}"));
     }
 
-    pub fn not_supported(&mut self, field: &str, value: &str, supported: &[&str]) {
+    pub(crate) fn not_supported(&mut self, field: &str, value: &str, supported: &[&str]) {
         let supported: Vec<String> = supported.iter().map(|one| format!("{one:?}")).collect();
         let supported = supported.join(", ");
         self.0
             .push(format!("{field}: Unsupported value: {value:?}: supported values: {supported}"));
     }
 
-    pub fn too_many(&mut self, field: &str, count: usize, limit: usize) {
+    pub(crate) fn too_many(&mut self, field: &str, count: usize, limit: usize) {
         self.0.push(format!("{field}: Too many: {count}: must have at most {limit} items"));
     }
 
-    pub fn other(&mut self, text: String) {
+    pub(crate) fn other(&mut self, text: String) {
         self.0.push(text);
     }
 
     /// Joins the errors, if any, into one line.
-    pub fn into_result(mut self) -> Result<(), String> {
+    pub(crate) fn into_result(mut self) -> Result<(), String> {
         match self.0.len() {
             0 => Ok(()),
             1 => Err(self.0.remove(0)),

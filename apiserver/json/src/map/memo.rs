@@ -51,7 +51,7 @@ pub struct Extent {
 }
 
 impl Extent {
-    pub const TEXT_BYTES: usize = 256;
+    pub(crate) const TEXT_BYTES: usize = 256;
 
     fn pack(self) -> u32 {
         match (u16::try_from(self.values), u16::try_from(self.depth)) {

@@ -57,7 +57,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Like [`key`](Parser::key), but only compares the name with `name`.
-    pub fn key_is(&mut self, name: &str) -> Option<bool> {
+    pub(crate) fn key_is(&mut self, name: &str) -> Option<bool> {
         let rest = self.bytes[self.offset..].strip_prefix(b"\"")?;
         let (plain, following) = rest.split_at(plain_length(rest));
         if !following.starts_with(b"\":") {

@@ -20,13 +20,13 @@ mod nodes;
 mod optional;
 mod order;
 pub mod plugins;
-pub mod pod_groups;
+pub(crate) mod pod_groups;
 mod pod_security;
 mod pod_security_metrics;
 mod pods;
 pub mod policy;
 mod priority;
-pub mod quota;
+pub(crate) mod quota;
 mod requests;
 mod resize;
 mod runtime_class;
@@ -57,7 +57,6 @@ use crate::write_context::WriteContext;
 
 pub(crate) use self::namespace_lifecycle::ActiveNamespace;
 pub use self::settings::Settings;
-pub use crate::write_context::Deletion;
 
 /// The admission chain of one core. It only reads: what must be written, it returns to the registry.
 pub struct Admission {

@@ -87,7 +87,7 @@ impl Default for Enabled {
 impl Enabled {
     /// Applies `--enable-admission-plugins` and `--disable-admission-plugins`. Errors are worded as
     /// by kube-apiserver.
-    pub fn select(enable: &[String], disable: &[String]) -> Result<Enabled, String> {
+    pub(crate) fn select(enable: &[String], disable: &[String]) -> Result<Enabled, String> {
         let both = enable.iter().filter(|name| !name.is_empty() && disable.contains(name));
         let mut both: Vec<&str> = both.map(String::as_str).collect();
         let (on, off) = (bits_of("enable", enable)?, bits_of("disable", disable)?);
@@ -122,7 +122,7 @@ impl Enabled {
     }
 
     /// Whether only default plugins are enabled.
-    pub fn has_no_more_than_default(self) -> bool {
+    pub(crate) fn has_no_more_than_default(self) -> bool {
         const DEFAULT: u64 = default_bits();
         self.0 & !DEFAULT == 0
     }
@@ -148,7 +148,7 @@ fn bits_of(verb: &str, names: &[String]) -> Result<u64, String> {
 
 impl Plugin {
     /// The plugin of this name.
-    pub fn named(name: &str) -> Option<Plugin> {
+    pub(crate) fn named(name: &str) -> Option<Plugin> {
         ALL.iter().find(|(_, own, _)| *own == name).map(|(plugin, _, _)| *plugin)
     }
 }

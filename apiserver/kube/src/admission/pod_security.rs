@@ -37,7 +37,7 @@ pub struct PodSecurity {
 
 impl PodSecurity {
     /// Reads a configuration; the error says which field is wrong.
-    pub fn read(document: &Object) -> Result<PodSecurity, String> {
+    pub(crate) fn read(document: &Object) -> Result<PodSecurity, String> {
         let kind = object::text(document, "kind");
         let group = object::text(document, "apiVersion").split('/').next().unwrap_or("");
         if kind != "PodSecurityConfiguration" || group != "pod-security.admission.config.k8s.io" {

@@ -54,17 +54,12 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// Reads the flags and the configuration file.
-    pub fn read(flags: &AdmissionFlags) -> Result<Settings, String> {
-        Settings::read_with(flags, Features::default())
-    }
-
     /// Whether a plugin has a `staticManifestsDir`.
     pub fn has_manifests(&self) -> bool {
         !self.manifests.is_empty()
     }
 
-    /// Like [`read`](Self::read), with the features that apply to manifests.
+    /// Reads the flags and the configuration file, with the features that apply to manifests.
     pub fn read_with(flags: &AdmissionFlags, features: Features) -> Result<Settings, String> {
         let enabled =
             Enabled::select(&flags.enable_admission_plugins, &flags.disable_admission_plugins)?;

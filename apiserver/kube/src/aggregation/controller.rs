@@ -31,7 +31,7 @@ const DEFINITIONS_DELAY: Duration = Duration::from_millis(50);
 const AT_ONCE: usize = 16;
 
 /// Runs until dropped or shutdown. Does nothing if `--runtime-config` disables APIServices.
-pub async fn run(kube: &Rc<Kube>) {
+pub(crate) async fn run(kube: &Rc<Kube>) {
     if objects::entry(kube.client(), GROUP, PLURAL).is_err() {
         return kube.shutdown.requested().await;
     }

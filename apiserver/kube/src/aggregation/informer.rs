@@ -28,7 +28,7 @@ const DESCRIBE_AGAIN: Duration = Duration::from_secs(5);
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Runs the informer until shutdown.
-pub async fn run(kube: &Rc<Kube>) {
+pub(crate) async fn run(kube: &Rc<Kube>) {
     if objects::entry(kube.client(), GROUP, PLURAL).is_err() {
         // `--runtime-config` disables APIServices.
         return kube.options.aggregated.publish(Vec::new());

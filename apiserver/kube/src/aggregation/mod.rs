@@ -14,14 +14,12 @@ mod objects;
 mod register;
 mod swagger;
 
-pub use controller::run as run_controller;
+pub(crate) use controller::run as run_controller;
 pub use forward::serve;
-pub use informer::run as follow;
+pub(crate) use informer::run as follow;
 
-pub use crate::remotes::{
-    AggregationOptions, Described, GROUP, PLURAL, Remote, Remotes, Table, find, group_priority,
-    metrics,
-};
+pub use crate::remotes::{AggregationOptions, GROUP, Remote, Table, find, metrics};
+pub(crate) use crate::remotes::{Described, PLURAL};
 
 #[cfg(test)]
 mod tests {

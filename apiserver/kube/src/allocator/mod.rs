@@ -52,7 +52,7 @@ fn needs_address(service: &Object) -> bool {
 }
 
 /// The ranges of a `ServiceCIDR`.
-pub fn ranges_of(range: &Object) -> Vec<AddressRange> {
+pub(crate) fn ranges_of(range: &Object) -> Vec<AddressRange> {
     let texts = object::list_at(range, &["spec", "cidrs"]).iter().filter_map(Value::as_str);
     texts.filter_map(|text| AddressRange::parse(text).ok()).collect()
 }

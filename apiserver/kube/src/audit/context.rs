@@ -292,7 +292,7 @@ impl AuditContext {
     }
 
     /// Records impersonation, with the name of the constraint that allowed it, if any.
-    pub fn impersonated(&self, user: &User, constraint_name: &str) {
+    pub(crate) fn impersonated(&self, user: &User, constraint_name: &str) {
         self.change(|record| {
             record.event.impersonated_user = Some(Person::of(user));
             let constraint = Constraint { impersonation_constraint: constraint_name.to_owned() };
@@ -301,7 +301,7 @@ impl AuditContext {
         });
     }
 
-    pub fn decided(&self, decision: &Decision) {
+    pub(crate) fn decided(&self, decision: &Decision) {
         self.change(|record| {
             let word = if decision.is_allowed() { "allow" } else { "forbid" };
             let annotations = &mut record.event.annotations;

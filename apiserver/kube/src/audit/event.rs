@@ -15,7 +15,7 @@ use crate::limits::AUDIT_LINE_BYTES;
 /// The fields are in the order in which kube-apiserver writes them.
 #[derive(Debug, Clone, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Event {
+pub(crate) struct Event {
     pub kind: &'static str,
     pub api_version: &'static str,
     pub level: &'static str,
@@ -52,7 +52,7 @@ pub struct Event {
 pub(super) type Annotations = BTreeMap<String, String>;
 
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
-pub struct Person {
+pub(crate) struct Person {
     #[serde(skip_serializing_if = "String::is_empty")]
     username: String,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -64,7 +64,7 @@ pub struct Person {
 }
 
 impl Person {
-    pub fn of(user: &User) -> Person {
+    pub(crate) fn of(user: &User) -> Person {
         let User { name, uid, groups, extra } = user.clone();
         Person { username: name, uid, groups, extra }
     }
@@ -73,14 +73,14 @@ impl Person {
 /// The constraint under which impersonation was allowed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Constraint {
+pub(crate) struct Constraint {
     pub impersonation_constraint: String,
 }
 
 /// The object that a request refers to.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Reference {
+pub(crate) struct Reference {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub resource: String,
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -101,7 +101,7 @@ pub struct Reference {
 
 /// A response's code, and its details if it was a `Status`.
 #[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct Status {
+pub(crate) struct Status {
     metadata: Value,
     #[serde(skip_serializing_if = "Option::is_none")]
     status: Option<Value>,
@@ -115,7 +115,7 @@ pub struct Status {
 }
 
 impl Status {
-    pub fn code(code: u16) -> Status {
+    pub(crate) fn code(code: u16) -> Status {
         let nothing = None;
         Status {
             metadata: Map::new().into(),
@@ -128,7 +128,7 @@ impl Status {
     }
 
     /// Copies the details of a `Status` response.
-    pub fn of(code: u16, response: &Value) -> Status {
+    pub(crate) fn of(code: u16, response: &Value) -> Status {
         if response["kind"] != "Status" || response["apiVersion"] != "v1" {
             return Status::code(code);
         }
@@ -144,7 +144,7 @@ impl Status {
 }
 
 /// Microseconds, as Kubernetes writes them.
-pub fn timestamp(time: SystemTime) -> String {
+pub(crate) fn timestamp(time: SystemTime) -> String {
     let format =
         format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:6]Z");
     OffsetDateTime::from(time).format(&format).unwrap_or_default()
@@ -154,18 +154,7 @@ pub fn timestamp(time: SystemTime) -> String {
 pub(super) const TRUNCATED: &str = "audit.k8s.io/truncated";
 
 impl Event {
-    /// Serializes the event at a stage as one line.
-    pub fn line(&mut self, stage: Stage, now: SystemTime) -> String {
-        self.line_with(&Annotations::new(), stage, now)
-    }
-
-    /// Like [`line`](Self::line), dropping the objects to fit `most` bytes. Returns `None` if it
-    /// still does not fit.
-    pub fn short_line(&mut self, stage: Stage, now: SystemTime, most: usize) -> Option<String> {
-        self.short_line_with(&Annotations::new(), stage, now, most)
-    }
-
-    /// The event's own annotations take precedence over `more`.
+    /// Serializes the event at a stage as one line. Its own annotations take precedence over `more`.
     pub(super) fn line_with(
         &mut self,
         more: &Annotations,
@@ -217,6 +206,8 @@ impl Event {
         line.extend_from_slice(&timestamps);
     }
 
+    /// Like [`line`](Self::line), dropping the objects to fit `most` bytes. Returns `None` if it
+    /// still does not fit.
     pub(super) fn short_line_with(
         &mut self,
         more: &Annotations,
@@ -281,7 +272,11 @@ mod tests {
             ..Event::default()
         };
         event.annotations.insert("authorization.k8s.io/decision", "allow".to_owned());
-        let line = event.line(Stage::ResponseStarted, received + Duration::from_micros(920));
+        let line = event.line_with(
+            &Annotations::new(),
+            Stage::ResponseStarted,
+            received + Duration::from_micros(920),
+        );
         assert_eq!(
             line,
             "{\"kind\":\"Event\",\"apiVersion\":\"audit.k8s.io/v1\",\"level\":\"Metadata\",\"auditID\":\"a\",\
@@ -298,9 +293,24 @@ mod tests {
     fn large_events_lose_their_objects() {
         let object = Some(json!({"data": "x".repeat(1000)}));
         let mut event = Event { request_object: object, ..Event::default() };
-        let short = event.short_line(Stage::ResponseComplete, SystemTime::UNIX_EPOCH, 500).unwrap();
+        let short = event
+            .short_line_with(
+                &Annotations::new(),
+                Stage::ResponseComplete,
+                SystemTime::UNIX_EPOCH,
+                500,
+            )
+            .unwrap();
         assert!(short.contains(TRUNCATED) && !short.contains("xxx"));
-        assert_eq!(event.short_line(Stage::ResponseComplete, SystemTime::UNIX_EPOCH, 50), None);
+        assert_eq!(
+            event.short_line_with(
+                &Annotations::new(),
+                Stage::ResponseComplete,
+                SystemTime::UNIX_EPOCH,
+                50
+            ),
+            None
+        );
     }
 
     #[test]
@@ -318,7 +328,11 @@ mod tests {
                 event.annotations =
                     [("a", "<".into()), ("requestReceivedTimestamp", "b".into())].into();
             }
-            let line = event.line(Stage::ResponseComplete, SystemTime::UNIX_EPOCH);
+            let line = event.line_with(
+                &Annotations::new(),
+                Stage::ResponseComplete,
+                SystemTime::UNIX_EPOCH,
+            );
             let mut expected = serde_json::to_string(&event).unwrap() + "\n";
             for special in ['&', '<', '>', '\u{2028}', '\u{2029}'] {
                 expected = expected.replace(special, &format!("\\u{:04x}", u32::from(special)));

@@ -72,14 +72,11 @@ impl std::fmt::Debug for Message {
 }
 
 impl Log {
+    /// Opens the file. Events that would take `room` are lost, as on a full disk. In the strict
+    /// mode they take it, since every request would otherwise fail while the store still has room.
+    ///
     /// # Errors
     /// The file can't be written.
-    pub fn open(settings: Settings) -> io::Result<Log> {
-        Log::open_with_room(settings, Room::default())
-    }
-
-    /// Like [`open`](Log::open). Events that would take `room` are lost, as on a full disk. In the strict
-    /// mode they take it, since every request would otherwise fail while the store still has room.
     pub fn open_with_room(settings: Settings, room: Room) -> io::Result<Log> {
         let (sender, receiver) = sync_channel(settings.waiting.max(1));
         let lost = Arc::<AtomicU64>::default();
@@ -320,7 +317,9 @@ mod tests {
         let settings = Settings { backups: 2, ..settings(folder.path()) };
         write_lines(&settings, 5);
         assert_eq!(fs::read_to_string(&settings.path).unwrap(), "line-4\n");
-        let log = Log::open(Settings { most_bytes: 0, ..settings.clone() }).unwrap();
+        let log =
+            Log::open_with_room(Settings { most_bytes: 0, ..settings.clone() }, Room::default())
+                .unwrap();
         log.send("more\n".to_owned());
         drop(log);
         assert_eq!(fs::read_to_string(&settings.path).unwrap(), "line-4\nmore\n");

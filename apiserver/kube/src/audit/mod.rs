@@ -3,7 +3,7 @@
 mod backups;
 mod capture;
 pub mod context;
-pub mod event;
+pub(crate) mod event;
 mod latency;
 pub mod log;
 mod own_requests;
@@ -15,7 +15,7 @@ pub mod written;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-pub use context::AuditContext;
+pub(crate) use context::AuditContext;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, MetricType};
 
@@ -83,7 +83,7 @@ impl Auditor {
     }
 
     /// Renders the counts of lost events by backend.
-    pub fn render(&self) -> String {
+    pub(crate) fn render(&self) -> String {
         let mut page = Encoder::default();
         page.family(
             "apiserver_audit_error_total",

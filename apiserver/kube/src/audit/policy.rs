@@ -184,7 +184,7 @@ impl Policy {
     }
 
     /// The first matching rule decides.
-    pub fn config_for(&self, user: &User, info: &RequestInfo) -> AuditConfig {
+    pub(crate) fn config_for(&self, user: &User, info: &RequestInfo) -> AuditConfig {
         let rule = self.rules.iter().find(|rule| rule.matches(user, info));
         let mut omitted = self.omit_stages.clone();
         omitted.extend(rule.iter().flat_map(|rule| &rule.omit_stages));

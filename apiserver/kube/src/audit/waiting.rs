@@ -41,7 +41,7 @@ pub struct Waiting {
 }
 
 impl Waiting {
-    pub fn new(settings: Settings) -> Waiting {
+    pub(crate) fn new(settings: Settings) -> Waiting {
         let allowed = settings.rate.map_or(0.0, |(_, burst)| burst);
         Waiting { settings, events: VecDeque::new(), bytes: 0, since_ms: 0, allowed, counted_ms: 0 }
     }
@@ -62,7 +62,7 @@ impl Waiting {
     }
 
     /// Whether a batch should go now.
-    pub fn is_due(&self, now_ms: u64) -> bool {
+    pub(crate) fn is_due(&self, now_ms: u64) -> bool {
         let waited = Duration::from_millis(now_ms.saturating_sub(self.since_ms));
         let is_complete = self.events.len() >= self.settings.batch_events
             || self.bytes >= self.settings.batch_bytes

@@ -22,7 +22,7 @@ pub enum Mode {
 pub struct Written(Lock<(Option<bool>, Option<Waker>)>);
 
 impl Written {
-    pub fn complete(&self, success: bool) {
+    pub(crate) fn complete(&self, success: bool) {
         let mut state = self.0.lock();
         state.0 = Some(success);
         if let Some(waker) = state.1.take() {

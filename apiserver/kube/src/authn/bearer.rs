@@ -80,7 +80,7 @@ fn token_in_protocols(headers: &HeaderMap) -> Result<Option<String>, ()> {
 impl Authentication {
     /// Runs the token authenticators, local ones first. The error is empty if none recognizes the
     /// token.
-    pub async fn user_of_token(
+    pub(crate) async fn user_of_token(
         &self,
         cluster: &dyn crate::client::Client,
         token: &str,
@@ -203,7 +203,7 @@ pub(super) fn secret_text(secret: &Object, key: &str) -> String {
 }
 
 /// The `TokenReview` error for an invalid token: the distinct errors, aggregated as in Go.
-pub fn refusal(reasons: &[String]) -> String {
+pub(crate) fn refusal(reasons: &[String]) -> String {
     let mut all = vec!["invalid bearer token".to_owned()];
     for reason in reasons {
         if !all.contains(reason) {

@@ -15,13 +15,8 @@ use crate::config_file::file_reload::{self, Refusal};
 use crate::config_file::reload_metrics::Subject;
 use crate::egress::{Egress, IssuerSelections, Selection};
 
-/// Reads an `AuthenticationConfiguration`. `issuers` are those of service accounts.
-pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String> {
-    let document = config_file::parse(content, Shape::Any)?;
-    authentication::read(&document, issuers)
-}
-
-/// Like [`read`], and allows each issuer an `egressSelectorType` that `egress` has.
+/// Reads an `AuthenticationConfiguration`. `issuers` are those of service accounts. Each issuer of the
+/// file may have an `egressSelectorType` that `egress` has.
 pub fn read_with_egress(
     content: &[u8],
     issuers: &[String],
@@ -50,10 +45,6 @@ pub fn read_with_egress(
 }
 
 /// Reloads the JWT authenticators when the file changes. Anonymous access is fixed at startup.
-pub async fn reload(authentication: &Authentication, shutdown: &Shutdown, logs_changes: bool) {
-    reload_with_egress(authentication, &Egress::default(), shutdown, logs_changes).await;
-}
-
 pub(crate) async fn reload_with_egress(
     authentication: &Authentication,
     egress: &Egress,

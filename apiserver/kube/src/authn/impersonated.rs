@@ -11,7 +11,7 @@ use super::User;
 /// The user that a request impersonates, if any. Authorization decides whether it may. Malformed
 /// headers are rejected, because ignoring them would run the request with the sender's full
 /// privileges.
-pub fn impersonated(headers: &HeaderMap) -> Result<Option<User>, ApiError> {
+pub(crate) fn impersonated(headers: &HeaderMap) -> Result<Option<User>, ApiError> {
     if !headers.keys().any(|name| name.as_str().starts_with("impersonate-")) {
         return Ok(None);
     }

@@ -1,7 +1,7 @@
 //! Authentication. The order is front proxy, client certificate, bearer token. A request without
 //! credentials is anonymous.
 
-pub mod accounts;
+pub(crate) mod accounts;
 pub mod bearer;
 mod certificate;
 pub mod configuration;
@@ -11,8 +11,8 @@ mod oidc;
 pub(crate) mod oidc_keys;
 pub(crate) mod oidc_metrics;
 pub mod settings;
-pub mod token_request;
-pub mod token_review;
+pub(crate) mod token_request;
+pub(crate) mod token_review;
 mod token_use;
 pub mod webhook;
 
@@ -35,11 +35,11 @@ use crate::webhook::DecisionCache;
 use crate::write_context::Warnings;
 
 pub use mainstay_gate::User;
-pub use mainstay_gate::names::{MASTERS_GROUP, SERVICE_ACCOUNT_PREFIX};
+pub(crate) use mainstay_gate::names::{MASTERS_GROUP, SERVICE_ACCOUNT_PREFIX};
 
 pub use self::certificate::Authorities;
 pub use self::external_signer::ExternalSigner;
-pub use self::impersonated::impersonated;
+pub(crate) use self::impersonated::impersonated;
 pub use self::settings::Settings;
 
 /// The headers that authentication reads.
@@ -82,16 +82,6 @@ pub struct Authentication {
 }
 
 impl Authentication {
-    pub fn new(settings: Arc<Settings>) -> Authentication {
-        Authentication::with_http(
-            settings,
-            Clients::default(),
-            &IssuerSelections::new(),
-            None,
-            Arc::default(),
-        )
-    }
-
     pub(crate) fn with_http(
         settings: Arc<Settings>,
         http: Clients,
@@ -114,10 +104,6 @@ impl Authentication {
     }
 
     /// Replaces the OIDC providers.
-    pub fn set_providers(&self, providers: &[Arc<Authenticator>]) {
-        self.set_providers_with_egress(providers, &IssuerSelections::new());
-    }
-
     fn set_providers_with_egress(
         &self,
         providers: &[Arc<Authenticator>],
@@ -166,19 +152,7 @@ impl Authentication {
         }
     }
 
-    /// Authenticates a request.
-    pub async fn user(
-        &self,
-        cluster: &dyn Client,
-        connection: &ConnectionInfo,
-        headers: &HeaderMap,
-        path: &str,
-    ) -> Result<Rc<User>, ApiError> {
-        let credentials = Credentials { headers, of_proxy: headers };
-        self.authenticate(cluster, connection, credentials, path, &Warnings::default()).await
-    }
-
-    /// Like [`user`](Self::user). `notes` receives what the request's credential calls for.
+    /// Authenticates a request. `notes` receives what the request's credential calls for.
     pub(crate) async fn authenticate(
         &self,
         cluster: &dyn Client,

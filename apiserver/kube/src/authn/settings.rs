@@ -58,7 +58,7 @@ pub struct Anonymous {
 }
 
 impl Anonymous {
-    pub fn allows(&self, path: &str) -> bool {
+    pub(crate) fn allows(&self, path: &str) -> bool {
         self.enabled && (self.paths.is_empty() || self.paths.contains(path))
     }
 }

@@ -13,17 +13,6 @@ use crate::client::Client;
 use crate::metadata::managed;
 use crate::write_context::WriteContext;
 
-pub async fn review_token(
-    cluster: &dyn Client,
-    authentication: &Authentication,
-    target: &Target,
-    review: Object,
-    context: &WriteContext,
-) -> Result<Object, ApiError> {
-    let status = status_of(cluster, authentication, review.clone(), context.now).await?;
-    Ok(completed(target, review, status, context))
-}
-
 /// Authenticates the token of a review.
 pub(crate) async fn status_of(
     cluster: &dyn Client,

@@ -51,7 +51,7 @@ impl Default for Authorizers {
 }
 
 impl Authorizers {
-    pub fn new(authorizers: Vec<Authorizer>) -> Authorizers {
+    pub(crate) fn new(authorizers: Vec<Authorizer>) -> Authorizers {
         Authorizers {
             authorizers: Rc::new(RefCell::new(authorizers.into())),
             webhook_cache: Rc::new(RefCell::new(DecisionCache::new(
@@ -100,7 +100,7 @@ pub struct Decision {
 }
 
 impl Decision {
-    pub fn allow(reason: impl Into<String>) -> Decision {
+    pub(crate) fn allow(reason: impl Into<String>) -> Decision {
         Decision { verdict: Verdict::Allow, reason: reason.into(), error: String::new() }
     }
 
@@ -116,7 +116,7 @@ impl Decision {
         }
     }
 
-    pub fn is_allowed(&self) -> bool {
+    pub(crate) fn is_allowed(&self) -> bool {
         self.verdict == Verdict::Allow
     }
 
@@ -270,7 +270,7 @@ impl From<Undecided> for Decision {
 }
 
 /// Aggregates errors in Go's format.
-pub fn all_of(errors: &[String]) -> String {
+pub(crate) fn all_of(errors: &[String]) -> String {
     match errors {
         [] => String::new(),
         [one] => one.clone(),

@@ -9,12 +9,7 @@ use super::sync::GROUP;
 
 const ROLES: &str = include_str!("roles.txt");
 
-/// The objects of the default release, with roles before their bindings.
-pub fn objects() -> Vec<Value> {
-    objects_with(&Gates::default())
-}
-
-/// Like [`objects`], for a server with these gates.
+/// The objects of a server with these gates, with roles before their bindings.
 pub(crate) fn objects_with(gates: &Gates) -> Vec<Value> {
     let mut roles: Vec<Value> = Vec::new();
     let mut bindings = Vec::new();
@@ -151,7 +146,7 @@ mod tests {
 
     #[test]
     fn the_text_is_as_described() {
-        let objects = objects();
+        let objects = objects_with(&Gates::default());
         let count = |kind: &str| objects.iter().filter(|object| object["kind"] == kind).count();
         assert_eq!(count("ClusterRole"), 69);
         assert_eq!(count("Role"), 7);

@@ -6,14 +6,14 @@ mod bootstrap;
 pub mod configuration;
 mod connection_cache;
 mod coverage;
-pub mod escalation;
-pub mod impersonation;
+pub(crate) mod escalation;
+pub(crate) mod impersonation;
 mod metrics;
-pub mod node;
-pub mod rbac;
-pub mod reconcile;
+pub(crate) mod node;
+pub(crate) mod rbac;
+pub(crate) mod reconcile;
 mod review_rules;
-pub mod reviews;
+pub(crate) mod reviews;
 mod rule;
 pub mod sync;
 mod user_info;
@@ -32,8 +32,7 @@ use mainstay_machinery::status::{ApiError, Named, Origin, quoted};
 use self::authorizers::{Authorizer, Authorizers};
 use crate::lister::Lister;
 
-pub use authorizers::Decision;
-pub use bootstrap::objects as bootstrap_objects;
+pub(crate) use authorizers::Decision;
 pub(crate) use bootstrap::objects_with as bootstrap_objects_with;
 
 /// Authorizes the requests of one core.
@@ -113,7 +112,7 @@ impl Authorization {
 }
 
 /// Converts a decision to the request's result.
-pub fn judge(
+pub(crate) fn judge(
     user: &User,
     attributes: &Attributes<'_>,
     decision: &Decision,
@@ -172,7 +171,7 @@ mod tests {
     /// The default policy.
     fn policy() -> rbac::Policy {
         let policy = rbac::Policy::default();
-        for object in bootstrap_objects() {
+        for object in bootstrap::objects_with(&Default::default()) {
             policy.put(&mainstay_machinery::object::into_object(object));
         }
         policy

@@ -22,7 +22,7 @@ const OWNER: &str = "rbac";
 
 /// The index of roles and bindings, which one informer keeps current for all cores.
 #[derive(Debug, Default)]
-pub struct Policy(Arc<Shared>);
+pub(crate) struct Policy(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
@@ -95,7 +95,7 @@ struct Subject {
 }
 
 /// A rule that applies to a user, with the binding that grants it.
-pub struct Grant<'a> {
+pub(crate) struct Grant<'a> {
     pub rule: &'a Rule,
     /// All rules of the role.
     rules: &'a Arc<[Rule]>,
@@ -105,7 +105,7 @@ pub struct Grant<'a> {
 
 impl Grant<'_> {
     /// The reason reported by an access review.
-    pub fn reason(&self) -> String {
+    pub(crate) fn reason(&self) -> String {
         let Binding { kind, name, role_kind, role_name, .. } = self.binding;
         let subject = &self.subject.display;
         format!("RBAC: allowed by {kind} \"{name}\" of {role_kind} \"{role_name}\" to {subject}")
@@ -148,7 +148,7 @@ impl Policy {
     }
 
     /// Adds or replaces a role or binding.
-    pub fn put(&self, object: &Object) {
+    pub(crate) fn put(&self, object: &Object) {
         let mut state = self.change();
         let (namespace, name) = (object::namespace(object), object::name(object));
         match object::text(object, "kind") {
@@ -167,12 +167,12 @@ impl Policy {
     }
 
     /// Removes a role or binding.
-    pub fn remove(&self, kind: &str, namespace: &str, name: &str) {
+    pub(crate) fn remove(&self, kind: &str, namespace: &str, name: &str) {
         self.change().remove(&key(kind, namespace, name));
     }
 
     /// Removes all objects of a kind except those with these namespaces and names.
-    pub fn retain(&self, kind: &str, known: &BTreeSet<(String, String)>) {
+    pub(crate) fn retain(&self, kind: &str, known: &BTreeSet<(String, String)>) {
         let mut state = self.change();
         state.synced.insert(kind.to_owned());
         let known: BTreeSet<String> =
@@ -190,7 +190,7 @@ impl Policy {
     /// Visits each rule that applies to a user in a namespace (empty: cluster scope only), until
     /// the visitor, which must not use the policy, returns true. Returns an error for each bound role
     /// that does not exist.
-    pub fn visit(
+    pub(crate) fn visit(
         &self,
         user: &User,
         namespace: &str,
@@ -220,7 +220,11 @@ impl Policy {
     }
 
     /// The reason why a request is allowed, or else the errors about missing roles.
-    pub fn allows(&self, user: &User, attributes: &Attributes<'_>) -> Result<String, Vec<String>> {
+    pub(crate) fn allows(
+        &self,
+        user: &User,
+        attributes: &Attributes<'_>,
+    ) -> Result<String, Vec<String>> {
         self.allowance(user, attributes).map(|allowance| allowance.reason)
     }
 
@@ -249,7 +253,7 @@ impl Policy {
     }
 
     /// The rules of a user in a namespace.
-    pub fn rules_of(&self, user: &User, namespace: &str) -> Vec<Rule> {
+    pub(crate) fn rules_of(&self, user: &User, namespace: &str) -> Vec<Rule> {
         let mut rules = Vec::new();
         self.visit(user, namespace, &mut |grant| {
             rules.push(grant.rule.clone());
@@ -259,16 +263,14 @@ impl Policy {
     }
 
     /// The rules of a role; `None` if it does not exist.
-    pub fn rules_of_role(&self, kind: &str, namespace: &str, name: &str) -> Option<Rc<[Rule]>> {
+    pub(crate) fn rules_of_role(
+        &self,
+        kind: &str,
+        namespace: &str,
+        name: &str,
+    ) -> Option<Rc<[Rule]>> {
         let namespace = if kind == "ClusterRole" { "" } else { namespace };
         self.state().rules_of_role(&key(kind, namespace, name)).map(|rules| Rc::from(&**rules))
-    }
-
-    /// The rules that an aggregation rule with these selectors would collect.
-    pub fn rules_selected(&self, selectors: &[Value]) -> Vec<Rule> {
-        let selectors: Vec<Object> =
-            selectors.iter().filter_map(|selector| selector.as_object().cloned()).collect();
-        self.state().with_selected(&[], &selectors, BTreeSet::new())
     }
 }
 
@@ -558,8 +560,6 @@ mod tests {
             "rules": [{"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}]});
         policy.put(&into_object(part.clone()));
         assert!(policy.allows(&alice, &pods).is_ok());
-        let selector = json!({"matchLabels": {"to": "view"}});
-        assert_eq!(policy.rules_selected(&[selector]).len(), 1);
         let mut part = part;
         part["metadata"]["labels"] = json!({});
         policy.put(&into_object(part));

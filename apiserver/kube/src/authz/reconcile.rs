@@ -12,7 +12,7 @@ const AUTO_UPDATE: &str = "rbac.authorization.kubernetes.io/autoupdate";
 
 /// The action that an existing object needs.
 #[derive(Debug, PartialEq)]
-pub enum Step {
+pub(crate) enum Step {
     Nothing,
     Update(Object),
     /// A binding's `roleRef` is immutable, so the binding is deleted and recreated.
@@ -20,7 +20,7 @@ pub enum Step {
 }
 
 /// Compares an existing object with its default.
-pub fn step(existing: &Object, expected: &Object) -> Step {
+pub(crate) fn step(existing: &Object, expected: &Object) -> Step {
     let annotations = object::metadata(existing).and_then(|own| object::map(own, "annotations"));
     if annotations.is_some_and(|own| object::text(own, AUTO_UPDATE) == "false") {
         return Step::Nothing;

@@ -15,7 +15,7 @@ use crate::catalog::Target;
 use crate::metadata::managed;
 use crate::write_context::WriteContext;
 
-pub use super::user_info::user_info;
+pub(crate) use super::user_info::user_info;
 
 impl Authorization {
     /// Evaluates a review of the target's kind.

@@ -22,14 +22,14 @@ fn has(list: &[String], value: &str) -> bool {
 
 impl Rule {
     /// The rules that allow everything.
-    pub fn everything() -> Vec<Rule> {
+    pub(crate) fn everything() -> Vec<Rule> {
         let all = || vec![ALL.to_owned()];
         let paths = Rule { verbs: all(), urls: all(), ..Rule::default() };
         let resources = Rule { verbs: all(), groups: all(), resources: all(), ..Rule::default() };
         vec![resources, paths]
     }
 
-    pub fn read_all(rules: &[Value]) -> Vec<Rule> {
+    pub(crate) fn read_all(rules: &[Value]) -> Vec<Rule> {
         rules.iter().map(Rule::read).collect()
     }
 
@@ -47,7 +47,7 @@ impl Rule {
         }
     }
 
-    pub fn to_value(&self) -> Value {
+    pub(crate) fn to_value(&self) -> Value {
         let mut rule = json!({});
         rule["verbs"] = self.verbs.iter().collect();
         for (name, list) in [
@@ -64,7 +64,7 @@ impl Rule {
     }
 
     /// Whether the rule allows a request.
-    pub fn allows(&self, attributes: &Attributes<'_>) -> bool {
+    pub(crate) fn allows(&self, attributes: &Attributes<'_>) -> bool {
         if !has(&self.verbs, attributes.verb) {
             return false;
         }
@@ -89,7 +89,7 @@ impl Rule {
 
     /// Splits the rule into rules with one verb, group and resource and at most one name, or with
     /// one verb and URL.
-    pub fn parts(&self) -> Vec<Rule> {
+    pub(crate) fn parts(&self) -> Vec<Rule> {
         let mut parts = Vec::new();
         for verb in &self.verbs {
             let verbs = vec![verb.clone()];
@@ -117,7 +117,7 @@ impl Rule {
     }
 
     /// Whether this rule allows everything that `part` allows.
-    pub fn covers(&self, part: &Rule) -> bool {
+    pub(crate) fn covers(&self, part: &Rule) -> bool {
         let all_of = |own: &[String], value: &[String]| value.iter().all(|one| has(own, one));
         let resources = part.resources.iter().all(|value| {
             let (resource, subresource) = value.split_once('/').unwrap_or((value, ""));

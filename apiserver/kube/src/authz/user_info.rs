@@ -4,7 +4,7 @@ use mainstay_gate::User;
 use mainstay_json::{Value, json};
 
 /// A user as a `UserInfo`.
-pub fn user_info(user: &User) -> Value {
+pub(crate) fn user_info(user: &User) -> Value {
     let mut info = json!({"username": user.name, "groups": user.groups});
     if !user.uid.is_empty() {
         info["uid"] = user.uid.as_str().into();

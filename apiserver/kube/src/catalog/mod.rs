@@ -100,16 +100,16 @@ impl Entry {
     }
 
     /// Whether the stored bytes are this version's JSON apart from the resourceVersion.
-    pub fn serves_as_stored(&self, value: &[u8]) -> bool {
+    pub(crate) fn serves_as_stored(&self, value: &[u8]) -> bool {
         self.splice.as_ref().is_some_and(|splice| splice.rest(value).is_some())
     }
 
     /// The conversion webhook, if there is one.
-    pub fn conversion(&self) -> Option<&Conversion> {
+    pub(crate) fn conversion(&self) -> Option<&Conversion> {
         self.custom.as_ref()?.conversion.as_ref()
     }
 
-    pub fn stored_api_version(&self) -> &str {
+    pub(crate) fn stored_api_version(&self) -> &str {
         &self.stored_api_version
     }
 
@@ -120,7 +120,7 @@ impl Entry {
     }
 
     /// The types of its objects.
-    pub fn schema(&self) -> &Schema {
+    pub(crate) fn schema(&self) -> &Schema {
         match &self.custom {
             Some(custom) => custom.schema.types(),
             None => Schema::builtin(),
@@ -149,7 +149,7 @@ impl Entry {
 
     /// Like [`decode_body`](Self::decode_body), for the result of a patch. The error is the bare
     /// reason.
-    pub fn decode_tree(&self, tree: &Value) -> Result<Decoded, String> {
+    pub(crate) fn decode_tree(&self, tree: &Value) -> Result<Decoded, String> {
         self.decode_patched(tree, false)
     }
 
@@ -233,7 +233,7 @@ impl Entry {
     }
 
     /// Applies defaults and normalizes the object.
-    pub fn completed(&self, mut object: Object) -> Object {
+    pub(crate) fn completed(&self, mut object: Object) -> Object {
         self.set_defaults(&mut object);
         self.canonicalize(&mut object);
         object
@@ -253,7 +253,7 @@ impl Entry {
     }
 
     /// Like [`canonicalize`](Self::canonicalize), for an object that is about to be stored.
-    pub fn canonicalize_to_store(&self, object: &mut Object) {
+    pub(crate) fn canonicalize_to_store(&self, object: &mut Object) {
         match &self.custom {
             // The request's own fields have their defaults already. Those that the server restored or
             // dropped, such as the spec of a status write, must get none that a read would not add.
@@ -268,18 +268,18 @@ impl Entry {
     }
 
     /// The group and plural, as "not found" names them.
-    pub fn named_resource(&self) -> Named<'_> {
+    pub(crate) fn named_resource(&self) -> Named<'_> {
         Named { group: &self.resource.group, kind: &self.resource.plural }
     }
 
     /// The group and kind, as "invalid" names them.
-    pub fn named_kind(&self) -> Named<'_> {
+    pub(crate) fn named_kind(&self) -> Named<'_> {
         let group = self.kind.group_in_errors.unwrap_or(&self.resource.group);
         Named { group, kind: &self.resource.kind }
     }
 
     /// Like [`named_kind`](Self::named_kind), using a custom object's own `kind`.
-    pub fn named_kind_of<'a>(&'a self, object: &'a Object) -> Named<'a> {
+    pub(crate) fn named_kind_of<'a>(&'a self, object: &'a Object) -> Named<'a> {
         let named = self.named_kind();
         match self.custom {
             Some(_) => Named { kind: object::text(object, "kind"), ..named },
@@ -287,7 +287,7 @@ impl Entry {
         }
     }
 
-    pub fn gvk(&self) -> GroupVersionKind {
+    pub(crate) fn gvk(&self) -> GroupVersionKind {
         self.resource.gvk()
     }
 
@@ -311,12 +311,13 @@ impl Entry {
     }
 
     /// Whether the resource has this subresource, served or not.
-    pub fn has_subresource(&self, name: &str) -> bool {
+    pub(crate) fn has_subresource(&self, name: &str) -> bool {
         self.resource.subresources.iter().any(|subresource| subresource.name == name)
     }
 
     /// Converts from the storage version to the served version.
-    pub fn from_stored(&self, mut object: Object) -> Object {
+    #[allow(clippy::wrong_self_convention, reason = "it converts the object, not the entry")]
+    pub(crate) fn from_stored(&self, mut object: Object) -> Object {
         if let Some(custom) = &self.custom {
             let is_complete = custom.conversion.is_some() && self.is_converted_to_store();
             custom.read_stored(&mut object, &self.api_version, is_complete);
@@ -337,7 +338,7 @@ impl Entry {
     }
 
     /// Converts from the served version to the storage version.
-    pub fn to_stored(&self, mut object: Object) -> Object {
+    pub(crate) fn to_stored(&self, mut object: Object) -> Object {
         if let Some(custom) = &self.custom {
             custom.write_stored(&mut object, &self.stored_api_version);
             return object;
@@ -349,13 +350,13 @@ impl Entry {
     }
 
     #[inline]
-    pub fn heartbeat_fields(&self) -> Option<&HeartbeatFields> {
+    pub(crate) fn heartbeat_fields(&self) -> Option<&HeartbeatFields> {
         self.pulse.as_deref()
     }
 }
 
 /// `v1`, or `apps/v1`.
-pub fn group_version(group: &str, version: &str) -> String {
+pub(crate) fn group_version(group: &str, version: &str) -> String {
     if group.is_empty() { version.to_owned() } else { format!("{group}/{version}") }
 }
 
@@ -420,7 +421,7 @@ struct Definition {
 }
 
 impl Catalog {
-    pub fn new(schema: &'static Schema) -> Catalog {
+    pub(crate) fn new(schema: &'static Schema) -> Catalog {
         Catalog::with_options(schema, &ApiOptions::default())
     }
 
@@ -470,7 +471,7 @@ impl Catalog {
     }
 
     /// The other versions and groups that serve the same stored objects.
-    pub fn equivalents(&self, entry: &Entry) -> Vec<Rc<Entry>> {
+    pub(crate) fn equivalents(&self, entry: &Entry) -> Vec<Rc<Entry>> {
         let row = &entry.resource;
         let is_other = |other: &&Rc<Entry>| {
             let own = &other.resource;
@@ -490,7 +491,7 @@ impl Catalog {
     }
 
     /// The built-in resources.
-    pub fn entries(&self) -> &[Rc<Entry>] {
+    pub(crate) fn entries(&self) -> &[Rc<Entry>] {
         &self.ordered
     }
 
@@ -521,15 +522,8 @@ impl Catalog {
     }
 
     /// Whether built-in resources are in this group.
-    pub fn has_builtin_group(&self, group: &str) -> bool {
+    pub(crate) fn has_builtin_group(&self, group: &str) -> bool {
         self.ordered.iter().any(|entry| entry.resource.group == group)
-    }
-
-    pub fn has_group(&self, group: &str) -> bool {
-        let is_it = |entry: &Rc<Entry>| entry.resource.group == group;
-        let custom = self.custom.borrow();
-        self.has_builtin_group(group)
-            || custom.definitions.values().any(|definition| definition.entries.iter().any(is_it))
     }
 
     /// Serves a definition's resources. An unchanged definition keeps its entries.
@@ -562,7 +556,7 @@ impl Catalog {
     }
 
     /// Stops serving the named definition.
-    pub fn remove_definition(&self, name: &str) {
+    pub(crate) fn remove_definition(&self, name: &str) {
         let mut custom = self.custom.borrow_mut();
         let Some(known) = custom.definitions.remove(name) else { return };
         known.entries.iter().for_each(|entry| custom.entries.remove(entry));
@@ -591,17 +585,17 @@ impl Catalog {
     }
 
     /// The names of all definitions.
-    pub fn definitions(&self) -> Vec<String> {
+    pub(crate) fn definitions(&self) -> Vec<String> {
         self.custom.borrow().definitions.keys().cloned().collect()
     }
 
     /// A resource of this definition, if it is served.
-    pub fn custom_of(&self, definition: &str) -> Option<Rc<Entry>> {
+    pub(crate) fn custom_of(&self, definition: &str) -> Option<Rc<Entry>> {
         self.custom.borrow().definitions.get(definition)?.entries.first().cloned()
     }
 
     /// Increases whenever the custom resources change.
-    pub fn generation(&self) -> u64 {
+    pub(crate) fn generation(&self) -> u64 {
         self.generation.get()
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn entry(schema: &Schema) -> Entry {
 }
 
 /// The `Scale` of an object.
-pub fn scale_of(entry: &Entry, object: &Object) -> Object {
+pub(crate) fn scale_of(entry: &Entry, object: &Object) -> Object {
     let mut metadata = Object::new();
     for name in ["name", "namespace", "uid", "resourceVersion", "creationTimestamp"] {
         if let Some(value) = object::at(object, &["metadata", name]) {
@@ -66,7 +66,7 @@ pub fn scale_of(entry: &Entry, object: &Object) -> Object {
 }
 
 /// Sets the desired replicas.
-pub fn set_replicas(entry: &Entry, object: &mut Object, replicas: i64) {
+pub(crate) fn set_replicas(entry: &Entry, object: &mut Object, replicas: i64) {
     let path = replicas_path(entry);
     let Some((last, parents)) = path.split_last() else { return };
     let parent = parents.iter().fold(object, |object, name| object::map_mut(object, name));

@@ -35,11 +35,11 @@ impl Target {
         self.entry.key(&self.namespace, &self.name)
     }
 
-    pub fn resource(&self) -> Named<'_> {
+    pub(crate) fn resource(&self) -> Named<'_> {
         self.entry.named_resource()
     }
 
-    pub fn not_found(&self) -> ApiError {
+    pub(crate) fn not_found(&self) -> ApiError {
         ApiError::not_found(self.resource(), &self.name)
     }
 }

@@ -21,18 +21,9 @@ pub(crate) enum Refusal {
 }
 
 /// Calls `apply` whenever the file's content changes. If it fails, the previous configuration stays
-/// in use. Every core runs its own copy; only the one with `logs` reports the outcome.
-pub async fn run(
-    path: &Path,
-    shutdown: &Shutdown,
-    logs: bool,
-    mut apply: impl FnMut(&[u8]) -> Result<(), String>,
-) {
-    let apply = async |content: &[u8]| apply(content).map_err(Refusal::Invalid);
-    follow(path, None, shutdown, logs, apply).await;
-}
-
-/// Like [`run`]. The core that `reports` also keeps the metrics of `subject`. Each version of the file
+/// in use. Every core runs its own copy.
+///
+/// The core that `reports` also keeps the metrics of `subject`. Each version of the file
 /// is reported as failed once.
 pub(crate) async fn follow(
     path: &Path,

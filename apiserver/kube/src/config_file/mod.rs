@@ -4,7 +4,7 @@
 //! As in kube-apiserver, an unknown or repeated field is an error, because a misspelt key would
 //! otherwise turn a protection off. Only the audit policy and kubeconfigs are read leniently.
 
-pub mod file_reload;
+pub(crate) mod file_reload;
 pub(crate) mod reload_metrics;
 
 use std::path::Path;
@@ -27,7 +27,7 @@ pub enum Shape {
 }
 
 impl Shape {
-    pub const STRINGS: Shape = Shape::List(&Shape::String);
+    pub(crate) const STRINGS: Shape = Shape::List(&Shape::String);
 
     /// Fails on a value of the wrong type and on an unknown field.
     pub fn check(self, value: &Value) -> Result<(), String> {

@@ -14,7 +14,7 @@ use crate::projection::{Projection, WHOLE};
 use crate::storage::keys::{self, ROOT};
 
 /// An object that was listed, created, updated or deleted.
-pub struct WatchEvent<'a> {
+pub(crate) struct WatchEvent<'a> {
     pub key: &'a str,
     /// The first part of the key: `pods`, or a group of custom resources.
     pub resource: &'a str,
@@ -26,7 +26,7 @@ pub struct WatchEvent<'a> {
 
 impl<'a> WatchEvent<'a> {
     /// `None` for keys that are not objects.
-    pub fn read(
+    pub(crate) fn read(
         key: &'a [u8],
         new: Option<&'a Bytes>,
         old: Option<&'a Bytes>,
@@ -36,12 +36,12 @@ impl<'a> WatchEvent<'a> {
         Some(WatchEvent { key, resource, about, new, old })
     }
 
-    pub fn is_gone(&self) -> bool {
+    pub(crate) fn is_gone(&self) -> bool {
         self.new.is_none()
     }
 
     /// The namespace of an object that has one.
-    pub fn namespace(&self) -> &'a str {
+    pub(crate) fn namespace(&self) -> &'a str {
         keys::parse(self.key).map_or("", |key| key.namespace)
     }
 
@@ -68,21 +68,21 @@ impl<'a> WatchEvent<'a> {
             && owners_of(new).is_some_and(|new| Some(new) == owners_of(old))
     }
 
-    pub fn new_object(&self) -> Option<Object> {
+    pub(crate) fn new_object(&self) -> Option<Object> {
         decode(self.key, self.new?)
     }
 
-    pub fn old_object(&self) -> Option<Object> {
+    pub(crate) fn old_object(&self) -> Option<Object> {
         decode(self.key, self.old?)
     }
 
     /// Whether the old object may have a field of one of these names.
-    pub fn may_have_had(&self, fields: &[&str]) -> bool {
+    pub(crate) fn may_have_had(&self, fields: &[&str]) -> bool {
         self.old.is_some_and(|bytes| fields.iter().any(|field| may_have(bytes, field)))
     }
 
     /// Whether the new object may be terminating.
-    pub fn may_be_terminating(&self) -> bool {
+    pub(crate) fn may_be_terminating(&self) -> bool {
         // Several controllers ask this of every pod, and building a finder costs as much as the search.
         static FIELD: Lazy<Finder<'static>> = Lazy::new(|| Finder::new("deletionTimestamp"));
         self.new.is_some_and(|bytes| {
@@ -92,7 +92,7 @@ impl<'a> WatchEvent<'a> {
 }
 
 /// Whether an object may have a field of this name. Always true for protobuf.
-pub fn may_have(bytes: &[u8], field: &str) -> bool {
+pub(crate) fn may_have(bytes: &[u8], field: &str) -> bool {
     bytes.starts_with(value::PROTOBUF_PREFIX)
         || memchr::memmem::find(bytes, field.as_bytes()).is_some()
 }
@@ -112,7 +112,7 @@ fn decode(key: &str, bytes: &[u8]) -> Option<Object> {
 /// The metadata that the garbage collector needs.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct Metadata {
+pub(crate) struct Metadata {
     pub uid: Option<String>,
     pub owner_references: Option<Vec<OwnerReference>>,
     pub finalizers: Option<Vec<String>>,
@@ -122,7 +122,7 @@ pub struct Metadata {
 /// A reference to an owner.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct OwnerReference {
+pub(crate) struct OwnerReference {
     pub api_version: String,
     pub kind: String,
     pub name: String,
@@ -132,7 +132,7 @@ pub struct OwnerReference {
 
 impl Metadata {
     /// Reads the metadata of a stored value, without decoding the rest if possible.
-    pub fn read(key: &str, bytes: &[u8]) -> Option<Metadata> {
+    pub(crate) fn read(key: &str, bytes: &[u8]) -> Option<Metadata> {
         const METADATA: Projection = Projection(&[
             ("uid", WHOLE),
             ("ownerReferences", WHOLE),
@@ -142,20 +142,20 @@ impl Metadata {
         Metadata::of(&decode_part(&Projection(&[("metadata", METADATA)]), key, bytes)?)
     }
 
-    pub fn of(object: &Object) -> Option<Metadata> {
+    pub(crate) fn of(object: &Object) -> Option<Metadata> {
         let metadata = object.get("metadata").cloned().unwrap_or(Value::Null);
         mainstay_json::from_value(metadata).ok()
     }
 
-    pub fn owners(&self) -> &[OwnerReference] {
+    pub(crate) fn owners(&self) -> &[OwnerReference] {
         self.owner_references.as_deref().unwrap_or_default()
     }
 
-    pub fn is_terminating(&self) -> bool {
+    pub(crate) fn is_terminating(&self) -> bool {
         self.deletion_timestamp.is_some()
     }
 
-    pub fn has_finalizer(&self, name: &str) -> bool {
+    pub(crate) fn has_finalizer(&self, name: &str) -> bool {
         self.finalizers.as_ref().is_some_and(|all| all.iter().any(|one| one == name))
     }
 }

@@ -30,11 +30,11 @@ const FIRST_RETRY: Duration = Duration::from_millis(50);
 
 /// Whether this server leads.
 #[derive(Clone, Default)]
-pub struct Lead(Rc<Cell<u64>>);
+pub(crate) struct Lead(Rc<Cell<u64>>);
 
 impl Lead {
     /// Whether the lease is held, by the monotonic clock.
-    pub fn is_held(&self) -> bool {
+    pub(crate) fn is_held(&self) -> bool {
         timer::monotonic_ms() < self.0.get()
     }
 

@@ -55,7 +55,7 @@ const SKIPPED: [&str; 1] = ["/registry/events/"];
 
 /// What to do with a task after it was processed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Next {
+pub(crate) enum Next {
     Done,
     Again { after_ms: u64 },
 }

@@ -4,25 +4,25 @@
 //! [`manager`] runs them. Each has a `notice` function that maps an event to tasks, and a `work`
 //! function that reconciles one.
 
-pub mod accounts;
+pub(crate) mod accounts;
 mod aggregated;
 pub mod aggregation;
 pub mod certificates;
 pub(crate) mod crd;
-pub mod event;
-pub mod external_manager;
-pub mod finished;
-pub mod garbage;
+pub(crate) mod event;
+pub(crate) mod external_manager;
+pub(crate) mod finished;
+pub(crate) mod garbage;
 mod identity;
-pub mod leader_election;
-pub mod manager;
+pub(crate) mod leader_election;
+pub(crate) mod manager;
 pub mod names;
-pub mod namespace;
-pub mod pods;
-pub mod policies;
-pub mod protection;
-pub mod queue;
-pub mod quotas;
+pub(crate) mod namespace;
+pub(crate) mod pods;
+pub(crate) mod policies;
+pub(crate) mod protection;
+pub(crate) mod queue;
+pub(crate) mod quotas;
 mod ranges;
 pub mod tokens;
 mod unused_claims;
@@ -58,7 +58,7 @@ pub struct ControllerOptions {
 
 /// Runs `work` while this server leads, until shutdown. It is cancelled when leadership is lost and
 /// restarted when it returns. The next leader resumes from the stored state.
-pub async fn while_leading<F: Future<Output = ()>>(
+pub(crate) async fn while_leading<F: Future<Output = ()>>(
     leads: impl Fn() -> bool,
     shutdown: &Shutdown,
     work: impl Fn() -> F,

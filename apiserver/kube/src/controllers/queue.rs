@@ -24,21 +24,21 @@ static WAIT: Histogram<1> = Histogram::new(
 
 /// One item for one controller.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Task {
+pub(crate) struct Task {
     pub controller: Controller,
     /// The item's key: `namespace/name`, a name, or a form specific to the controller.
     pub about: String,
 }
 
 impl Task {
-    pub fn new(controller: Controller, about: impl Into<String>) -> Task {
+    pub(crate) fn new(controller: Controller, about: impl Into<String>) -> Task {
         Task { controller, about: about.into() }
     }
 }
 
 /// Tasks by the time at which they are due.
 #[derive(Debug, Default)]
-pub struct Queue {
+pub(crate) struct Queue {
     due: BTreeMap<(u64, u64), Task>,
     positions: HashMap<Task, (u64, u64)>,
     /// Consecutive failures by task.
@@ -56,7 +56,7 @@ const RETRY_MS: u64 = 100;
 
 impl Queue {
     /// A queue of at most so many tasks.
-    pub fn new(limit: usize) -> Queue {
+    pub(crate) fn new(limit: usize) -> Queue {
         Queue { limit, ..Queue::default() }
     }
 
@@ -67,7 +67,7 @@ impl Queue {
 
     /// Adds a task or moves it earlier. If the queue is full the task is dropped, which
     /// [`take_overflow`](Self::take_overflow) reports.
-    pub fn add(&mut self, task: Task, at_ms: u64) {
+    pub(crate) fn add(&mut self, task: Task, at_ms: u64) {
         match self.positions.get(&task) {
             Some(position) if position.0 <= at_ms => return,
             Some(position) => drop(self.due.remove(position)),
@@ -86,7 +86,7 @@ impl Queue {
     }
 
     /// A task that is due.
-    pub fn take(&mut self, now_ms: u64) -> Option<Task> {
+    pub(crate) fn take(&mut self, now_ms: u64) -> Option<Task> {
         let due_ms = self.next_due_ms().filter(|at_ms| *at_ms <= now_ms)?;
         let (_, task) = self.due.pop_first()?;
         // A task that is due at once has the time 0.
@@ -97,17 +97,17 @@ impl Queue {
     }
 
     /// When the next task is due.
-    pub fn next_due_ms(&self) -> Option<u64> {
+    pub(crate) fn next_due_ms(&self) -> Option<u64> {
         self.due.first_key_value().map(|((at_ms, _), _)| *at_ms)
     }
 
     /// Resets a task's backoff.
-    pub fn succeeded(&mut self, task: &Task) {
+    pub(crate) fn succeeded(&mut self, task: &Task) {
         self.tries.remove(task);
     }
 
     /// Requeues a failed task with backoff. Returns whether this was its first failure.
-    pub fn failed(&mut self, task: Task, now_ms: u64) -> bool {
+    pub(crate) fn failed(&mut self, task: Task, now_ms: u64) -> bool {
         let tries = self.tries.entry(task.clone()).or_default();
         let is_first = *tries == 0;
         let limits = [RETRY_MS, RETRY_MAX_MS].map(Duration::from_millis);
@@ -118,12 +118,8 @@ impl Queue {
     }
 
     /// Whether tasks were dropped since the last call, which requires a resync.
-    pub fn take_overflow(&mut self) -> bool {
+    pub(crate) fn take_overflow(&mut self) -> bool {
         std::mem::take(&mut self.overflowed)
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.due.is_empty()
     }
 }
 
@@ -145,7 +141,7 @@ mod tests {
         assert_eq!(queue.take(9), None);
         assert_eq!(queue.take(30), Some(task("a")));
         assert_eq!(queue.take(30), Some(task("b")));
-        assert!(queue.is_empty() && queue.take(100).is_none());
+        assert!(queue.due.is_empty() && queue.take(100).is_none());
     }
 
     #[test]

@@ -20,7 +20,7 @@ pub fn now() -> Now {
     Now::new(timer::wall_clock())
 }
 
-pub fn context(manager: &str) -> WriteContext {
+pub(crate) fn context(manager: &str) -> WriteContext {
     WriteContext {
         options: WriteOptions::default(),
         field_manager: manager.to_owned(),
@@ -31,7 +31,7 @@ pub fn context(manager: &str) -> WriteContext {
 }
 
 /// An object of a built-in resource by `namespace/name`, or by its name.
-pub fn target(
+pub(crate) fn target(
     client: &dyn Client,
     group: &str,
     plural: &str,
@@ -47,13 +47,12 @@ pub fn target(
     })
 }
 
-/// The target of a storage key, or `None` if no served resource owns it.
-pub fn target_of_key(client: &dyn Client, key: &str) -> Option<Target> {
-    client.catalog().target_of_key(key)
-}
-
 /// Creates an object, unless it is there.
-pub async fn create(client: &dyn Client, target: &Target, object: Value) -> Result<(), ApiError> {
+pub(crate) async fn create(
+    client: &dyn Client,
+    target: &Target,
+    object: Value,
+) -> Result<(), ApiError> {
     match client.create(target, into_object(object), &context(MANAGER)).await {
         Err(error) if error.status().reason == "AlreadyExists" => Ok(()),
         result => result,
@@ -61,7 +60,11 @@ pub async fn create(client: &dyn Client, target: &Target, object: Value) -> Resu
 }
 
 /// Updates an object at the resourceVersion that was read. Ignores NotFound.
-pub async fn update(client: &dyn Client, target: &Target, object: Object) -> Result<(), ApiError> {
+pub(crate) async fn update(
+    client: &dyn Client,
+    target: &Target,
+    object: Object,
+) -> Result<(), ApiError> {
     match client.update(target, object, &context(MANAGER)).await {
         Err(error) if error.code() == StatusCode::NOT_FOUND => Ok(()),
         result => result,
@@ -69,7 +72,7 @@ pub async fn update(client: &dyn Client, target: &Target, object: Object) -> Res
 }
 
 /// Deletes an object. Ignores NotFound.
-pub async fn delete(
+pub(crate) async fn delete(
     client: &dyn Client,
     target: &Target,
     options: &DeleteOptions,

@@ -105,7 +105,7 @@ fn description_of(field: &str) -> String {
 }
 
 /// `columnDefinitions` of a table.
-pub fn definitions(columns: &[Column]) -> Value {
+pub(crate) fn definitions(columns: &[Column]) -> Value {
     let mut list = vec![json!({
         "name": "Name", "type": "string", "format": "name", "description": description_of("name"),
         "priority": 0,
@@ -114,12 +114,7 @@ pub fn definitions(columns: &[Column]) -> Value {
     list.into()
 }
 
-/// The cells of one object.
-pub fn cells(columns: &[Column], object: &Object, now_unix_seconds: i64) -> Vec<Value> {
-    row_cells(columns, object).into_iter().map(|cell| cell.at(now_unix_seconds)).collect()
-}
-
-/// Like [`cells`], in a form that holds at any time.
+/// The cells of one object, in a form that holds at any time.
 pub(crate) fn row_cells(columns: &[Column], object: &Object) -> Vec<RowCell> {
     let value = Value::Object(object.clone());
     let mut cells = vec![RowCell::Fixed(object::name(object).into())];
@@ -147,7 +142,8 @@ mod tests {
             ("integer", ".spec.color", json!(null)),
         ] {
             let column = Column::read(&json!({"name": "C", "type": kind, "jsonPath": path}));
-            let row = cells(&[column], &object, 0);
+            let row: Vec<_> =
+                row_cells(&[column], &object).into_iter().map(|cell| cell.at(0)).collect();
             assert_eq!(row, [json!("x"), expected], "{kind} {path}");
         }
     }

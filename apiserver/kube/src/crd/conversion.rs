@@ -13,7 +13,7 @@ use mainstay_machinery::{metadata, object};
 
 use crate::webhook::Network;
 
-pub use self::webhook::Conversion;
+pub(crate) use self::webhook::Conversion;
 
 /// The timeout of a webhook call.
 const TIMEOUT: Duration = Duration::from_secs(30);

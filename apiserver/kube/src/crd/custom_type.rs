@@ -41,19 +41,19 @@ pub struct ScalePaths {
 
 /// One version of a custom resource.
 #[derive(Debug, Clone)]
-pub struct Row {
+pub(crate) struct Row {
     pub resource: Resource,
     pub custom: CustomType,
 }
 
 impl CustomType {
     /// Applies the schema's defaults.
-    pub fn complete(&self, object: &mut Object) {
+    pub(crate) fn complete(&self, object: &mut Object) {
         self.apply_defaults(object, &self.schema.tree());
     }
 
     /// Validates an object against the schema, ratcheting against `old`.
-    pub fn validate(&self, object: &Object, old: Option<&Object>) -> Vec<FieldError> {
+    pub(crate) fn validate(&self, object: &Object, old: Option<&Object>) -> Vec<FieldError> {
         let kind = mainstay_machinery::object::text(object, "kind");
         if kind != self.kind {
             let detail = format!("must be {}", self.kind);
@@ -72,7 +72,7 @@ impl CustomType {
     }
 
     /// Validates a write to the status subresource, which checks the status only.
-    pub fn validate_status(&self, object: &Object, old: &Object) -> Vec<FieldError> {
+    pub(crate) fn validate_status(&self, object: &Object, old: &Object) -> Vec<FieldError> {
         let whole = Value::Object(object.clone());
         let mut errors = Vec::new();
         if let (Some(status), Some(schema)) =
@@ -109,7 +109,7 @@ impl CustomType {
     }
 
     /// Evaluates the CEL rules, unless `errors` shows that the object does not fit its types.
-    pub fn check_rules(
+    pub(crate) fn check_rules(
         &self,
         object: &Object,
         old: Option<&Object>,

@@ -12,7 +12,7 @@ use mainstay_machinery::status::ApiError;
 use super::{CustomType, defaults, embedded, prune};
 
 /// Decodes a request body. A wrong kind is left for validation to report.
-pub fn decode(
+pub(crate) fn decode(
     custom: &CustomType,
     expected: &GroupVersionKind,
     format: Format,

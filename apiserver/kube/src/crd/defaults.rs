@@ -5,11 +5,6 @@ use mainstay_json::{Map, Value};
 use super::{flag, walk};
 use crate::limits::DEFAULTS_BYTES;
 
-/// Defaults values that are absent, or null without being nullable, up to 3 MiB of them.
-pub fn apply(value: &mut Value, schema: &Value) {
-    Defaulter::default().value(value, schema);
-}
-
 /// Stops when it has added more than [`DEFAULTS_BYTES`]. Such an object is served, and not stored.
 pub(super) fn apply_to_fields(members: &mut Map, schema: &Value) {
     Defaulter::default().fields(members, schema);
@@ -75,7 +70,7 @@ fn is_wrong_null(value: &Value, schema: &Value) -> bool {
 }
 
 /// Removes null fields that are neither nullable nor have a default.
-pub fn drop_nulls(value: &mut Value, schema: &Value) {
+pub(crate) fn drop_nulls(value: &mut Value, schema: &Value) {
     match value {
         Value::Object(members) => drop_null_fields(members, schema),
         Value::Array(list) => {
@@ -95,7 +90,7 @@ pub(super) fn drop_null_fields(members: &mut Map, schema: &Value) {
 }
 
 /// Whether a schema has a default anywhere.
-pub fn has_any(schema: &Value) -> bool {
+pub(crate) fn has_any(schema: &Value) -> bool {
     match schema {
         Value::Object(members) => members.iter().any(|(key, below)| match key.as_str() {
             "default" => true,
@@ -126,7 +121,7 @@ mod tests {
         }});
         let mut value =
             json!({"size": null, "open": null, "gone": null, "ports": [{}], "map": {"m": {}}});
-        apply(&mut value, &schema);
+        Defaulter::default().value(&mut value, &schema);
         drop_nulls(&mut value, &schema);
         let expected =
             json!({"size": 3, "open": null, "ports": [{"p": "TCP"}], "map": {"m": {"q": 1}}});

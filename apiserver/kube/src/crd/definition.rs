@@ -90,13 +90,13 @@ fn storage_version(definition: &Object) -> Option<&str> {
 }
 
 /// Whether a condition of a definition is true.
-pub fn is_true(definition: &Object, condition: &str) -> bool {
+pub(crate) fn is_true(definition: &Object, condition: &str) -> bool {
     let conditions = object::list_at(definition, &["status", "conditions"]);
     conditions.iter().any(|one| one["type"] == condition && one["status"] == "True")
 }
 
 /// Marks a CRD as terminating. A finalizer holds it until its objects are deleted.
-pub fn marked_for_deletion(definition: &Object, now: Now) -> Object {
+pub(crate) fn marked_for_deletion(definition: &Object, now: Now) -> Object {
     let mut marked = definition.clone();
     let mut finalizers = object::finalizers(definition);
     if !finalizers.iter().any(|own| own == CLEANUP_FINALIZER) {
@@ -121,7 +121,7 @@ pub fn marked_for_deletion(definition: &Object, now: Now) -> Object {
 pub(crate) const INHERITED: &str = "InheritedObjects";
 
 /// The served versions of an established CRD, the preferred one first.
-pub fn rows(definition: &Object) -> Vec<Row> {
+pub(crate) fn rows(definition: &Object) -> Vec<Row> {
     rows_where(definition, "served")
 }
 
@@ -290,7 +290,7 @@ fn deprecation(definition: &Object, version: &Value, resource: &Resource) -> Opt
 
 /// Orders versions by Kubernetes priority: `v2`, `v1`, `v1beta2`, `v1alpha1`, then other names
 /// alphabetically.
-pub fn by_preference(left: &str, right: &str) -> std::cmp::Ordering {
+pub(crate) fn by_preference(left: &str, right: &str) -> std::cmp::Ordering {
     match (rank(left), rank(right)) {
         (Some(left), Some(right)) => right.cmp(&left),
         (Some(_), None) => std::cmp::Ordering::Less,

@@ -59,7 +59,7 @@ fn is_map(keyword: &str) -> bool {
 }
 
 /// Warnings for unrecognized formats that the old CRD did not have.
-pub fn warnings(definition: &Object, old: Option<&Object>) -> Vec<String> {
+pub(crate) fn warnings(definition: &Object, old: Option<&Object>) -> Vec<String> {
     let mut before = Vec::new();
     let mut now = Vec::new();
     for (definition, found) in [(old, &mut before), (Some(definition), &mut now)] {

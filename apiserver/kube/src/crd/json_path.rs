@@ -55,7 +55,7 @@ const OPERATORS: [(&str, &[Ordering]); 6] = [
 
 impl JsonPath {
     /// Parses a path; `None` if it is invalid or unsupported.
-    pub fn parse(text: &str) -> Option<JsonPath> {
+    pub(crate) fn parse(text: &str) -> Option<JsonPath> {
         let steps = parse_steps(text).filter(|steps| !steps.is_empty())?;
         Some(JsonPath { text: text.to_owned(), steps })
     }
@@ -65,7 +65,7 @@ impl JsonPath {
     }
 
     /// The field names, if the path consists of fields only.
-    pub fn fields(&self) -> Option<Vec<&str>> {
+    pub(crate) fn fields(&self) -> Option<Vec<&str>> {
         let names = self.steps.iter().map(|step| match step {
             Step::Field(name) => Some(name.as_str()),
             _ => None,
@@ -79,7 +79,7 @@ impl JsonPath {
     }
 
     /// All values at the path. There are none if a step does not apply to one of its inputs.
-    pub fn find_all<'a>(&self, value: &'a Value) -> Vec<&'a Value> {
+    pub(crate) fn find_all<'a>(&self, value: &'a Value) -> Vec<&'a Value> {
         select(&self.steps, vec![value]).unwrap_or_default()
     }
 }

@@ -3,41 +3,41 @@
 //! `types` for server-side apply.
 
 pub(crate) mod approval;
-pub mod cel;
-pub mod columns;
+pub(crate) mod cel;
+pub(crate) mod columns;
 pub(crate) mod conditions;
-pub mod conversion;
+pub(crate) mod conversion;
 mod custom_type;
 mod decode;
-pub mod defaults;
-pub mod definition;
+pub(crate) mod defaults;
+pub(crate) mod definition;
 mod embedded;
-pub mod formats;
-pub mod json_path;
+pub(crate) mod formats;
+pub(crate) mod json_path;
 pub(crate) mod metadata_repair;
-pub mod names;
-pub mod prune;
-pub mod rules;
-pub mod schema;
+pub(crate) mod names;
+pub(crate) mod prune;
+pub(crate) mod rules;
+pub(crate) mod schema;
 pub(crate) mod schema_rules;
 mod sets;
 mod stored;
 mod types;
 pub(crate) mod v1beta1;
-pub mod validate;
+pub(crate) mod validate;
 mod waivers;
 mod walk;
 
-pub use custom_type::{CustomType, Row, ScalePaths};
-pub use decode::decode;
+pub(crate) use custom_type::{CustomType, Row, ScalePaths};
+pub(crate) use decode::decode;
 pub(crate) use decode::decode_tree;
 use mainstay_json::Value;
 
 /// The API group of CRDs.
-pub const GROUP: &str = "apiextensions.k8s.io";
-pub const PLURAL: &str = "customresourcedefinitions";
+pub(crate) const GROUP: &str = "apiextensions.k8s.io";
+pub(crate) const PLURAL: &str = "customresourcedefinitions";
 /// The finalizer that holds a deleted CRD until its objects are gone.
-pub const CLEANUP_FINALIZER: &str = "customresourcecleanup.apiextensions.k8s.io";
+pub(crate) const CLEANUP_FINALIZER: &str = "customresourcecleanup.apiextensions.k8s.io";
 
 /// Whether a boolean keyword is set to true.
 fn flag(schema: &Value, name: &str) -> bool {

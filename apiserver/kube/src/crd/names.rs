@@ -13,7 +13,7 @@ use super::rules::bad_ca_bundle;
 use super::str_field;
 
 /// Computes a CRD's accepted names and conditions, given the other CRDs of its group.
-pub fn status(definition: &Object, others: &[&Object], now: &str) -> Object {
+pub(crate) fn status(definition: &Object, others: &[&Object], now: &str) -> Object {
     let mut status = object::map(definition, "status").cloned().unwrap_or_default();
     let (accepted, conflict) = accepted_names(definition, others);
     let before = object::list(&status, "conditions").to_vec();

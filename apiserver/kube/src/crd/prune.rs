@@ -11,7 +11,7 @@ static UNSPECIFIED: Value = Value::Null;
 
 /// Removes unknown fields and appends a message for each to `unknown`. `is_object` is set for a
 /// resource root.
-pub fn prune(
+pub(crate) fn prune(
     value: &mut Value,
     schema: &Value,
     path: &str,

@@ -24,7 +24,7 @@ const SCOPES: [&str; 2] = ["Cluster", "Namespaced"];
 const SELECTABLE_FIELDS: usize = 8;
 
 /// Validates a new CRD.
-pub fn definition(definition: &Object) -> Errors {
+pub(crate) fn definition(definition: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(definition, "spec");
     let name = object::name(definition);
@@ -40,7 +40,7 @@ pub fn definition(definition: &Object) -> Errors {
 }
 
 /// Validates an update.
-pub fn change(new: &Object, old: &Object) -> Errors {
+pub(crate) fn change(new: &Object, old: &Object) -> Errors {
     let (spec, old_spec) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
     let mut errors = changed_spec_errors(&spec, &old_spec);
     let fixed = [&["scope"][..], &["names", "kind"], &["group"], &["names", "plural"]];

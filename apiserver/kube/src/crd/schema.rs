@@ -28,7 +28,7 @@ pub(crate) type Fragments = [[Slot; 2]; 4];
 
 /// An `openAPIV3Schema` as deflated JSON.
 #[derive(Clone)]
-pub struct Packed(Arc<[u8]>);
+pub(crate) struct Packed(Arc<[u8]>);
 
 /// Prints a digest, from which the hash of an OpenAPI document is derived.
 impl std::fmt::Debug for Packed {
@@ -38,18 +38,18 @@ impl std::fmt::Debug for Packed {
 }
 
 impl Packed {
-    pub fn new(schema: &Value) -> Packed {
+    pub(crate) fn new(schema: &Value) -> Packed {
         let mut packer = DeflateEncoder::new(Vec::new(), Compression::fast());
         serde_json::to_writer(&mut packer, schema).expect("memory takes all writes");
         Packed(packer.finish().expect("memory takes all writes").into())
     }
 
     /// Whether both share one allocation.
-    pub fn is(&self, other: &Packed) -> bool {
+    pub(crate) fn is(&self, other: &Packed) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 
-    pub fn unpack(&self) -> Value {
+    pub(crate) fn unpack(&self) -> Value {
         let mut unpacker = DeflateDecoder::new(Vec::new());
         unpacker.write_all(&self.0).expect("the bytes are our own");
         let json = unpacker.finish().expect("the bytes are our own");
@@ -137,7 +137,8 @@ impl Compiled {
 }
 
 impl CustomSchema {
-    pub fn new(schema: &Value, name: String) -> CustomSchema {
+    #[cfg(test)]
+    pub(crate) fn new(schema: &Value, name: String) -> CustomSchema {
         CustomSchema { own: Compiled::new(schema, name), definition: Arc::default() }
     }
 
@@ -146,7 +147,7 @@ impl CustomSchema {
         CustomSchema { own: definition.versions[index].1.clone(), definition: definition.clone() }
     }
 
-    pub fn packed(&self) -> &Packed {
+    pub(crate) fn packed(&self) -> &Packed {
         &self.own.packed
     }
 
@@ -162,7 +163,7 @@ impl CustomSchema {
     }
 
     /// The types of the objects, for server-side apply.
-    pub fn types(&self) -> &Schema {
+    pub(crate) fn types(&self) -> &Schema {
         let make =
             || types::types_of(&self.tree(), &self.own.name, self.preserves_unknown_fields());
         &self.own.types.get_or_init(|| Holding::measure(OWNER, make)).0

@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use mainstay_cel::{EvaluationError, pattern, string_format};
 use mainstay_json::{Map, Number, Value};
 
-pub use self::list_types::lists;
+pub(crate) use self::list_types::lists;
 use super::cel::correlation::{OldElements, Pair};
 use super::walk::{self, Path};
 use super::{flag, formats, str_field};

@@ -26,18 +26,18 @@ pub struct Document {
 
 impl Document {
     /// A document of JSON.
-    pub fn json(value: &Value) -> Document {
+    pub(crate) fn json(value: &Value) -> Document {
         Document::new(Bytes::from(value.to_string()))
     }
 
     /// A document of these bytes.
-    pub fn new(bytes: Bytes) -> Document {
+    pub(crate) fn new(bytes: Bytes) -> Document {
         let etag = format!("\"{}\"", sha512_hex(&bytes));
         Document { bytes, etag, compressed: OnceLock::new(), protobuf: OnceLock::new() }
     }
 
     /// The gzipped bytes, computed on first use.
-    pub fn compressed(&self) -> &Bytes {
+    pub(crate) fn compressed(&self) -> &Bytes {
         self.compressed.get_or_init(|| {
             let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
             let written = encoder.write_all(&self.bytes).and_then(|()| encoder.finish());

@@ -6,7 +6,7 @@
 mod aggregated;
 mod document;
 mod legacy;
-pub mod openapi;
+pub(crate) mod openapi;
 mod part;
 mod remote;
 /// Whether the schema table has this group. All others consist of custom resources.
@@ -25,17 +25,16 @@ use std::sync::Arc;
 
 pub(crate) use aggregated::protobuf as aggregated_protobuf;
 use bytes::Bytes;
-pub use document::Document;
+pub(crate) use document::Document;
 use mainstay_json::Value;
 use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::{Resource, Schema};
-pub use version::KUBERNETES_VERSION;
 
 use self::part::Part;
 use crate::crd::definition::by_preference;
 
 /// The media type of aggregated discovery, in requests and responses.
-pub const AGGREGATED_CONTENT_TYPE: &str =
+pub(crate) const AGGREGATED_CONTENT_TYPE: &str =
     "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
 
 /// The discovery documents of a set of resources, each built on first use.
@@ -56,11 +55,6 @@ pub struct Discovery {
 impl Discovery {
     /// The documents of all served resources. `server_address` is advertised to clients, such as
     /// `192.0.2.10:6443`.
-    pub fn new(resources: &[Arc<Resource>], server_address: &str) -> Discovery {
-        Discovery::of_release(Release::DEFAULT, resources, server_address)
-    }
-
-    /// Like [`new`](Self::new), for a server of this release.
     pub(crate) fn of_release(
         release: Release,
         resources: &[Arc<Resource>],
@@ -116,7 +110,7 @@ impl Discovery {
     }
 
     /// The aggregated document at `/api` or `/apis`, whose type is [`AGGREGATED_CONTENT_TYPE`].
-    pub fn aggregated(&self, path: &str) -> Option<Rc<Document>> {
+    pub(crate) fn aggregated(&self, path: &str) -> Option<Rc<Document>> {
         let (path, is_core) = match path.trim_end_matches('/') {
             "/api" => ("/api", true),
             "/apis" => ("/apis", false),

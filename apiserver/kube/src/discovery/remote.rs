@@ -14,7 +14,7 @@ use crate::remotes::{Remote, group_priority};
 impl Discovery {
     /// Adds the remote groups to the group lists. Their resource lists are served by the remote
     /// servers.
-    pub fn with_remotes(self, remotes: &[Arc<Remote>]) -> Discovery {
+    pub(crate) fn with_remotes(self, remotes: &[Arc<Remote>]) -> Discovery {
         for group in sorted(remotes) {
             let name = group[0].group.as_str();
             self.add_group(name, &group);
@@ -226,7 +226,12 @@ mod tests {
             remote("b.test", "v1", 17_790),
             remote("apps", "v9", 1),
         ];
-        let discovery = Discovery::new(Schema::builtin().resources(), "a:1").with_remotes(&remotes);
+        let discovery = Discovery::of_release(
+            mainstay_machinery::release::Release::DEFAULT,
+            Schema::builtin().resources(),
+            "a:1",
+        )
+        .with_remotes(&remotes);
         let read =
             |document: &Document| -> Value { serde_json::from_slice(&document.bytes).unwrap() };
         let list = read(&discovery.document("/apis").unwrap());

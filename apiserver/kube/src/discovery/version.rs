@@ -4,7 +4,7 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::release::Release;
 
 /// The Kubernetes version whose API is served by default; clients decide by it what they may use.
-pub const KUBERNETES_VERSION: &str = Release::DEFAULT.git_version();
+pub(crate) const KUBERNETES_VERSION: &str = Release::DEFAULT.git_version();
 
 /// Version fields are those of Kubernetes, because clients parse them. Build fields describe this
 /// server.

@@ -63,7 +63,7 @@ pub(super) fn with_mandatory_schemas(
 }
 
 /// Creates what is missing and updates what is to be kept up to date.
-pub async fn ensure(client: &dyn Client) -> Result<(), ApiError> {
+pub(crate) async fn ensure(client: &dyn Client) -> Result<(), ApiError> {
     let all = |plural, kind: &'static str, specs: &'static [Named]| {
         specs.iter().cloned().map(move |(name, spec)| ensure_one(client, plural, kind, name, spec))
     };
@@ -73,7 +73,7 @@ pub async fn ensure(client: &dyn Client) -> Result<(), ApiError> {
 }
 
 /// Maintains the default objects until shutdown, unless `--runtime-config` disables their resources.
-pub async fn keep(client: &dyn Client, shutdown: &Shutdown) {
+pub(crate) async fn keep(client: &dyn Client, shutdown: &Shutdown) {
     if [LEVELS, SCHEMAS].iter().any(|plural| target(client, plural, "").is_err()) {
         return;
     }

@@ -22,14 +22,14 @@ use crate::catalog::{Entry, Target};
 use crate::client::Client;
 use crate::write_context::WriteContext;
 
-pub const GROUP: &str = "flowcontrol.apiserver.k8s.io";
-pub const SCHEMAS: &str = "flowschemas";
-pub const LEVELS: &str = "prioritylevelconfigurations";
+pub(crate) const GROUP: &str = "flowcontrol.apiserver.k8s.io";
+pub(crate) const SCHEMAS: &str = "flowschemas";
+pub(crate) const LEVELS: &str = "prioritylevelconfigurations";
 const MANAGER: &str = "api-priority-and-fairness-config-consumer-v1";
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Watches both kinds until shutdown, and updates statuses if `updates_status` is set.
-pub async fn run(
+pub(crate) async fn run(
     client: &dyn Client,
     fairness: &Fairness,
     shutdown: &Shutdown,

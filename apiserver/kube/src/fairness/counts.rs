@@ -4,14 +4,14 @@ use mainstay_engine::runtime::counters::Distribution;
 use mainstay_fairness::queues::Refusal;
 
 /// Upper ends of buckets, seconds: of waiting and of execution.
-pub const SECONDS: [f64; 13] =
+pub(crate) const SECONDS: [f64; 13] =
     [0.0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0, 15.0, 30.0];
-pub const SEATS: [f64; 8] = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 100.0];
-pub const LENGTHS: [f64; 8] = [0.0, 10.0, 25.0, 50.0, 100.0, 250.0, 500.0, 1000.0];
-pub const WATCHERS: [f64; 6] = [0.0, 1.0, 10.0, 100.0, 1000.0, 10_000.0];
+pub(crate) const SEATS: [f64; 8] = [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 100.0];
+pub(crate) const LENGTHS: [f64; 8] = [0.0, 10.0, 25.0, 50.0, 100.0, 250.0, 500.0, 1000.0];
+pub(crate) const WATCHERS: [f64; 6] = [0.0, 1.0, 10.0, 100.0, 1000.0, 10_000.0];
 
 /// A histogram with fixed buckets.
-pub type Histogram<const N: usize> = Distribution<[u64; N]>;
+pub(crate) type Histogram<const N: usize> = Distribution<[u64; N]>;
 
 #[derive(Debug, Clone, Default)]
 pub struct FlowCounts {
@@ -38,7 +38,7 @@ impl FlowCounts {
         self.refused[index.expect("all are listed")] += 1;
     }
 
-    pub fn all_refused(&self) -> u64 {
+    pub(crate) fn all_refused(&self) -> u64 {
         self.refused.iter().sum()
     }
 

@@ -127,7 +127,7 @@ fn request_report(request: &Request<Detail>, place: Option<usize>, clock: Clock)
 }
 
 /// Renders the named dump from all cores' reports.
-pub fn page(name: &str, reports: &[Report], with_details: bool) -> Option<String> {
+pub(crate) fn page(name: &str, reports: &[Report], with_details: bool) -> Option<String> {
     match name {
         "dump_priority_levels" => Some(levels_page(reports)),
         "dump_queues" => Some(queues_page(reports)),

@@ -1,6 +1,5 @@
 //! Estimates a request's seats from object counts and watchers.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -11,7 +10,6 @@ use mainstay_fairness::estimate::{self, Listing, Seats, Stored};
 use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::path::RequestInfo;
 
-use super::counts::{FlowCounts, WATCHERS};
 use super::shared::{Shared, Watched};
 use crate::catalog::Catalog;
 use crate::reader::ObjectReader;
@@ -27,7 +25,7 @@ const FOLDER_DEPTH: usize = 2;
 const FOLDERS: usize = 4096;
 
 /// The scope of a watch or write. Field selectors are ignored.
-pub fn watched(info: &RequestInfo) -> Watched<'_> {
+pub(crate) fn watched(info: &RequestInfo) -> Watched<'_> {
     Watched {
         group: &info.group,
         resource: &info.resource,
@@ -44,19 +42,7 @@ pub(super) fn watches_one_node(resource: &str, field_selector: &str) -> bool {
             .is_ok_and(|fields| fields.exact("spec.nodeName").is_some_and(|node| !node.is_empty()))
 }
 
-pub fn seats(
-    shared: &Shared,
-    reader: &ObjectReader,
-    call: &RequestContext,
-    widest: u32,
-    counts: &RefCell<FlowCounts>,
-) -> Seats {
-    observed_seats(shared, reader, call, widest, |watchers| {
-        counts.borrow_mut().watchers.add(&WATCHERS, watchers)
-    })
-}
-
-/// Like [`seats`], but gives the number of a write's watchers to `observe`.
+/// The seats of a request. Gives the number of a write's watchers to `observe`.
 pub(super) fn observed_seats(
     shared: &Shared,
     reader: &ObjectReader,
@@ -108,7 +94,7 @@ fn folder(directory: &str) -> &str {
 }
 
 /// Periodically counts the stored objects until shutdown.
-pub async fn keep_counting(store: &Store, shared: &Shared, shutdown: &Shutdown) {
+pub(crate) async fn keep_counting(store: &Store, shared: &Shared, shutdown: &Shutdown) {
     loop {
         if let Ok(usage) = store.usage_by_prefix(FOLDER_DEPTH, FOLDERS).await {
             let sizes: BTreeMap<String, Stored> = usage

@@ -9,14 +9,14 @@ use super::shared::Shared;
 use crate::authn::{MASTERS_GROUP, User};
 
 /// A request that is counted until it is dropped.
-pub struct InFlight {
+pub(crate) struct InFlight {
     shared: Arc<Shared>,
     reads: bool,
 }
 
 impl InFlight {
     /// Returns `None` if the limit is reached. `system:masters` is exempt.
-    pub fn begin(shared: &Arc<Shared>, info: &RequestInfo, user: &User) -> Option<InFlight> {
+    pub(crate) fn begin(shared: &Arc<Shared>, info: &RequestInfo, user: &User) -> Option<InFlight> {
         let reads = matches!(info.verb, "get" | "list" | "watch");
         let settings = &shared.settings;
         let limit = if reads { settings.reads } else { settings.writes };

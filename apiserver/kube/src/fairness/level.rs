@@ -53,7 +53,7 @@ pub struct Level {
 }
 
 impl Level {
-    pub fn new(name: &str, spec: LevelSpec, shared: &Shared, now_us: u64) -> Rc<Level> {
+    pub(crate) fn new(name: &str, spec: LevelSpec, shared: &Shared, now_us: u64) -> Rc<Level> {
         let queues = Queues::new(Discipline::of(&spec), 0, now_us);
         let level = shared.level(name);
         Rc::new(Level {
@@ -79,7 +79,7 @@ impl Level {
     }
 
     /// Recomputes this core's limit and dispatches the requests that fit.
-    pub fn refresh_limit(&self, cores: usize, now_us: u64) {
+    pub(crate) fn refresh_limit(&self, cores: usize, now_us: u64) {
         let mut queues = self.queues.borrow_mut();
         self.even_part.set(self.shared.limit() / cores as u32);
         let limit = self.shared.part_of(&self.part, queues.part());
@@ -99,7 +99,7 @@ impl Level {
     }
 
     /// Publishes the demand since the last call, for seat borrowing.
-    pub fn publish_demand(&self, now_us: u64) {
+    pub(crate) fn publish_demand(&self, now_us: u64) {
         self.part.observe(self.queues.borrow_mut().take_demand(now_us));
     }
 
@@ -130,7 +130,7 @@ pub struct Pass {
 
 impl Pass {
     /// Requests seats. The pass may have to [`wait`](Self::wait).
-    pub fn acquire(
+    pub(crate) fn acquire(
         schema: &Rc<Schema>,
         user: &str,
         call: &Rc<RequestContext>,
@@ -165,7 +165,7 @@ impl Pass {
         Ok(Pass { schema: schema.clone(), id, begun_us: Cell::new(begun_us), is_watch })
     }
 
-    pub fn waits(&self) -> bool {
+    pub(crate) fn waits(&self) -> bool {
         self.begun_us.get().is_none()
     }
 

@@ -4,15 +4,15 @@
 //! configuration objects and the state that cores share ([`shared`]).
 
 pub mod bootstrap;
-pub mod controller;
-pub mod counts;
-pub mod dump;
-pub mod estimate;
+pub(crate) mod controller;
+pub(crate) mod counts;
+pub(crate) mod dump;
+pub(crate) mod estimate;
 pub(crate) mod histograms;
-pub mod in_flight;
+pub(crate) mod in_flight;
 pub mod level;
 pub mod metrics;
-pub mod report;
+pub(crate) mod report;
 pub mod shared;
 
 use std::cell::{Cell, OnceCell, RefCell};
@@ -96,7 +96,7 @@ pub struct Seats {
 
 impl Seats {
     /// Releases an initialized watch's seats and returns the guard that counts it as a watcher.
-    pub fn begun(self) -> Option<Counted> {
+    pub(crate) fn begun(self) -> Option<Counted> {
         self.watch
     }
 }
@@ -108,7 +108,7 @@ impl FlowControlState {
     }
 
     /// Adds the UIDs of the flow schema and priority level, which reveal no names.
-    pub fn add_headers(&self, headers: &mut HeaderMap) {
+    pub(crate) fn add_headers(&self, headers: &mut HeaderMap) {
         if let Some([schema, level]) = self.flow.get() {
             headers.insert(SCHEMA_UID, schema.clone());
             headers.insert(LEVEL_UID, level.clone());
@@ -117,7 +117,7 @@ impl FlowControlState {
 }
 
 /// Whether a request is exempt from the request timeout.
-pub fn is_long_running(info: &RequestInfo) -> bool {
+pub(crate) fn is_long_running(info: &RequestInfo) -> bool {
     const CONNECTIONS: [&str; 5] = ["attach", "exec", "proxy", "log", "portforward"];
     match info.is_resource {
         true => info.verb == "watch" || CONNECTIONS.contains(&info.subresource.as_str()),
@@ -138,7 +138,7 @@ fn header(uid: &str) -> HeaderValue {
 }
 
 impl Fairness {
-    pub fn new(shared: Arc<Shared>) -> Rc<Fairness> {
+    pub(crate) fn new(shared: Arc<Shared>) -> Rc<Fairness> {
         let core = shared.join();
         let fairness =
             Fairness { shared, core, plan: RefCell::default(), polling: Cell::new(false) };
@@ -147,20 +147,7 @@ impl Fairness {
         Rc::new(fairness)
     }
 
-    /// Waits until the request may run, or returns the 429 response.
-    #[expect(clippy::result_large_err, reason = "the error is the response")]
-    pub async fn admit(
-        self: &Rc<Self>,
-        reader: &ObjectReader,
-        call: &Rc<RequestContext>,
-        user: &User,
-        deadline: Duration,
-    ) -> Result<(), HttpResponse> {
-        self.admit_by(self.classify(&call.info, &call.query, user).0, reader, call, user, deadline)
-            .await
-    }
-
-    /// Like [`admit`](Self::admit), for a request that is [classified](Self::classify).
+    /// Waits until a [classified](Self::classify) request may run, or returns the 429 response.
     #[expect(clippy::result_large_err, reason = "the error is the response")]
     pub(crate) async fn admit_by(
         self: &Rc<Self>,
@@ -344,7 +331,7 @@ impl Fairness {
     }
 
     /// Periodically rebalances seats between levels until shutdown.
-    pub async fn run_borrowing(&self, shutdown: &Shutdown) {
+    pub(crate) async fn run_borrowing(&self, shutdown: &Shutdown) {
         let period = Duration::from_micros(BORROWING_PERIOD_US);
         while timer::wait_timeout(period, shutdown.requested()).await.is_none() {
             let (plan, now_us) = (self.plan.borrow().clone(), timer::monotonic_us());
@@ -365,12 +352,12 @@ impl Fairness {
     }
 
     /// The reports of all cores.
-    pub async fn reports(&self) -> Vec<Report> {
+    pub(crate) async fn reports(&self) -> Vec<Report> {
         self.shared.reports.gather(self.shared.cores()).await
     }
 
     /// Counts the stored objects for all cores until shutdown.
-    pub async fn keep_counting(&self, store: &Store, shutdown: &Shutdown) {
+    pub(crate) async fn keep_counting(&self, store: &Store, shutdown: &Shutdown) {
         estimate::keep_counting(store, &self.shared, shutdown).await;
     }
 
@@ -385,7 +372,7 @@ impl Fairness {
     }
 
     /// Publishes this core's report on request.
-    pub async fn serve_reports(&self) {
+    pub(crate) async fn serve_reports(&self) {
         loop {
             let sequence = self.shared.reports.requested(self.core).await;
             let report = dump::report(&self.plan.borrow().levels, &self.plan.borrow().schemas);

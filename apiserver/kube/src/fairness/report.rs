@@ -78,7 +78,7 @@ struct State {
 
 impl Reports {
     /// Requests a report from every core. A core that is too busy contributes its previous one.
-    pub async fn gather(&self, cores: usize) -> Vec<Report> {
+    pub(crate) async fn gather(&self, cores: usize) -> Vec<Report> {
         let (sequence, wakers) = {
             let mut state = self.0.lock();
             state.sequence += 1;
@@ -113,7 +113,7 @@ impl Reports {
         .await
     }
 
-    pub fn publish(&self, core: usize, sequence: u64, report: Report) {
+    pub(crate) fn publish(&self, core: usize, sequence: u64, report: Report) {
         self.0.lock().reports.insert(core, (sequence, report));
     }
 }

@@ -52,7 +52,7 @@ impl Default for Settings {
 
 impl Settings {
     /// The seats that all levels divide.
-    pub fn seats(&self) -> u32 {
+    pub(crate) fn seats(&self) -> u32 {
         self.reads.saturating_add(self.writes)
     }
 }
@@ -67,7 +67,7 @@ impl Shared {
         self.cores.fetch_add(1, Ordering::Relaxed)
     }
 
-    pub fn cores(&self) -> usize {
+    pub(crate) fn cores(&self) -> usize {
         self.cores.load(Ordering::Relaxed).max(1)
     }
 
@@ -88,12 +88,12 @@ impl Shared {
         self.sizes.lock().get(folder).copied()
     }
 
-    pub fn set_sizes(&self, sizes: BTreeMap<String, Stored>) {
+    pub(crate) fn set_sizes(&self, sizes: BTreeMap<String, Stored>) {
         *self.sizes.lock() = sizes;
     }
 
     /// Rebalances seats between levels by the recent demand of all cores.
-    pub fn lend(&self, levels: &[(&str, bool, Bounds)]) {
+    pub(crate) fn lend(&self, levels: &[(&str, bool, Bounds)]) {
         let shared: Vec<Arc<SharedLevel>> =
             levels.iter().map(|(name, ..)| self.level(name)).collect();
         let member = |((_, exempt, bounds), level): (&(&str, bool, Bounds), &Arc<SharedLevel>)| {
@@ -136,7 +136,7 @@ pub struct CorePart {
 }
 
 impl CorePart {
-    pub fn publish(&self, part: Part) {
+    pub(crate) fn publish(&self, part: Part) {
         let packed = u64::from(part.seats) << 32 | u64::from(part.flows);
         self.requested.store(packed, Ordering::Relaxed);
     }
@@ -160,21 +160,21 @@ impl SharedLevel {
         part
     }
 
-    pub fn limit(&self) -> u32 {
+    pub(crate) fn limit(&self) -> u32 {
         self.limit.load(Ordering::Relaxed)
     }
 
     /// Sets the initial limit, unless one is set.
-    pub fn begin_with(&self, seats: u32) {
+    pub(crate) fn begin_with(&self, seats: u32) {
         let _decided = self.limit.compare_exchange(0, seats, Ordering::Relaxed, Ordering::Relaxed);
     }
 
-    pub fn loan(&self) -> Loan {
+    pub(crate) fn loan(&self) -> Loan {
         *self.loan.lock()
     }
 
     /// How many seats one core may use now.
-    pub fn part_of(&self, own: &Arc<CorePart>, requested: Part) -> u32 {
+    pub(crate) fn part_of(&self, own: &Arc<CorePart>, requested: Part) -> u32 {
         let parts = self.parts.lock();
         let others = parts.iter().filter_map(Weak::upgrade).filter(|part| !Arc::ptr_eq(part, own));
         let others: Vec<Part> = others.map(|part| part.read()).collect();
@@ -242,14 +242,14 @@ fn counter_indexes(watched: &Watched<'_>) -> [usize; 3] {
 }
 
 impl Watchers {
-    pub fn count(shared: &Arc<Shared>, watched: &Watched<'_>) -> Counted {
+    pub(crate) fn count(shared: &Arc<Shared>, watched: &Watched<'_>) -> Counted {
         let [.., index] = counter_indexes(watched);
         shared.watchers.0[index].fetch_add(1, Ordering::Relaxed);
         Counted { shared: shared.clone(), index }
     }
 
     /// The number of watches that see a change of one object.
-    pub fn interested(&self, changed: &Watched<'_>) -> u32 {
+    pub(crate) fn interested(&self, changed: &Watched<'_>) -> u32 {
         let [all, in_namespace, named] = counter_indexes(changed);
         let mut count = self.read(all);
         if !changed.namespace.is_empty() {

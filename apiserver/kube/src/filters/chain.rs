@@ -38,7 +38,7 @@ use crate::response::{AUDIT_ID, HttpResponse, websocket};
 use crate::server::{Kube, startup};
 use crate::{aggregation, authn, authz, handlers, metrics, proxy, response};
 
-pub use crate::request_context::RequestContext;
+pub(crate) use crate::request_context::RequestContext;
 
 /// The result of the handler chain.
 enum Reply {
@@ -83,7 +83,7 @@ impl Kube {
 }
 
 /// Serves one request.
-pub async fn serve<B>(
+pub(crate) async fn serve<B>(
     kube: Rc<Kube>,
     request: Request<B>,
     connection: Rc<ConnectionInfo>,

@@ -24,7 +24,7 @@ pub(super) fn hold_at_most<T: 'static>(limit: Duration, seats: T) -> impl Sized 
 }
 
 /// The request's timeout, at most `longest`. Long-running requests have none.
-pub fn of(call: &RequestContext, longest: Duration) -> Result<Option<Duration>, ApiError> {
+pub(crate) fn of(call: &RequestContext, longest: Duration) -> Result<Option<Duration>, ApiError> {
     if is_long_running(&call.info) {
         return Ok(None);
     }

@@ -1,12 +1,10 @@
 //! What every request passes before its handler. `chain` has the order. Authentication, audit, flow
 //! control and authorization are large enough for folders of their own.
 
-pub mod chain;
-pub mod deadline;
+pub(crate) mod chain;
+pub(crate) mod deadline;
 mod memory;
 mod serving;
 mod shutdown;
 mod trace;
 mod usage;
-
-pub use crate::options::cors;

@@ -23,7 +23,7 @@ enum Scope {
 
 /// One health check and its result.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Check {
+pub(crate) struct Check {
     name: String,
     scope: Scope,
     /// The failure, shown only at the check's own path.
@@ -32,7 +32,7 @@ pub struct Check {
 
 impl Check {
     /// A check of an external dependency.
-    pub fn elsewhere(name: String, result: Result<(), String>) -> Check {
+    pub(crate) fn elsewhere(name: String, result: Result<(), String>) -> Check {
         Check { name, scope: Scope::NotLive, problem: result.err() }
     }
 
@@ -81,14 +81,14 @@ const STARTUP_CHECKS: [&str; 22] = [
 
 /// The server's own state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct HealthState {
+pub(crate) struct HealthState {
     pub stopping: bool,
     pub bootstrapped: bool,
     pub storage_works: bool,
 }
 
 impl HealthState {
-    pub fn checks(self) -> Vec<Check> {
+    pub(crate) fn checks(self) -> Vec<Check> {
         let check = |name: &str, scope, passes: bool| Check {
             name: name.to_owned(),
             scope,
@@ -108,13 +108,13 @@ impl HealthState {
 
 /// A plain-text health response.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Report {
+pub(crate) struct Report {
     pub code: u16,
     pub text: String,
 }
 
 /// Whether a read reaches the storage.
-pub async fn storage_works(reader: &ObjectReader) -> bool {
+pub(crate) async fn storage_works(reader: &ObjectReader) -> bool {
     in_time(reader.storage.get(b"/registry/health")).await.is_ok()
 }
 
@@ -167,7 +167,7 @@ pub(crate) fn runs_check(path: &str, query: &Query, name: &str) -> bool {
 }
 
 /// Builds the response of a health endpoint. Returns `None` for an unknown check.
-pub fn report(path: &str, query: &Query, checks: &[Check]) -> Option<Report> {
+pub(crate) fn report(path: &str, query: &Query, checks: &[Check]) -> Option<Report> {
     let (root, rest) = match path[1..].split_once('/') {
         Some((root, rest)) => (root, rest),
         None => (&path[1..], ""),

@@ -6,11 +6,11 @@ mod debug;
 mod delete;
 mod get;
 mod handover;
-pub mod health;
+pub(crate) mod health;
 mod kinds;
 mod list;
 mod metrics;
-pub mod non_resource;
+pub(crate) mod non_resource;
 mod patch;
 mod placement;
 mod reply;
@@ -51,7 +51,7 @@ use crate::write_context::{Warnings, WriteContext};
 use crate::{detached, journal, response};
 
 /// Handles an authorized request.
-pub async fn dispatch(
+pub(crate) async fn dispatch(
     kube: &Rc<Kube>,
     call: &Rc<RequestContext>,
     user: Rc<User>,

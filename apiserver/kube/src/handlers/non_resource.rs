@@ -27,7 +27,10 @@ use crate::response::HttpResponse;
 use crate::server::{Kube, startup};
 use crate::{fairness, metrics, response};
 
-pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpResponse, ApiError> {
+pub(crate) async fn serve(
+    kube: &Rc<Kube>,
+    call: &RequestContext,
+) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.as_str();
     let first = path.trim_start_matches('/').split('/').next().unwrap_or("");
     let gates = kube.reader.catalog.gates;

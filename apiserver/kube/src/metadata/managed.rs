@@ -54,7 +54,7 @@ fn with_request<T>(
 }
 
 /// Records the fields that a create, update or patch changed from `old` to `new`.
-pub fn track_update(
+pub(crate) fn track_update(
     schema: &Schema,
     target: &Target,
     old: Option<&Object>,
@@ -86,7 +86,7 @@ pub(crate) fn track_across(
 }
 
 /// Records the manager of a subresource's request object, which is not stored.
-pub fn track_request(
+pub(crate) fn track_request(
     schema: &Schema,
     type_id: TypeId,
     subresource: &str,
@@ -107,18 +107,8 @@ pub fn track_request(
     update_managed_fields(&request, None, object);
 }
 
-/// Applies a configuration to the live object and updates its managed fields.
-pub fn apply(
-    schema: &Schema,
-    target: &Target,
-    live: Option<&Object>,
-    applied: &Value,
-    context: &WriteContext,
-) -> Result<Object, ApiError> {
-    apply_across(schema, target, &Versions::default(), live, applied, context)
-}
-
-/// Like [`apply()`], for an object that may have managers in other versions.
+/// Applies a configuration to the live object and updates its managed fields, which may have managers
+/// in other versions.
 pub(crate) fn apply_across(
     schema: &Schema,
     target: &Target,

@@ -13,7 +13,7 @@ use crate::random::Random;
 const GENERATED_NAME_BASE_BYTES: usize = 58;
 
 /// Removes the server-set fields from a new object.
-pub fn wipe_new(object: &mut Object) {
+pub(crate) fn wipe_new(object: &mut Object) {
     let metadata = object::metadata_mut(object);
     for name in SET_BY_SERVER {
         metadata.remove(name);
@@ -21,7 +21,7 @@ pub fn wipe_new(object: &mut Object) {
 }
 
 /// Sets a new object's UID and creation time.
-pub fn fill_new(object: &mut Object, now: Now, random: &Random) {
+pub(crate) fn fill_new(object: &mut Object, now: Now, random: &Random) {
     wipe_new(object);
     let metadata = object::metadata_mut(object);
     metadata.insert("uid", random.object_uid().into());
@@ -29,7 +29,7 @@ pub fn fill_new(object: &mut Object, now: Now, random: &Random) {
 }
 
 /// A name for an object that has only `generateName`; `None` when it has neither or has a name.
-pub fn generated_name(object: &Object, random: &Random) -> Option<String> {
+pub(crate) fn generated_name(object: &Object, random: &Random) -> Option<String> {
     let prefix = object::meta_text(object, "generateName");
     if prefix.is_empty() || !object::name(object).is_empty() {
         return None;
@@ -42,7 +42,7 @@ pub fn generated_name(object: &Object, random: &Random) -> Option<String> {
 }
 
 /// Validates a new object's metadata by its kind's rules.
-pub fn validate_new(object: &Object, entry: &Entry) -> Vec<FieldError> {
+pub(crate) fn validate_new(object: &Object, entry: &Entry) -> Vec<FieldError> {
     let kind = entry.kind;
     if kind.metadata_rules == MetadataRules::None {
         return Vec::new();
@@ -59,7 +59,7 @@ const SET_BY_SERVER: [&str; 5] =
     ["uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink"];
 
 /// Defaults the object's namespace to the path's and rejects a mismatch.
-pub fn check_namespace(target: &Target, object: &mut Object) -> Result<(), ApiError> {
+pub(crate) fn check_namespace(target: &Target, object: &mut Object) -> Result<(), ApiError> {
     let metadata = object::metadata_mut(object);
     let namespaced = target.entry.resource.namespaced;
     match object::text(metadata, "namespace") {

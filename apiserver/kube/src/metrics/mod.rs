@@ -9,9 +9,7 @@ use std::sync::OnceLock;
 use mainstay_engine::runtime::store::StoreStatus;
 use mainstay_net::metrics::{Encoder, MetricType, REGISTRY};
 
-pub use requests::{Labels, Running, heartbeat, record_response};
-
-pub use crate::reader::index::indexed_list;
+pub(crate) use requests::{Labels, Running, heartbeat, record_response};
 
 /// Renders the metrics that do not depend on a server's state.
 pub fn render(kubernetes_version: &str) -> String {

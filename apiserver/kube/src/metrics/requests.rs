@@ -56,7 +56,7 @@ const fn with_code<'a>(code: &'a str, [a, b, c, d, e, f, g, h]: [&'a str; 8]) ->
 
 /// The metric labels of a request.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Labels<'a> {
+pub(crate) struct Labels<'a> {
     /// `GET`, `LIST`, `WATCH`, `POST`, ...
     pub verb: &'static str,
     /// Empty for unknown resources, so that clients cannot create arbitrary series.
@@ -71,7 +71,7 @@ pub struct Labels<'a> {
 
 impl<'a> Labels<'a> {
     /// The labels of a request.
-    pub fn of(call: &'a RequestContext, catalog: &Catalog) -> Labels<'a> {
+    pub(crate) fn of(call: &'a RequestContext, catalog: &Catalog) -> Labels<'a> {
         let info = &call.info;
         let applies =
             info.verb == "patch" && call.header(http::header::CONTENT_TYPE).contains("apply-patch");
@@ -130,7 +130,7 @@ fn scope(info: &RequestInfo) -> &'static str {
 }
 
 /// Records a response. A watch is recorded when it starts.
-pub fn record_response(labels: &Labels<'_>, code: u16, took_us: u64) {
+pub(crate) fn record_response(labels: &Labels<'_>, code: u16, took_us: u64) {
     let status = http::StatusCode::from_u16(code).unwrap_or_default();
     let values = with_code(status.as_str(), labels.values());
     TOTAL.add(values, 1);
@@ -144,13 +144,13 @@ pub fn record_response(labels: &Labels<'_>, code: u16, took_us: u64) {
 }
 
 /// Counts an update that was recognized as a heartbeat.
-pub fn heartbeat() {
+pub(crate) fn heartbeat() {
     HEARTBEATS.with(|count| count.fetch_add(1, Ordering::Relaxed));
 }
 
 /// Counts a request as in flight until it is dropped.
 #[derive(Debug)]
-pub struct Running(Work);
+pub(crate) struct Running(Work);
 
 #[derive(Debug)]
 enum Work {
@@ -162,12 +162,12 @@ enum Work {
 
 impl Running {
     /// A request that is not long-running.
-    pub fn short(writes: bool) -> Running {
+    pub(crate) fn short(writes: bool) -> Running {
         Running::begin(Work::Short(if writes { "mutating" } else { "readOnly" }))
     }
 
     /// A watch.
-    pub fn watch(labels: &Labels<'_>) -> Running {
+    pub(crate) fn watch(labels: &Labels<'_>) -> Running {
         Running::begin(Work::Watch(labels.values().join("\n").into()))
     }
 

@@ -42,7 +42,7 @@ impl CorsPolicy {
     }
 
     /// Classifies a request and returns the headers to add to its response.
-    pub fn response_headers(
+    pub(crate) fn response_headers(
         &self,
         method: &Method,
         request: &HeaderMap,

@@ -18,11 +18,11 @@ use crate::server::Kube;
 
 /// The timeout for response headers. A followed log sends none before its first line, and the
 /// kubelet closes streams that are idle for this long.
-pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(4 * 3600);
+pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(4 * 3600);
 
 /// The backend of a request.
 #[derive(Debug, Clone)]
-pub struct Upstream {
+pub(crate) struct Upstream {
     /// `http` or `https`
     pub scheme: &'static str,
     /// Host and port.
@@ -66,7 +66,7 @@ impl Upstream {
 }
 
 /// Forwards a request, without the client's credentials.
-pub async fn forward(
+pub(crate) async fn forward(
     kube: &Kube,
     call: &RequestContext,
     connection: &ConnectionInfo,

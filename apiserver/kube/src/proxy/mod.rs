@@ -27,8 +27,8 @@ use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
 
-pub use crate::kubelets::{KubeletOptions, Kubelets};
-pub use forward::{RESPONSE_TIMEOUT, Upstream, forward};
+pub use crate::kubelets::KubeletOptions;
+pub(crate) use forward::{RESPONSE_TIMEOUT, Upstream, forward};
 
 /// A request to be proxied.
 pub struct ProxyRequest<'a> {
@@ -39,7 +39,7 @@ pub struct ProxyRequest<'a> {
 }
 
 /// Whether the request is proxied. Such requests have no deadline, and their bodies stream.
-pub fn is_connection(info: &RequestInfo) -> bool {
+pub(crate) fn is_connection(info: &RequestInfo) -> bool {
     let of_pod = ["attach", "exec", "log", "portforward", "proxy"];
     info.is_resource
         && info.group.is_empty()
@@ -52,7 +52,7 @@ pub fn is_connection(info: &RequestInfo) -> bool {
 }
 
 /// Pod streams require the `create` verb whatever the method, because a WebSocket starts with GET.
-pub fn needs_create(info: &RequestInfo) -> bool {
+pub(crate) fn needs_create(info: &RequestInfo) -> bool {
     is_connection(info)
         && ["attach", "exec", "portforward"].contains(&info.subresource.as_str())
         && info.verb != "create"

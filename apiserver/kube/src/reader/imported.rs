@@ -139,7 +139,7 @@ mod tests {
                     revision,
                 );
                 blank.load_kept(reader, &entry, field);
-                blank.field(reader, &entry, field).ok()
+                blank.field_text(reader, &entry, field).ok().map(String::from)
             };
             assert_eq!(read(pod.revision), Some(entry.kind.field_value(&tree, field)));
             assert_eq!(read(pod.revision + 1), None);

@@ -5,7 +5,7 @@ mod cache;
 pub(crate) mod corrupt;
 pub(crate) mod encoding_cache;
 mod imported;
-pub mod index;
+pub(crate) mod index;
 mod large;
 mod lengths;
 pub mod list;
@@ -13,7 +13,7 @@ mod lister;
 pub(crate) mod normalize;
 mod read;
 mod read_time;
-pub mod selectable;
+pub(crate) mod selectable;
 pub mod selection;
 mod versions;
 

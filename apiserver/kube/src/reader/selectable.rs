@@ -39,12 +39,12 @@ pub struct SelectableFields {
 
 impl SelectableFields {
     /// `revision` becomes the object's resourceVersion.
-    pub fn new(key: Bytes, value: Bytes, revision: i64) -> SelectableFields {
+    pub(crate) fn new(key: Bytes, value: Bytes, revision: i64) -> SelectableFields {
         let (labels, fields, searches, object) = Default::default();
         SelectableFields { key, value, revision, labels, fields, searches, object }
     }
 
-    pub fn of(stored: &Stored) -> SelectableFields {
+    pub(crate) fn of(stored: &Stored) -> SelectableFields {
         SelectableFields::new(stored.key.clone(), stored.value.clone(), stored.revision)
     }
 
@@ -53,7 +53,7 @@ impl SelectableFields {
     }
 
     /// Its labels, if it has any.
-    pub fn labels(
+    pub(crate) fn labels(
         &self,
         reader: &ObjectReader,
         entry: &Entry,
@@ -71,15 +71,6 @@ impl SelectableFields {
     }
 
     /// A field as selectors compare it.
-    pub fn field(
-        &self,
-        reader: &ObjectReader,
-        entry: &Entry,
-        field: &str,
-    ) -> Result<String, ApiError> {
-        self.field_text(reader, entry, field).map(String::from)
-    }
-
     pub(crate) fn field_text(
         &self,
         reader: &ObjectReader,
@@ -171,7 +162,7 @@ impl SelectableFields {
     }
 
     /// Decodes as much of the object as `shape` needs, without caching it.
-    pub fn for_shape(
+    pub(crate) fn for_shape(
         &self,
         reader: &ObjectReader,
         entry: &Entry,

@@ -89,12 +89,16 @@ impl Selection {
     }
 
     /// Whether every object is selected.
-    pub fn selects_all(&self) -> bool {
+    pub(crate) fn selects_all(&self) -> bool {
         self.selector.selects_all()
     }
 
     /// Whether a stored object is selected.
-    pub fn matches_stored(&self, reader: &ObjectReader, stored: &Stored) -> Result<bool, ApiError> {
+    pub(crate) fn matches_stored(
+        &self,
+        reader: &ObjectReader,
+        stored: &Stored,
+    ) -> Result<bool, ApiError> {
         if self.selects_all() {
             return Ok(true);
         }
@@ -123,16 +127,16 @@ impl Selection {
     }
 
     /// A non-metadata field that must equal one value. Watches are indexed by it.
-    pub fn exact_field(&self) -> Option<(&str, &str)> {
+    pub(crate) fn exact_field(&self) -> Option<(&str, &str)> {
         self.selector.exact_field()
     }
 
     /// A label that must equal one value.
-    pub fn exact_label(&self) -> Option<(&str, &str)> {
+    pub(crate) fn exact_label(&self) -> Option<(&str, &str)> {
         self.selector.exact_label()
     }
 
-    pub fn matches_object(&self, object: &Object) -> bool {
+    pub(crate) fn matches_object(&self, object: &Object) -> bool {
         let Selector { labels, fields, name } = &*self.selector;
         (name.is_empty() || name == object::name(object))
             && labels.matches_value(object::labels(object))

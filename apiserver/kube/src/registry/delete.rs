@@ -378,7 +378,7 @@ fn mark(object: &mut Object, grace_seconds: i64, time: &str) {
 }
 
 /// The `Status` returned for a removed object, unless the resource returns the object.
-pub fn success_status(target: &Target, object: &Object) -> Object {
+pub(crate) fn success_status(target: &Target, object: &Object) -> Object {
     let mut details = json!({
         "name": target.name,
         "kind": target.entry.resource.plural,

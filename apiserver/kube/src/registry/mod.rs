@@ -22,10 +22,10 @@ mod read_back;
 pub(crate) mod round_trip_tests;
 mod shared_records;
 mod size;
-pub mod subresources;
+pub(crate) mod subresources;
 #[cfg(test)]
 pub(crate) mod tests;
-pub mod update;
+pub(crate) mod update;
 pub(crate) mod update_request;
 
 use std::rc::Rc;
@@ -44,7 +44,7 @@ use crate::reader::ObjectReader;
 use crate::storage::Storage;
 use crate::storage::informers::{Informers, Progress};
 
-pub use self::heartbeat::{FastUpdate, ValidatedRevisions};
+pub(crate) use self::heartbeat::{FastUpdate, ValidatedRevisions};
 
 /// Writes the objects of all resources, on one core.
 pub struct GenericRegistry {

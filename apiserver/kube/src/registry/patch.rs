@@ -24,7 +24,7 @@ pub enum PatchKind {
 }
 
 impl PatchKind {
-    pub fn of_content_type(content_type: &str) -> Option<PatchKind> {
+    pub(crate) fn of_content_type(content_type: &str) -> Option<PatchKind> {
         match content_type.split(';').next().unwrap_or("").trim() {
             "application/json-patch+json" => Some(PatchKind::Json),
             "application/merge-patch+json" => Some(PatchKind::Merge),

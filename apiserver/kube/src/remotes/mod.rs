@@ -12,12 +12,12 @@ use mainstay_net::client::{TlsOptions, TlsPaths};
 use mainstay_net::metrics::{Encoder, MetricType};
 use mainstay_request::Lock;
 
-pub use self::priorities::of_group as group_priority;
+pub(crate) use self::priorities::of_group as group_priority;
 
 /// The group and plural of `APIService`.
 pub const GROUP: &str = "apiregistration.k8s.io";
 
-pub const PLURAL: &str = "apiservices";
+pub(crate) const PLURAL: &str = "apiservices";
 
 /// The aggregation flags.
 #[derive(Debug, Clone, Default)]
@@ -60,7 +60,7 @@ pub struct Described {
 }
 
 /// A snapshot of all remote APIServices.
-pub type Remotes = Arc<Vec<Arc<Remote>>>;
+pub(crate) type Remotes = Arc<Vec<Arc<Remote>>>;
 
 /// The routing table that one core publishes and all cores read.
 #[derive(Debug, Default)]
@@ -72,11 +72,11 @@ pub struct Table {
 
 impl Table {
     /// Increases with every change of the table.
-    pub fn generation(&self) -> u64 {
+    pub(crate) fn generation(&self) -> u64 {
         self.generation.load(Ordering::Acquire)
     }
 
-    pub fn remotes(&self) -> Remotes {
+    pub(crate) fn remotes(&self) -> Remotes {
         self.remotes.lock().clone()
     }
 

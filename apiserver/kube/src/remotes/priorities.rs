@@ -43,7 +43,7 @@ pub(crate) fn custom() -> (i64, i64) {
 }
 
 /// The priority of a locally served group.
-pub fn of_group(group: &str) -> i64 {
+pub(crate) fn of_group(group: &str) -> i64 {
     // This group cannot be delegated, and always comes first.
     if group == super::GROUP {
         return i64::MAX;

@@ -24,7 +24,7 @@ use crate::encoding::{encode_value, has_protobuf};
 use crate::limits::{ESCAPED_BYTES_FACTOR, TRUNCATED_WARNING_CHARS, WHOLE_WARNINGS_CHARS};
 
 /// The header that carries the request's audit ID in every response.
-pub const AUDIT_ID: HeaderName = HeaderName::from_static("audit-id");
+pub(crate) const AUDIT_ID: HeaderName = HeaderName::from_static("audit-id");
 
 /// An HTTP response with a boxed body.
 pub type HttpResponse = Response<BoxedBody>;
@@ -47,7 +47,7 @@ pub fn text(code: StatusCode, text: impl Into<Bytes>) -> HttpResponse {
 }
 
 /// A 204 No Content response.
-pub fn nothing() -> HttpResponse {
+pub(crate) fn nothing() -> HttpResponse {
     let mut response = Response::new(BoxedBody::empty());
     *response.status_mut() = StatusCode::NO_CONTENT;
     add_no_cache(&mut response);
@@ -55,12 +55,12 @@ pub fn nothing() -> HttpResponse {
 }
 
 /// Appends `Cache-Control: no-cache, private` to the response's own directives.
-pub fn add_no_cache(response: &mut HttpResponse) {
+pub(crate) fn add_no_cache(response: &mut HttpResponse) {
     response.headers_mut().append(CACHE_CONTROL, HeaderValue::from_static("no-cache, private"));
 }
 
 /// The plain-text 404 for an unknown path.
-pub fn page_not_found() -> HttpResponse {
+pub(crate) fn page_not_found() -> HttpResponse {
     text(StatusCode::NOT_FOUND, "404 page not found\n")
 }
 
@@ -99,7 +99,7 @@ pub fn error(error: &ApiError, representation: Representation) -> HttpResponse {
 }
 
 /// Adds one `Warning` header per message.
-pub fn add_warnings(headers: &mut HeaderMap, warnings: &[String]) {
+pub(crate) fn add_warnings(headers: &mut HeaderMap, warnings: &[String]) {
     let are_long =
         warnings.iter().flat_map(|text| text.chars()).nth(WHOLE_WARNINGS_CHARS).is_some();
     for text in warnings {
@@ -115,7 +115,7 @@ pub fn add_warnings(headers: &mut HeaderMap, warnings: &[String]) {
 }
 
 /// Whether the client accepts gzip.
-pub fn accepts_gzip(headers: &HeaderMap) -> bool {
+pub(crate) fn accepts_gzip(headers: &HeaderMap) -> bool {
     let accepted = headers.get_all(http::header::ACCEPT_ENCODING).iter();
     accepted.filter_map(|value| value.to_str().ok()).flat_map(|value| value.split(',')).any(|one| {
         let (coding, weight) = one.split_once(';').unwrap_or((one, ""));
@@ -129,7 +129,7 @@ pub fn accepts_gzip(headers: &HeaderMap) -> bool {
 pub struct GzipStream(Option<GzEncoder<Vec<u8>>>);
 
 impl GzipStream {
-    pub fn new() -> GzipStream {
+    pub(crate) fn new() -> GzipStream {
         GzipStream(Some(GzEncoder::new(Vec::new(), Compression::fast())))
     }
 

@@ -9,8 +9,6 @@ use mainstay_resources::table::{RowCell, Table};
 use crate::catalog::{Entry, kinds};
 use crate::crd;
 
-use crate::encoding::inner_annotations;
-
 /// What shaping needs to know besides the object.
 pub struct ShapeContext<'a> {
     pub entry: &'a Entry,
@@ -32,9 +30,9 @@ pub struct Subject<'a> {
 
 impl<'a> Subject<'a> {
     /// The `scale` subresource of any resource.
-    pub const SCALE: Subject<'static> = Subject { group: "autoscaling", plural: "scale" };
+    pub(crate) const SCALE: Subject<'static> = Subject { group: "autoscaling", plural: "scale" };
 
-    pub fn of(entry: &'a Entry) -> Subject<'a> {
+    pub(crate) fn of(entry: &'a Entry) -> Subject<'a> {
         Subject { group: &entry.resource.group, plural: &entry.resource.plural }
     }
 }
@@ -50,7 +48,7 @@ pub enum IncludeObject {
 
 impl IncludeObject {
     /// Reads the query's parameter.
-    pub fn read(query: &Query) -> IncludeObject {
+    pub(crate) fn read(query: &Query) -> IncludeObject {
         match query.text("includeObject") {
             "None" => IncludeObject::Nothing,
             "Object" => IncludeObject::Whole,
@@ -76,7 +74,7 @@ impl ShapeContext<'_> {
 }
 
 /// Converts one object to the requested shape.
-pub fn shape_object(context: &ShapeContext<'_>, object: Object, shape: Shape) -> Object {
+pub(crate) fn shape_object(context: &ShapeContext<'_>, object: Object, shape: Shape) -> Object {
     match shape {
         Shape::Object => object,
         Shape::PartialMetadata(version) => partial_of(context.entry, object, version),
@@ -91,7 +89,7 @@ pub fn shape_object(context: &ShapeContext<'_>, object: Object, shape: Shape) ->
 }
 
 /// Converts an object to a list item or table row.
-pub fn shape_item(context: &ShapeContext<'_>, mut object: Object, shape: Shape) -> Value {
+pub(crate) fn shape_item(context: &ShapeContext<'_>, mut object: Object, shape: Shape) -> Value {
     match shape {
         Shape::Table(version) => row(context, version, object),
         Shape::PartialMetadata(version) => {
@@ -109,7 +107,7 @@ pub fn shape_item(context: &ShapeContext<'_>, mut object: Object, shape: Shape) 
 }
 
 /// Converts a list to the requested shape. `metadata` is the list's.
-pub fn shape_list(
+pub(crate) fn shape_list(
     context: &ShapeContext<'_>,
     metadata: Value,
     mut objects: Vec<Object>,
@@ -155,16 +153,12 @@ pub fn shape_list(
     }
 }
 
-/// An object's `PartialObjectMetadata`, without the inner annotations of any resource.
-pub fn partial(object: Object, version: MetaVersion) -> Object {
-    partial_without(&inner_annotations().copied().collect::<Vec<_>>(), object, version)
-}
-
 /// The `PartialObjectMetadata` of an object of `entry`.
 pub(crate) fn partial_of(entry: &Entry, object: Object, version: MetaVersion) -> Object {
     partial_without(entry.kind.internal_annotations, object, version)
 }
 
+/// An object's `PartialObjectMetadata`, without the `inner` annotations.
 fn partial_without(inner: &[&str], mut object: Object, version: MetaVersion) -> Object {
     let mut metadata = object.remove("metadata").unwrap_or_else(|| json!({}));
     if let Some(Value::Object(annotations)) = metadata.get_mut("annotations")

@@ -26,7 +26,7 @@ const AS_STORED: u8 = 2;
 
 /// The transform of values.
 #[derive(Clone)]
-pub struct Codec {
+pub(crate) struct Codec {
     parts: Rc<Parts>,
     /// In a read of all resources, the number of [recoveries](Versions::recoveries) at its start. Its
     /// readers, the controllers, decode every format and skip what they cannot.

@@ -20,7 +20,7 @@ struct Wire {
 
 /// The position at which a list continues.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ContinueToken {
+pub(crate) struct ContinueToken {
     /// The revision of the earlier pages, or negative for the latest.
     pub revision: i64,
     /// The first key of the page.
@@ -29,14 +29,14 @@ pub struct ContinueToken {
 
 impl ContinueToken {
     /// Encodes the token with its key relative to the list's `directory`.
-    pub fn encode(&self, directory: &str) -> String {
+    pub(crate) fn encode(&self, directory: &str) -> String {
         let start = self.start_key.strip_prefix(directory).unwrap_or(&self.start_key).to_owned();
         let wire = Wire { version: VERSION.to_owned(), revision: self.revision, start };
         let json = serde_json::to_string(&wire).unwrap_or_default();
         URL_SAFE_NO_PAD.encode(json)
     }
 
-    pub fn decode(token: &str, directory: &str) -> Result<ContinueToken, ApiError> {
+    pub(crate) fn decode(token: &str, directory: &str) -> Result<ContinueToken, ApiError> {
         let refused = |reason: String| {
             ApiError::bad_request(format!(
                 "invalid continue token: continue key is not valid: {reason}"

@@ -1,7 +1,7 @@
 //! Storage failures as API errors, worded as by kube-apiserver.
 //!
-//! [`StorageError`] is released and cannot gain variants, and etcd's protocol tells its errors apart
-//! only by their text. This module alone reads such texts, and only from their start, which no user chooses.
+//! [`StorageError`] and etcd's protocol tell some errors apart only by their text. This module alone
+//! reads such texts, and only from their start, which no user chooses.
 
 use mainstay_machinery::status::{ApiError, Origin};
 
@@ -22,7 +22,7 @@ impl StorageError {
 }
 
 /// Converts a storage error to an API error.
-pub fn storage_error(error: StorageError) -> ApiError {
+pub(crate) fn storage_error(error: StorageError) -> ApiError {
     match error {
         StorageError::Compacted { .. } => ApiError::expired(error.to_string()),
         StorageError::Future { requested, current } => {

@@ -4,7 +4,7 @@
 pub const ROOT: &str = mainstay_net::own_keys::KUBERNETES;
 
 /// The key through which API servers coordinate compaction.
-pub const COMPACT_REVISION_KEY: &str = mainstay_net::own_keys::COMPACTION;
+pub(crate) const COMPACT_REVISION_KEY: &str = mainstay_net::own_keys::COMPACTION;
 
 /// The directory of a resource, or of one of its namespaces. Ends in a slash.
 pub fn directory(storage_prefix: &str, namespace: &str) -> String {
@@ -24,12 +24,6 @@ pub fn object(storage_prefix: &str, namespace: &str, name: &str) -> String {
     }
     key.push_str(name);
     key
-}
-
-/// The namespace in a key of a namespaced resource.
-pub fn namespace_of<'a>(storage_prefix: &str, key: &'a str) -> Option<&'a str> {
-    let rest = key.strip_prefix(ROOT)?.strip_prefix(storage_prefix)?.strip_prefix('/')?;
-    rest.split_once('/').map(|(namespace, _)| namespace)
 }
 
 /// The parts of an object's key.
@@ -79,8 +73,6 @@ mod tests {
         assert_eq!(object("minions", "", "n1"), "/registry/minions/n1");
         assert_eq!(object("services/specs", "ns", "s"), "/registry/services/specs/ns/s");
         assert_eq!(directory("pods", ""), "/registry/pods/");
-        assert_eq!(namespace_of("services/specs", "/registry/services/specs/ns/s"), Some("ns"));
-        assert_eq!(namespace_of("minions", "/registry/minions/n1"), None);
     }
 
     #[test]

@@ -9,7 +9,7 @@ pub mod cache;
 mod catch_up;
 mod codec;
 pub(crate) mod contention;
-pub mod continue_token;
+pub(crate) mod continue_token;
 #[cfg(test)]
 mod contract_tests;
 pub mod embedded;
@@ -38,13 +38,14 @@ use crate::limits::{LIST_CHUNK_RECORDS, LIST_COPIED_BYTES};
 
 pub(crate) use self::catch_up::catch_up;
 pub(crate) use self::codec::{Codec, Normalize};
-pub use self::contention::WriteQueues;
+pub(crate) use self::contention::WriteQueues;
 pub(crate) use self::contention::{Attempts, SharedKey};
-pub use self::error::storage_error;
+pub(crate) use self::error::storage_error;
 pub(crate) use self::error::{TOO_LARGE, Unreadable, corruption};
 pub(crate) use self::properties::Properties;
 pub(crate) use self::request_scope::{forget_read_index, time_left};
-pub use self::transaction::{Outcomes, SideWrite, Transaction};
+pub use self::transaction::Transaction;
+pub(crate) use self::transaction::{Outcomes, SideWrite};
 pub(crate) use self::transaction::{PENDING, is_pending};
 
 /// A boxed future that stays on one core.

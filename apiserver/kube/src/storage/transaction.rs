@@ -57,7 +57,7 @@ pub struct Transaction {
 }
 
 /// One result for each of several transactions.
-pub type Outcomes = Vec<Result<Written, StorageError>>;
+pub(crate) type Outcomes = Vec<Result<Written, StorageError>>;
 
 impl Transaction {
     pub(crate) fn of(write: Write) -> Transaction {

@@ -91,7 +91,7 @@ impl Table {
 
 /// One core's access to the feeds.
 #[derive(Default)]
-pub struct Feeds {
+pub(crate) struct Feeds {
     table: Arc<FeedTable>,
     /// This core's partition.
     partition: Cell<Option<usize>>,

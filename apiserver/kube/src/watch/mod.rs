@@ -23,6 +23,6 @@ mod stream;
 
 pub use feed::{Feed, Interest};
 pub(crate) use feeds::FeedTable;
-pub use feeds::Feeds;
+pub(crate) use feeds::Feeds;
 pub use stream::WatchRequest;
 pub(crate) use stream::start;

@@ -20,7 +20,7 @@ use mainstay_net::client::TlsOptions;
 pub(crate) use self::credentials::ReloadedConfig;
 pub(crate) use self::decision_cache::DecisionCache;
 pub(crate) use self::network::Network;
-pub use self::network::ServiceAddress;
+pub(crate) use self::network::ServiceAddress;
 pub use self::reviewer::Reviewer;
 
 /// A webhook's `clientConfig`: its location and CA bundle.
@@ -48,7 +48,7 @@ enum WebhookLocation {
 }
 
 impl WebhookClient {
-    pub fn read(config: &Object) -> WebhookClient {
+    pub(crate) fn read(config: &Object) -> WebhookClient {
         let bundle = STANDARD.decode(object::text(config, "caBundle")).unwrap_or_default();
         let is_blank = bundle.iter().all(u8::is_ascii_whitespace);
         let mut tls =

@@ -12,7 +12,7 @@ use crate::storage::LocalFuture;
 
 /// Where a Service is reached.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ServiceAddress {
+pub(crate) enum ServiceAddress {
     /// Its cluster IP, or one of its endpoints.
     Address(SocketAddr),
     /// An external name and port, to be resolved.

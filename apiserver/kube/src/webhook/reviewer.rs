@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use mainstay_engine::runtime::timer;
-use mainstay_gate::kubeconfig::{self, Endpoint};
+use mainstay_gate::kubeconfig::{self};
 use mainstay_json::Value;
 use mainstay_net::client::{Bounds, Client, Failure, Route};
 
@@ -41,11 +41,6 @@ pub(crate) struct ReviewError {
 }
 
 impl Reviewer {
-    pub fn new(endpoint: Endpoint, timeout: Duration) -> Result<Reviewer, String> {
-        let config = ReloadedConfig::new(Path::new(""), Box::new(move |_| Ok(endpoint.clone())))?;
-        Ok(Reviewer::with_config(config, timeout))
-    }
-
     /// The server of the current context in the kubeconfig that was read from `path`.
     pub(crate) fn of_kubeconfig(
         path: &Path,
@@ -62,12 +57,12 @@ impl Reviewer {
     }
 
     /// Sets the initial backoff.
-    pub fn with_first_delay(self, first_delay: Duration) -> Reviewer {
+    pub(crate) fn with_first_delay(self, first_delay: Duration) -> Reviewer {
         Reviewer { first_delay, ..self }
     }
 
     /// Sends a review and returns it with its status.
-    pub async fn review(&self, client: &Client, review: &Value) -> Result<Value, String> {
+    pub(crate) async fn review(&self, client: &Client, review: &Value) -> Result<Value, String> {
         self.call(client, review).await.map_err(|error| error.reason)
     }
 

@@ -19,9 +19,7 @@ pub mod yaml_text;
 
 pub(crate) use canonical::is_canonical_struct;
 pub use mainstay_json::DecodeError;
-pub use normal::{canonicalize, canonicalize_to_store, forget_empty, normalize};
+pub use normal::{canonicalize, canonicalize_to_store, normalize};
 pub(crate) use object::FIELD_SETS;
-pub use object::{
-    Format, ObjectError, TypeMeta, api_version, decode_object, decode_tree, type_meta,
-};
-pub use typed::{Decoded, decode_node, decode_value};
+pub use object::{Format, ObjectError, TypeMeta, api_version, decode_object, decode_tree};
+pub use typed::{Decoded, decode_value};

@@ -17,7 +17,7 @@ pub fn normalize(schema: &Schema, type_id: TypeId, object: &mut Value) {
 
 /// Replaces empty lists and maps with null in a normalized object, because protobuf storage does
 /// not distinguish them.
-pub fn forget_empty(schema: &Schema, type_id: TypeId, object: &mut Value) {
+pub(crate) fn forget_empty(schema: &Schema, type_id: TypeId, object: &mut Value) {
     forget_empty_below(schema, &FieldKind::Struct(type_id), object);
 }
 

@@ -69,7 +69,7 @@ impl ObjectError {
 }
 
 /// Reads `apiVersion` and `kind`.
-pub fn type_meta(node: &Node<'_>) -> Result<TypeMeta, DecodeError> {
+pub(crate) fn type_meta(node: &Node<'_>) -> Result<TypeMeta, DecodeError> {
     const TARGET: &str = "struct { APIVersion string \"json:\\\"apiVersion,omitempty\\\"\"; \
                           Kind string \"json:\\\"kind,omitempty\\\"\" }";
     let text = |name: &str, field: &str| match node.member(name) {

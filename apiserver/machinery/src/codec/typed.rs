@@ -28,7 +28,7 @@ pub struct Decoded {
 }
 
 /// Decodes a document against a type. The result is normalized; see [`normalize`].
-pub fn decode_node(
+pub(crate) fn decode_node(
     schema: &Schema,
     type_id: TypeId,
     node: Node<'_>,

@@ -116,13 +116,6 @@ impl Gates {
         Ok((gates, notices))
     }
 
-    /// Parses `NAME=true` entries for the default release. Also returns the names that have no effect.
-    pub fn parse(entries: &[String]) -> Result<(Gates, Vec<String>), String> {
-        let (gates, mut notices) = Gates::read(Release::DEFAULT, entries)?;
-        notices.retain(|notice| !matches!(notice.problem, Problem::Needs(_)));
-        Ok((gates, notices.into_iter().map(|notice| notice.gate).collect()))
-    }
-
     pub fn release(&self) -> Release {
         self.release
     }

@@ -4,7 +4,7 @@ use mainstay_json::Value;
 
 /// Whether a value nests at most `levels` objects and lists. Adds the number of values visited to
 /// `visited`.
-pub fn nests_at_most(value: &Value, levels: usize, visited: &mut usize) -> bool {
+pub(crate) fn nests_at_most(value: &Value, levels: usize, visited: &mut usize) -> bool {
     *visited += 1;
     let Some(below) = levels.checked_sub(1) else {
         return !value.is_object() && !value.is_array();

@@ -9,11 +9,18 @@ use mainstay_json::{Value, json};
 use mainstay_test_support::recordings::{first_difference, report};
 
 use super::apply::{
-    ApplyError, Conflict, FieldFilter, Request, apply, manager_of_user_agent, update_managed_fields,
+    ApplyError, Conflict, FieldFilter, Request, Versions, apply_across_versions,
+    update_managed_fields,
 };
 use super::{go_value, json as json_patch, merge, strategic};
 use crate::codec::normalize;
 use crate::schema::{Resource, Schema};
+
+fn manager_of_user_agent(agent: &str) -> String {
+    let headers =
+        [(http::header::USER_AGENT, agent.parse().expect("a header"))].into_iter().collect();
+    crate::request::options::WriteOptions::default().field_manager_or_agent(&headers)
+}
 
 /// Recorded times are placeholders; entries that change get this one.
 const NOW: &str = "${time}";
@@ -229,7 +236,11 @@ fn compare_apply(step: &Step<'_>, request: &Request<'_>, live: Option<&Value>, t
     }
     let force = step.query.contains("force=true");
     let live = live.and_then(Value::as_object);
-    match (apply(request, live, step.body, force).map(Value::Object), step.object()) {
+    match (
+        apply_across_versions(request, &Versions::default(), live, step.body, force)
+            .map(Value::Object),
+        step.object(),
+    ) {
         (Ok(mut object), Some(response)) => {
             normalize(request.schema, request.type_id, &mut object);
             let difference =

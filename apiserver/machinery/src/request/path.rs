@@ -41,15 +41,6 @@ impl RequestInfo {
             format!("{}/{}", self.group, self.version)
         }
     }
-
-    /// `pods`, or `pods/status`.
-    pub fn resource_and_subresource(&self) -> String {
-        if self.subresource.is_empty() {
-            self.resource.to_string()
-        } else {
-            format!("{}/{}", self.resource, self.subresource)
-        }
-    }
 }
 
 /// `apis/GROUP/VERSION/namespaces/NAMESPACE/RESOURCE/NAME/SUBRESOURCE`

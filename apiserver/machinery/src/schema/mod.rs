@@ -26,7 +26,7 @@ pub mod timestamp;
 pub use filter::RestrictedFields;
 pub use names::Names;
 pub use runtime_config::RuntimeConfig;
-pub use text::TableError;
+pub(crate) use text::TableError;
 
 /// All types and resources of one source (the built-in ones, or one custom resource).
 #[derive(Debug, Default)]
@@ -139,7 +139,7 @@ impl Field {
     }
 
     /// Whether it is written even when it is zero or absent.
-    pub fn is_always_written(&self) -> bool {
+    pub(crate) fn is_always_written(&self) -> bool {
         self.always_written || (self.required && !self.omitted)
     }
 
@@ -304,7 +304,7 @@ impl Schema {
 
     /// Parses a table. `text.rs` and `resources.txt` describe the syntax. The first line of each
     /// text is a title.
-    pub fn parse(types: &[&str], resources: &str) -> Result<Schema, TableError> {
+    pub(crate) fn parse(types: &[&str], resources: &str) -> Result<Schema, TableError> {
         let types = text::parse_types(types)?;
         let mut schema = Schema::new(types, Vec::new());
         for (row, lifetime) in resources::parse_resources(resources, &schema.types)? {

@@ -24,7 +24,7 @@ use super::{Field, FieldKind, GroupVersionKind, ListKind, Names, SchemaOr, TypeD
 /// A syntax error in the schema table.
 #[derive(Debug, Error, PartialEq, Eq)]
 #[error("schema table, line {line}: {problem}")]
-pub struct TableError {
+pub(crate) struct TableError {
     pub line: usize,
     pub problem: String,
 }

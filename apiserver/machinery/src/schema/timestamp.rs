@@ -57,7 +57,7 @@ impl Timestamp {
     }
 
     /// Clamps to the years 0000 to 9999.
-    pub fn writable(self) -> Timestamp {
+    pub(crate) fn writable(self) -> Timestamp {
         Timestamp { seconds: self.seconds.clamp(YEAR_0, YEAR_9999_END), ..self }
     }
 

@@ -81,7 +81,7 @@ impl Drop for Charge {
 }
 
 /// Keeps a large request body charged until its last slice is dropped.
-pub fn charged(body: Bytes) -> Bytes {
+pub(crate) fn charged(body: Bytes) -> Bytes {
     let bytes = body.len();
     charged_as(body, bytes)
 }

@@ -105,7 +105,7 @@ where
 
     /// Like [`new`](Messages::new), and enforces a minimum transfer rate. For callers that read all
     /// messages before they act.
-    pub fn paced(body: B, limit: usize) -> Messages<B> {
+    pub(crate) fn paced(body: B, limit: usize) -> Messages<B> {
         Messages { pace: Some(MinimumRate::default()), ..Messages::new(body, limit) }
     }
 
@@ -245,12 +245,6 @@ fn broken_by(error: BoxError) -> Status {
 /// recognize.
 pub fn too_busy() -> Status {
     Status::new(Code::ResourceExhausted, "etcdserver: too many requests")
-}
-
-/// The response cannot be buffered, but the write may have been applied. Uses etcd's text for an
-/// unknown outcome, so that clients do not treat it as a failure.
-pub fn unknown_outcome() -> Status {
-    Status::new(Code::Unavailable, "etcdserver: request timed out")
 }
 
 fn too_slow() -> Status {

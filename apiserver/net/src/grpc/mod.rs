@@ -16,7 +16,7 @@ pub use call::{
     request, stream, unary, write_response,
 };
 pub use call::{decode_from, deferred_response, large_response, unary_undecoded};
-pub use frame::{Messages, PREFIX_BYTES, encode, encode_with, frame, too_busy, unknown_outcome};
+pub use frame::{Messages, PREFIX_BYTES, encode, encode_with, frame, too_busy};
 pub use gzip::decompressed;
 pub use replies::Replies;
 pub use status::{Code, Status};

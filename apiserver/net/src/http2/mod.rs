@@ -21,10 +21,11 @@ mod settings;
 mod stream;
 mod window;
 
-pub use body::ReceivedBody;
+pub(crate) use body::ReceivedBody;
 pub use connection::{Connection, Event};
-pub use error::{ErrorCode, Fault};
-pub use stream::StreamKey;
+pub(crate) use error::ErrorCode;
+pub use error::Fault;
+pub(crate) use stream::StreamKey;
 
 /// The client connection preface.
 pub const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";

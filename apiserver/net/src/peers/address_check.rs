@@ -100,9 +100,8 @@ mod tests {
         // This runs under Valgrind too, which stops all threads while one waits in io_uring.
         let without_io_uring = || {
             Context::default().enter();
-            let mut options = IoOptions::default();
-            options.backend = IoRequest::Only(IoBackend::Threads);
-            select(options).unwrap();
+            let backend = IoRequest::Only(IoBackend::Threads);
+            select(IoOptions { backend, ..IoOptions::default() }).unwrap();
             check_names_of_loopback();
         };
         std::thread::spawn(without_io_uring).join().unwrap();

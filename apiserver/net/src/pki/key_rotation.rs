@@ -97,7 +97,10 @@ mod tests {
             assert!(next.rotate_key(step).is_err());
             let (old, new) = (last.fingerprints(), next.fingerprints());
             assert!(old.accepts(&new) && new.accepts(&old) && new.continues(&old), "{step:?}");
-            assert!(next.supersedes(&first) && !last.supersedes(&next));
+            assert!(
+                next.fingerprints().is_ahead_of(&first.fingerprints())
+                    && !last.fingerprints().is_ahead_of(&next.fingerprints())
+            );
             next.write(directory.path()).unwrap();
             last = Shared::read(directory.path()).unwrap().unwrap();
             assert!(last == next && Shared::decode(&next.encode()) == Some(next));
@@ -118,11 +121,14 @@ mod tests {
         let recorded = rotated(&rotated(&Shared::make(OffsetDateTime::now_utc()).unwrap()));
         let bare = Shared { key_rotation: KeyRotation::default(), ..recorded.clone() };
         assert!(rotated(&recorded).fingerprints().continues(&bare.fingerprints()));
-        assert!(!recorded.supersedes(&rotated(&bare)), "it has more steps, and a retired key");
+        assert!(
+            !recorded.fingerprints().is_ahead_of(&rotated(&bare).fingerprints()),
+            "it has more steps, and a retired key"
+        );
 
         let many = (0..2 * LATER_KEYS_MAX).fold(recorded.clone(), |keys, _| rotated(&keys));
         assert_eq!(many.key_rotation.later_keys.len(), LATER_KEYS_MAX);
-        assert!(many.supersedes(&recorded));
+        assert!(many.fingerprints().is_ahead_of(&recorded.fingerprints()));
     }
 
     #[test]

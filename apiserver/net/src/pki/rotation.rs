@@ -55,11 +55,6 @@ impl Shared {
         Step::after(self.rotation.steps)
     }
 
-    /// Whether this is a later state of the same cluster's rotations than `other`.
-    pub fn supersedes(&self, other: &Shared) -> bool {
-        self.fingerprints().is_ahead_of(&other.fingerprints())
-    }
-
     /// The state after `step`.
     pub fn rotate(&self, step: Step, now: OffsetDateTime) -> Result<Shared, String> {
         if step != self.next_step() {
@@ -106,7 +101,10 @@ mod tests {
                 Some(format!("the next step is `{}`", step.name()))
             );
             let next = Shared::decode(&last.rotate(step, now).unwrap().encode()).unwrap();
-            assert!(next.supersedes(last) && !last.supersedes(&next));
+            assert!(
+                next.fingerprints().is_ahead_of(&last.fingerprints())
+                    && !last.fingerprints().is_ahead_of(&next.fingerprints())
+            );
             states.push(next);
         }
         let trusts = |server: &Shared, issuer: &Shared| {
@@ -119,6 +117,9 @@ mod tests {
         }
         assert!(!trusts(&states[3], &states[0]));
         assert_eq!(states[3].next_step(), Step::Start);
-        assert!(!states[3].supersedes(&Shared::make(now).unwrap()), "another cluster");
+        assert!(
+            !states[3].fingerprints().is_ahead_of(&Shared::make(now).unwrap().fingerprints()),
+            "another cluster"
+        );
     }
 }

@@ -11,7 +11,7 @@ use super::signature::{verify_tls12, verify_tls13};
 
 /// Accepts any certificate.
 #[derive(Debug)]
-pub struct AnyCertificate(pub Arc<CryptoProvider>);
+pub(crate) struct AnyCertificate(pub Arc<CryptoProvider>);
 
 impl ServerCertVerifier for AnyCertificate {
     fn verify_server_cert(

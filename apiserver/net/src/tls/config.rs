@@ -76,11 +76,6 @@ pub struct DeferredConfig {
 }
 
 impl DeferredConfig {
-    /// Client certificates are optional, whatever `rules` says.
-    pub fn make(material: &Material, rules: &Rules) -> Result<Arc<DeferredConfig>, TlsError> {
-        DeferredConfig::with_curves(material, rules, &[])
-    }
-
     pub(super) fn with_curves(
         material: &Material,
         rules: &Rules,
@@ -148,7 +143,7 @@ fn key(what: &'static str, material: &Material) -> Result<PrivateKeyDer<'static>
 }
 
 /// The CAs for client certificates.
-pub fn authorities(material: &Material) -> Result<RootCertStore, TlsError> {
+pub(crate) fn authorities(material: &Material) -> Result<RootCertStore, TlsError> {
     let mut roots = RootCertStore::empty();
     for pem in &material.client_authorities {
         for certificate in certificates("the client CA", pem)? {

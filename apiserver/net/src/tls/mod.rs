@@ -26,12 +26,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 pub use allow::{AllowedNames, common_name, organizations};
-pub use any::AnyCertificate;
+pub(crate) use any::AnyCertificate;
 pub(crate) use chain::TrustStore;
 pub use client_verifier::ClientVerifier;
-pub use config::{
-    DeferredConfig, Material, Rules, authorities, certificates, client_config, server_config,
-};
+pub(crate) use config::DeferredConfig;
+pub use config::{Material, Rules, certificates, client_config, server_config};
 use futures_rustls::TlsAcceptor;
 use futures_rustls::server::TlsStream;
 use futures_util::io::{AsyncRead, AsyncWrite};
@@ -40,7 +39,7 @@ use mainstay_runtime::timer;
 pub use named::Named;
 pub(crate) use piecewise::Piecewise;
 pub use policy::{CipherName, Curve, TlsPolicy, Version};
-pub use reload::{Files, Make, NamedFiles, Reloading};
+pub use reload::{Files, NamedFiles, Reloading};
 use rustls::{ServerConfig, ServerConnection};
 pub(crate) use server_verifier::ServerVerifier;
 pub(crate) use signature::certified_key;
@@ -98,18 +97,12 @@ enum Source {
     Deferred(Arc<Reloading<DeferredConfig>>),
 }
 
-/// Whether an [`Acceptor::deferring`] found the client's certificate invalid. The connection then
-/// has no `peer_certificates`.
-pub fn has_rejected_certificate(connection: &ConnectionInfo) -> bool {
-    !PresentedChain::of(connection).rejected.is_empty()
-}
-
 impl Acceptor {
     pub fn new(source: Arc<Reloading>) -> Acceptor {
         Acceptor(Source::Strict(source))
     }
 
-    /// Also accepts a client with an invalid certificate; see [`has_rejected_certificate`].
+    /// Also accepts a client with an invalid certificate. Its connection then has no `peer_certificates`.
     pub fn deferring(source: Arc<Reloading<DeferredConfig>>) -> Acceptor {
         Acceptor(Source::Deferred(source))
     }

@@ -88,7 +88,7 @@ impl TlsPolicy {
         }
     }
 
-    pub fn provider(&self) -> CryptoProvider {
+    pub(crate) fn provider(&self) -> CryptoProvider {
         let mut provider = aws_lc_rs::default_provider();
         if has_vaes_without_avx512() {
             provider.cipher_suites.iter_mut().for_each(|suite| *suite = faster(*suite));

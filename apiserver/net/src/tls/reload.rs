@@ -111,7 +111,7 @@ fn changed(file: &fs::Metadata) -> Option<SystemTime> {
 }
 
 /// Builds a configuration from the files' content.
-pub type Make<C> = fn(&Material, &Rules) -> Result<Arc<C>, TlsError>;
+pub(crate) type Make<C> = fn(&Material, &Rules) -> Result<Arc<C>, TlsError>;
 
 type MakeWithCurves<C> = fn(&Material, &Rules, &[Curve]) -> Result<Arc<C>, TlsError>;
 

@@ -91,24 +91,8 @@ pub struct Tracer {
 }
 
 impl Tracer {
-    /// Samples `rate_per_million` of the traces that begin here. `instance` may be empty.
-    pub fn new(
-        collector: Collector,
-        tunnel: Option<Arc<Tunnel>>,
-        rate_per_million: u32,
-        service: &str,
-        instance: &str,
-    ) -> Arc<Tracer> {
-        Tracer::with_headers(
-            (collector, HeaderMap::new()),
-            tunnel,
-            rate_per_million,
-            service,
-            instance,
-        )
-    }
-
-    /// Like [`new`](Tracer::new), for a collector that needs headers, such as credentials.
+    /// Samples `rate_per_million` of the traces that begin here. The collector comes with the headers that
+    /// it needs, such as credentials. `instance` may be empty.
     pub fn with_headers(
         (collector, headers): (Collector, HeaderMap),
         tunnel: Option<Arc<Tunnel>>,
@@ -219,7 +203,13 @@ mod tests {
 
     #[test]
     fn the_queue_is_bounded() {
-        let tracer = Tracer::new(Collector::Unix("unused".into()), None, 0, "test", "");
+        let tracer = Tracer::with_headers(
+            (Collector::Unix("unused".into()), Default::default()),
+            None,
+            0,
+            "test",
+            "",
+        );
         (0..SPAN_QUEUE + 10).for_each(|_| tracer.submit(Bytes::new()));
         let sizes: Vec<_> = std::iter::from_fn(|| Some(tracer.take_batch()?.len())).collect();
         assert_eq!(sizes, [SPAN_BATCH; SPAN_QUEUE / SPAN_BATCH]);

@@ -226,7 +226,13 @@ mod tests {
 
     /// Serves a request that makes one call. Returns that call's `traceparent` and the queued spans.
     fn serve(rate: u32, flags: &str, is_trusted: bool) -> (String, Vec<otlp::Span>) {
-        let tracer = Tracer::new(Collector::Unix("unused".into()), None, rate, "test", "");
+        let tracer = Tracer::with_headers(
+            (Collector::Unix("unused".into()), Default::default()),
+            None,
+            rate,
+            "test",
+            "",
+        );
         let (mut incoming, mut outgoing) = (HeaderMap::new(), HeaderMap::new());
         incoming.insert("traceparent", format!("{PARENT}-{flags}").parse().unwrap());
         let scope = request::RequestScope::begin();

@@ -53,7 +53,7 @@ pub fn age(object: &Object, now_unix_seconds: i64) -> String {
 }
 
 /// The time since `time`.
-pub fn age_of_time(time: &str, now_unix_seconds: i64) -> String {
+pub(crate) fn age_of_time(time: &str, now_unix_seconds: i64) -> String {
     match parse_time(time) {
         Some(created) => duration_text(now_unix_seconds - created),
         None => UNKNOWN.to_owned(),

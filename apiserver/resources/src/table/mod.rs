@@ -6,4 +6,4 @@ mod column;
 
 pub use self::column::Table;
 pub(crate) use self::column::{AGE, CREATED, Cell, Column, NAME};
-pub use age::{RowCell, age, age_of_time, duration_text};
+pub use age::{RowCell, age, duration_text};

@@ -8,7 +8,7 @@ use mainstay_machinery::object::Object;
 use super::field_ref::{Errors, FieldRef};
 use crate::features::is_on;
 
-pub const ADDRESS: &str = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
+pub(crate) const ADDRESS: &str = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
 const RANGE: &str = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
 
 /// Parses an address, allowing the leading zeros that old objects may have.
@@ -39,7 +39,7 @@ pub(crate) fn parse_range_leniently(text: &str) -> Option<(IpAddr, u32)> {
 
 /// Requires an address without leading zeros. IPv6 may be in any notation.
 /// Without the StrictIPCIDRValidation gate, any address that can be parsed is accepted.
-pub fn lenient_address(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn lenient_address(field: &FieldRef<'_>, errors: &mut Errors) {
     if parse_leniently(field.text()).is_none() || is_on(feature!(StrictIPCIDRValidation)) {
         unambiguous_address(field, errors);
     }
@@ -60,7 +60,7 @@ fn unambiguous_address(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Requires an address in canonical form.
-pub fn strict_address(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn strict_address(field: &FieldRef<'_>, errors: &mut Errors) {
     let before = errors.len();
     unambiguous_address(field, errors);
     let text = field.text();
@@ -72,7 +72,7 @@ pub fn strict_address(field: &FieldRef<'_>, errors: &mut Errors) {
 
 /// Requires a CIDR without leading zeros or host bits. IPv6 may be in any notation.
 /// Without the StrictIPCIDRValidation gate, any CIDR that can be parsed is accepted.
-pub fn lenient_range(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn lenient_range(field: &FieldRef<'_>, errors: &mut Errors) {
     if parse_range_leniently(field.text()).is_none() || is_on(feature!(StrictIPCIDRValidation)) {
         unambiguous_range(field, errors);
     }
@@ -97,7 +97,7 @@ fn unambiguous_range(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// A warning for an address that is not in canonical form.
-pub fn warning(field: &FieldRef<'_>) -> Option<String> {
+pub(crate) fn warning(field: &FieldRef<'_>) -> Option<String> {
     let (path, text) = (field.path(), field.text());
     let address = parse_leniently(text)?;
     let mapped = match address {
@@ -123,7 +123,7 @@ pub fn warning(field: &FieldRef<'_>) -> Option<String> {
 }
 
 /// Warnings for a CIDR that is ambiguous or not in canonical form.
-pub fn range_warnings(field: &FieldRef<'_>) -> Vec<String> {
+pub(crate) fn range_warnings(field: &FieldRef<'_>) -> Vec<String> {
     let (path, text) = (field.path(), field.text());
     let Some((address, bits)) = parse_range_leniently(text) else { return Vec::new() };
     let mut warnings = Vec::new();
@@ -164,7 +164,7 @@ fn masked(address: IpAddr, bits: u32) -> IpAddr {
 }
 
 /// Requires a CIDR in canonical form.
-pub fn strict_range(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn strict_range(field: &FieldRef<'_>, errors: &mut Errors) {
     let before = errors.len();
     unambiguous_range(field, errors);
     let range = parse_range_leniently(field.text());
@@ -176,7 +176,7 @@ pub fn strict_range(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Whether `inner` is a strict subset of `outer`. True if either is invalid.
-pub fn lies_within(inner: &str, outer: &str) -> bool {
+pub(crate) fn lies_within(inner: &str, outer: &str) -> bool {
     match (parse_range_leniently(inner), parse_range_leniently(outer)) {
         (Some((inner, inner_bits)), Some((outer, bits))) => {
             inner.is_ipv4() == outer.is_ipv4()

@@ -7,11 +7,11 @@ use super::field_ref::{Errors, FieldRef};
 use super::{common, scheduling};
 
 /// Marks the mirror pod of a static pod.
-pub const MIRROR: &str = "kubernetes.io/config.mirror";
+pub(crate) const MIRROR: &str = "kubernetes.io/config.mirror";
 const DELETION_COST: &str = "controller.kubernetes.io/pod-deletion-cost";
-pub const SECCOMP_OF_POD: &str = "seccomp.security.alpha.kubernetes.io/pod";
-pub const SECCOMP_OF_CONTAINER: &str = "container.seccomp.security.alpha.kubernetes.io/";
-pub const APP_ARMOR: &str = "container.apparmor.security.beta.kubernetes.io/";
+pub(crate) const SECCOMP_OF_POD: &str = "seccomp.security.alpha.kubernetes.io/pod";
+pub(crate) const SECCOMP_OF_CONTAINER: &str = "container.seccomp.security.alpha.kubernetes.io/";
+pub(crate) const APP_ARMOR: &str = "container.apparmor.security.beta.kubernetes.io/";
 const TOLERATIONS: &str = "scheduler.alpha.kubernetes.io/tolerations";
 const LOCALHOST: &str = "localhost/";
 
@@ -63,7 +63,11 @@ fn seccomp(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Requires seccomp and AppArmor annotations to match the corresponding fields.
-pub fn agree_with_fields(field_ref: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn agree_with_fields(
+    field_ref: &FieldRef<'_>,
+    spec: &FieldRef<'_>,
+    errors: &mut Errors,
+) {
     let annotation =
         |key: &str| field_ref.map().and_then(|all| all.get(key)).and_then(|own| own.as_str());
     let context = spec.child("securityContext");

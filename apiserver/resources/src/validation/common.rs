@@ -10,9 +10,9 @@ use mainstay_machinery::schema::quantity::Quantity;
 
 use super::field_ref::{Errors, FieldRef};
 
-pub const NEGATIVE: &str = "must be greater than or equal to 0";
-pub const NOT_POSITIVE: &str = "must be greater than zero";
-pub const IMMUTABLE: &str = "field is immutable";
+pub(crate) const NEGATIVE: &str = "must be greater than or equal to 0";
+pub(crate) const NOT_POSITIVE: &str = "must be greater than zero";
+pub(crate) const IMMUTABLE: &str = "field is immutable";
 const PORT_RANGE: &str = "must be between 1 and 65535, inclusive";
 const PERCENT: &str = "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')";
 const ENVIRONMENT_NAME: &str = "a valid environment variable name must consist only of printable ASCII characters other than '='";
@@ -22,21 +22,21 @@ const PATH_TEXT: &str =
     "Invalid path (regex used for validation is '[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+')";
 
 /// Requires a number of at least 0. An absent one counts as 0.
-pub fn non_negative(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn non_negative(field: &FieldRef<'_>, errors: &mut Errors) {
     if field.number_or_zero() < 0 {
         errors.push(field.invalid(NEGATIVE));
     }
 }
 
 /// Requires a number above 0. An absent one counts as 0.
-pub fn positive(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn positive(field: &FieldRef<'_>, errors: &mut Errors) {
     if field.number_or_zero() <= 0 {
         errors.push(field.invalid_number(NOT_POSITIVE));
     }
 }
 
 /// Requires an optional number to be within inclusive bounds.
-pub fn within(field: &FieldRef<'_>, lowest: i64, highest: i64, errors: &mut Errors) {
+pub(crate) fn within(field: &FieldRef<'_>, lowest: i64, highest: i64, errors: &mut Errors) {
     if field.number().is_some_and(|number| !(lowest..=highest).contains(&number)) {
         errors.push(field.invalid(format!("must be between {lowest} and {highest}, inclusive")));
     }
@@ -50,7 +50,7 @@ pub fn required(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Requires a value, which may be empty.
-pub fn required_value(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn required_value(field: &FieldRef<'_>, errors: &mut Errors) {
     if !field.is_set() {
         errors.push(field.required(""));
     }
@@ -65,26 +65,26 @@ pub fn one_of(field: &FieldRef<'_>, supported: &[&str], errors: &mut Errors) {
 }
 
 /// Requires one of these strings. An empty one is reported as unsupported.
-pub fn listed(field: &FieldRef<'_>, supported: &[&str], errors: &mut Errors) {
+pub(crate) fn listed(field: &FieldRef<'_>, supported: &[&str], errors: &mut Errors) {
     if !supported.contains(&field.text()) {
         errors.push(field.unsupported(supported));
     }
 }
 
 /// Requires an optional string to be one of these.
-pub fn one_of_if_set(field: &FieldRef<'_>, supported: &[&str], errors: &mut Errors) {
+pub(crate) fn one_of_if_set(field: &FieldRef<'_>, supported: &[&str], errors: &mut Errors) {
     if field.is_set() {
         listed(field, supported, errors);
     }
 }
 
 /// Requires a string to satisfy a name rule.
-pub fn named(field: &FieldRef<'_>, rule: NameRule, errors: &mut Errors) {
+pub(crate) fn named(field: &FieldRef<'_>, rule: NameRule, errors: &mut Errors) {
     errors.extend(rule(field.text()).into_iter().map(|detail| field.invalid_text(detail)));
 }
 
 /// Requires a non-empty string that satisfies a name rule.
-pub fn required_name(field: &FieldRef<'_>, rule: NameRule, errors: &mut Errors) {
+pub(crate) fn required_name(field: &FieldRef<'_>, rule: NameRule, errors: &mut Errors) {
     if field.is_empty() {
         errors.push(field.required(""));
     } else {
@@ -93,7 +93,7 @@ pub fn required_name(field: &FieldRef<'_>, rule: NameRule, errors: &mut Errors) 
 }
 
 /// Requires a string to be empty or to satisfy a name rule.
-pub fn named_if_set(field: &FieldRef<'_>, rule: NameRule, errors: &mut Errors) {
+pub(crate) fn named_if_set(field: &FieldRef<'_>, rule: NameRule, errors: &mut Errors) {
     if !field.is_empty() {
         named(field, rule, errors);
     }
@@ -123,7 +123,7 @@ pub fn immutable(new: &FieldRef<'_>, old: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Requires a structure to be unchanged. The error formats it as the Go type `kind`.
-pub fn immutable_formatted(
+pub(crate) fn immutable_formatted(
     kind: &'static str,
     new: &FieldRef<'_>,
     old: &FieldRef<'_>,
@@ -135,14 +135,14 @@ pub fn immutable_formatted(
 }
 
 /// Requires a valid port number.
-pub fn port_number(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn port_number(field: &FieldRef<'_>, errors: &mut Errors) {
     if !(1..=65_535).contains(&field.number_or_zero()) {
         errors.push(field.invalid_number(PORT_RANGE));
     }
 }
 
 /// The reasons why a string is not a port name (IANA_SVC_NAME).
-pub fn port_name(name: &str) -> Vec<String> {
+pub(crate) fn port_name(name: &str) -> Vec<String> {
     let mut errors = Vec::new();
     if name.len() > 15 {
         errors.push("must be no more than 15 characters".to_owned());
@@ -165,7 +165,7 @@ pub fn port_name(name: &str) -> Vec<String> {
 }
 
 /// Requires a valid port number or name.
-pub fn port_number_or_name(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn port_number_or_name(field: &FieldRef<'_>, errors: &mut Errors) {
     match field.value() {
         Value::String(_) => named(field, port_name, errors),
         _ => port_number(field, errors),
@@ -173,7 +173,7 @@ pub fn port_number_or_name(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// The reasons why a string is not an environment variable name.
-pub fn environment_name(name: &str) -> Vec<String> {
+pub(crate) fn environment_name(name: &str) -> Vec<String> {
     if name.is_empty() {
         return vec!["environment variable name must be non-empty".to_owned()];
     }
@@ -185,7 +185,7 @@ pub fn environment_name(name: &str) -> Vec<String> {
 }
 
 /// The reasons why a string is not an HTTP header name.
-pub fn header_name(name: &str) -> Vec<String> {
+pub(crate) fn header_name(name: &str) -> Vec<String> {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     match !name.is_empty() && name.bytes().all(fits) {
         true => Vec::new(),
@@ -194,19 +194,19 @@ pub fn header_name(name: &str) -> Vec<String> {
 }
 
 /// Parses a percentage such as `25%`.
-pub fn percentage(value: &Value) -> Option<i64> {
+pub(crate) fn percentage(value: &Value) -> Option<i64> {
     let digits = value.as_str()?.strip_suffix('%')?;
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     is_number.then(|| digits.parse().unwrap_or(i64::MAX))
 }
 
 /// The numeric part of an integer or a percentage.
-pub fn amount(value: &Value) -> i64 {
+pub(crate) fn amount(value: &Value) -> i64 {
     percentage(value).or(value.as_i64()).unwrap_or(0)
 }
 
 /// Requires a non-negative integer or a percentage.
-pub fn amount_or_percentage(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn amount_or_percentage(field: &FieldRef<'_>, errors: &mut Errors) {
     match field.value() {
         Value::String(_) if percentage(field.value()).is_none() => {
             errors.push(field.invalid(PERCENT));
@@ -216,14 +216,14 @@ pub fn amount_or_percentage(field: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-pub fn at_most_100_percent(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn at_most_100_percent(field: &FieldRef<'_>, errors: &mut Errors) {
     if percentage(field.value()).is_some_and(|percent| percent > 100) {
         errors.push(field.invalid("must not be greater than 100%"));
     }
 }
 
 /// Requires `domain/path`.
-pub fn domain_prefixed_path(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn domain_prefixed_path(field: &FieldRef<'_>, errors: &mut Errors) {
     if field.is_empty() {
         errors.push(field.required(""));
         return;
@@ -244,7 +244,7 @@ pub fn domain_prefixed_path(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Requires a domain of at least three segments, such as `a.example.com`.
-pub fn qualified_domain(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn qualified_domain(field: &FieldRef<'_>, errors: &mut Errors) {
     let name = field.text();
     if name.is_empty() {
         errors.push(field.required(""));
@@ -260,7 +260,7 @@ pub fn qualified_domain(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Parses the field as a quantity.
-pub fn quantity(field: &FieldRef<'_>) -> Option<Quantity> {
+pub(crate) fn quantity(field: &FieldRef<'_>) -> Option<Quantity> {
     match field.value() {
         Value::String(text) => Quantity::parse(text).ok(),
         Value::Number(number) => Quantity::parse(&number.to_string()).ok(),
@@ -269,7 +269,7 @@ pub fn quantity(field: &FieldRef<'_>) -> Option<Quantity> {
 }
 
 /// Compares a quantity with zero. An absent one is zero.
-pub fn sign(field: &FieldRef<'_>) -> Ordering {
+pub(crate) fn sign(field: &FieldRef<'_>) -> Ordering {
     match quantity(field) {
         Some(quantity) if quantity.is_positive() => Ordering::Greater,
         Some(quantity) if !quantity.is_zero() => Ordering::Less,
@@ -277,28 +277,28 @@ pub fn sign(field: &FieldRef<'_>) -> Ordering {
     }
 }
 
-pub fn non_negative_quantity(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn non_negative_quantity(field: &FieldRef<'_>, errors: &mut Errors) {
     if sign(field) == Ordering::Less {
         errors.push(field.invalid(NEGATIVE));
     }
 }
 
 /// Requires a relative path without `..`.
-pub fn descending_path(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn descending_path(field: &FieldRef<'_>, errors: &mut Errors) {
     if field.text().starts_with('/') {
         errors.push(field.invalid_text("must be a relative path"));
     }
     no_backsteps(field, errors);
 }
 
-pub fn no_backsteps(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn no_backsteps(field: &FieldRef<'_>, errors: &mut Errors) {
     if field.text().split('/').any(|part| part == "..") {
         errors.push(field.invalid_text("must not contain '..'"));
     }
 }
 
 /// Requires a descending path that does not start with `..`, a prefix that volumes reserve.
-pub fn unreserved_path(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn unreserved_path(field: &FieldRef<'_>, errors: &mut Errors) {
     descending_path(field, errors);
     if field.text().starts_with("..") && !field.text().starts_with("../") {
         errors.push(field.invalid_text("must not start with '..'"));
@@ -306,7 +306,7 @@ pub fn unreserved_path(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Requires valid file permission bits.
-pub fn file_mode(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn file_mode(field: &FieldRef<'_>, errors: &mut Errors) {
     if field.number().is_some_and(|mode| !(0..=0o777).contains(&mode)) {
         errors.push(field.invalid("must be a number between 0 and 0777 (octal), both inclusive"));
     }

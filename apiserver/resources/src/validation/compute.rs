@@ -57,7 +57,7 @@ fn is_native(name: &str) -> bool {
 }
 
 /// Whether this is an extended resource: one outside the `kubernetes.io` domain.
-pub fn is_extended(name: &str) -> bool {
+pub(crate) fn is_extended(name: &str) -> bool {
     !is_native(name)
         && !name.starts_with("requests.")
         && names::qualified_name(&format!("requests.{name}")).is_empty()
@@ -68,7 +68,7 @@ pub(crate) fn may_be_overcommitted(name: &str) -> bool {
 }
 
 /// Validates a key of a resource list. Returns whether it is valid.
-pub fn resource_name(name: &str, field: &FieldRef<'_>, errors: &mut Errors) -> bool {
+pub(crate) fn resource_name(name: &str, field: &FieldRef<'_>, errors: &mut Errors) -> bool {
     let detail = names::qualified_name(name);
     let before = errors.len();
     errors.extend(detail.into_iter().map(|detail| field.invalid_as(name, detail)));
@@ -80,7 +80,7 @@ pub fn resource_name(name: &str, field: &FieldRef<'_>, errors: &mut Errors) -> b
 }
 
 /// Validates a key of a container's requests or limits.
-pub fn container_resource(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn container_resource(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
     resource_name(name, field, errors);
     if !name.contains('/') {
         let own = ["cpu", "memory", "ephemeral-storage"].contains(&name);
@@ -95,7 +95,7 @@ pub fn container_resource(name: &str, field: &FieldRef<'_>, errors: &mut Errors)
 }
 
 /// Validates a pod's overhead as limits, reporting errors under the path `called`.
-pub fn overhead(field: &FieldRef<'_>, called: &str, errors: &mut Errors) {
+pub(crate) fn overhead(field: &FieldRef<'_>, called: &str, errors: &mut Errors) {
     let limits = mainstay_json::json!({"limits": field.value()});
     container_requirements(&FieldRef::at(called, &limits), &[], errors);
 }
@@ -112,7 +112,7 @@ fn pod_resource(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Requires a non-negative quantity, and an integer for counted resources.
-pub fn amount(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn amount(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
     common::non_negative_quantity(field, errors);
     let whole = INTEGER_RESOURCES.contains(&name) || is_extended(name);
     if whole && common::quantity(field).is_some_and(|quantity| !is_whole(&quantity)) {
@@ -140,13 +140,8 @@ pub fn is_whole(quantity: &Quantity) -> bool {
 }
 
 /// Validates the `resources` of a container.
-pub fn container_requirements(field: &FieldRef<'_>, claims: &[&str], errors: &mut Errors) {
+pub(crate) fn container_requirements(field: &FieldRef<'_>, claims: &[&str], errors: &mut Errors) {
     requirements(field, container_resource, claims, errors);
-}
-
-/// Validates pod-level `resources`.
-pub fn pod_requirements(field: &FieldRef<'_>, errors: &mut Errors) {
-    pod_requirements_with_claims(field, &[], errors);
 }
 
 /// Validates pod-level `resources` in a pod that has these resource claims.
@@ -261,7 +256,7 @@ fn claim_names(field: &FieldRef<'_>, known: &[&str], errors: &mut Errors) {
 }
 
 /// Validates the capacity and allocatable resources of a Node.
-pub fn node_resources(status: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn node_resources(status: &FieldRef<'_>, errors: &mut Errors) {
     for field in ["capacity", "allocatable"] {
         for (name, amount) in status.child(field).entries() {
             let field_ref = amount.with_path(format!("{}.{field}.{name}", status.path()));

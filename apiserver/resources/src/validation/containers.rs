@@ -12,7 +12,7 @@ use super::{common, compute, environment, pod_spec, security};
 use crate::changes;
 use crate::features::is_on;
 
-pub const PROTOCOLS: [&str; 3] = ["SCTP", "TCP", "UDP"];
+pub(crate) const PROTOCOLS: [&str; 3] = ["SCTP", "TCP", "UDP"];
 const RULES_OF_SIDECAR: &str =
     "restartPolicyRules are not allowed for init containers with restart policy Always";
 const RULES_WITHOUT_POLICY: &str = "must specify restartPolicy when restart rules are used";
@@ -22,7 +22,7 @@ const MAX_RESTART_RULES: usize = 20;
 const MAX_EXIT_CODES: usize = 255;
 
 /// The parts of a pod that the validation of its containers depends on.
-pub struct Pod<'a> {
+pub(crate) struct Pod<'a> {
     pub volumes: Volumes,
     pub claims: Vec<&'a str>,
     pub grace_seconds: Option<i64>,
@@ -31,12 +31,12 @@ pub struct Pod<'a> {
 }
 
 /// All containers of a pod: init, regular, then ephemeral.
-pub fn all_containers<'a>(spec: &FieldRef<'a>) -> Vec<FieldRef<'a>> {
+pub(crate) fn all_containers<'a>(spec: &FieldRef<'a>) -> Vec<FieldRef<'a>> {
     let lists = ["initContainers", "containers", "ephemeralContainers"];
     lists.iter().flat_map(|list| spec.child(list).items()).collect()
 }
 
-pub fn containers(field: &FieldRef<'_>, pod: &Pod<'_>, errors: &mut Errors) {
+pub(crate) fn containers(field: &FieldRef<'_>, pod: &Pod<'_>, errors: &mut Errors) {
     if field.is_empty() {
         errors.push(field.required(""));
         return;
@@ -54,7 +54,7 @@ pub fn containers(field: &FieldRef<'_>, pod: &Pod<'_>, errors: &mut Errors) {
     host_ports(&field.items(), errors);
 }
 
-pub fn init_containers(
+pub(crate) fn init_containers(
     field_ref: &FieldRef<'_>,
     others: &FieldRef<'_>,
     pod: &Pod<'_>,
@@ -117,7 +117,7 @@ const FORBIDDEN_FOR_EPHEMERAL: [&str; 9] = [
     "lifecycle",
 ];
 
-pub fn ephemeral_containers(
+pub(crate) fn ephemeral_containers(
     field_ref: &FieldRef<'_>,
     spec: &FieldRef<'_>,
     pod: &Pod<'_>,

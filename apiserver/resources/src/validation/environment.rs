@@ -97,7 +97,7 @@ fn file_key(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the `envFrom` of a container.
-pub fn env_from(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn env_from(field: &FieldRef<'_>, errors: &mut Errors) {
     for bundle in field.items() {
         common::named_if_set(&bundle.child("prefix"), common::environment_name, errors);
         let mut count = 0;
@@ -122,7 +122,7 @@ pub fn env_from(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the `fieldRef` of a downward API file.
-pub fn field_of_file(field_ref: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn field_of_file(field_ref: &FieldRef<'_>, errors: &mut Errors) {
     field(field_ref, &FIELDS_OF_FILES, errors);
 }
 
@@ -164,7 +164,7 @@ fn field(field: &FieldRef<'_>, supported: &[&str], errors: &mut Errors) {
 }
 
 /// Validates a `resourceFieldRef`. In a file, it must name the container.
-pub fn resource_field(field: &FieldRef<'_>, in_file: bool, errors: &mut Errors) {
+pub(crate) fn resource_field(field: &FieldRef<'_>, in_file: bool, errors: &mut Errors) {
     let resource = field.child("resource");
     let name = resource.text();
     let huge = name.starts_with("requests.hugepages-") || name.starts_with("limits.hugepages-");

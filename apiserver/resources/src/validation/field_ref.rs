@@ -131,7 +131,7 @@ impl<'a> FieldRef<'a> {
     }
 
     /// The integer value, or 0.
-    pub fn number_or_zero(&self) -> i64 {
+    pub(crate) fn number_or_zero(&self) -> i64 {
         self.value.as_i64().unwrap_or(0)
     }
 
@@ -141,7 +141,7 @@ impl<'a> FieldRef<'a> {
     }
 
     /// Whether the value is `false`, as opposed to absent.
-    pub fn is_false(&self) -> bool {
+    pub(crate) fn is_false(&self) -> bool {
         self.value == &Value::Bool(false)
     }
 
@@ -160,7 +160,7 @@ impl<'a> FieldRef<'a> {
     }
 
     /// An `Invalid` error that quotes the value as a number, 0 if absent.
-    pub fn invalid_number(&self, detail: impl std::fmt::Display) -> FieldError {
+    pub(crate) fn invalid_number(&self, detail: impl std::fmt::Display) -> FieldError {
         FieldError::invalid(self.path(), self.number_or_zero(), detail)
     }
 
@@ -174,12 +174,16 @@ impl<'a> FieldRef<'a> {
     }
 
     /// An `Invalid` error that formats the value as the Go type `kind`.
-    pub fn invalid_struct(&self, kind: &'static str, detail: impl std::fmt::Display) -> FieldError {
+    pub(crate) fn invalid_struct(
+        &self,
+        kind: &'static str,
+        detail: impl std::fmt::Display,
+    ) -> FieldError {
         FieldError::invalid_raw(self.path(), &go_format::text(kind, self.value), detail)
     }
 
     /// An `Invalid` error without a value.
-    pub fn invalid_without_value(&self, detail: impl std::fmt::Display) -> FieldError {
+    pub(crate) fn invalid_without_value(&self, detail: impl std::fmt::Display) -> FieldError {
         FieldError::invalid_without_value(self.path(), detail)
     }
 
@@ -197,7 +201,7 @@ impl<'a> FieldRef<'a> {
     }
 
     /// A `Duplicate` error that quotes another value.
-    pub fn duplicate_of(&self, formatted: impl Into<Value>) -> FieldError {
+    pub(crate) fn duplicate_of(&self, formatted: impl Into<Value>) -> FieldError {
         FieldError::duplicate(self.path(), formatted)
     }
 
@@ -205,11 +209,11 @@ impl<'a> FieldRef<'a> {
         FieldError::not_found(self.path(), self.text())
     }
 
-    pub fn too_long(&self, limit_bytes: usize) -> FieldError {
+    pub(crate) fn too_long(&self, limit_bytes: usize) -> FieldError {
         FieldError::too_long(self.path(), limit_bytes)
     }
 
-    pub fn too_many(&self, limit: usize) -> FieldError {
+    pub(crate) fn too_many(&self, limit: usize) -> FieldError {
         FieldError::too_many(self.path(), self.len(), limit)
     }
 }

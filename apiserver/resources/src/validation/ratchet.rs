@@ -71,7 +71,7 @@ fn exemption(error: &FieldError) -> Option<Exemption> {
 
 /// Removes the errors of tightened rules that the stored object breaks, too.
 /// `errors_of_stored` validates the stored object, and is called only if there is such an error.
-pub fn ratchet(errors: &mut Errors, errors_of_stored: impl FnOnce() -> Errors) {
+pub(crate) fn ratchet(errors: &mut Errors, errors_of_stored: impl FnOnce() -> Errors) {
     if errors.iter().all(|error| exemption(error).is_none()) {
         return;
     }

@@ -13,10 +13,10 @@ use crate::features::is_on;
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
 const WEIGHT: &str = "must be in the range 1-100";
-pub const TAINT_EFFECTS: [&str; 3] = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
+pub(crate) const TAINT_EFFECTS: [&str; 3] = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
 
 /// Validates the `affinity` of a pod.
-pub fn affinity(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn affinity(field: &FieldRef<'_>, errors: &mut Errors) {
     let node = field.child("nodeAffinity");
     if node.child(REQUIRED).is_set() {
         selectors::node_selector(&node.child(REQUIRED), errors);
@@ -92,7 +92,7 @@ fn label_keys(term: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the `tolerations` of a pod.
-pub fn tolerations(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn tolerations(field: &FieldRef<'_>, errors: &mut Errors) {
     for toleration in field.items() {
         let [key, operator, value, effect] =
             ["key", "operator", "value", "effect"].map(|name| toleration.child(name));
@@ -145,7 +145,7 @@ pub(crate) fn toleration_identity<'a>(toleration: &FieldRef<'a>) -> [&'a str; 4]
 }
 
 /// Validates the `taints` of a Node.
-pub fn taints(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn taints(field: &FieldRef<'_>, errors: &mut Errors) {
     let mut seen: HashSet<(&str, &str)> = HashSet::new();
     for taint in field.items() {
         common::named(&taint.child("key"), names::qualified_name, errors);
@@ -172,7 +172,7 @@ pub fn taints(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the `topologySpreadConstraints` of a pod.
-pub fn spread(field_ref: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn spread(field_ref: &FieldRef<'_>, errors: &mut Errors) {
     let items = field_ref.items();
     let pairs = items
         .iter()

@@ -21,7 +21,7 @@ fn id(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the `securityContext` of a container.
-pub fn container(field: &FieldRef<'_>, host_users: bool, errors: &mut Errors) {
+pub(crate) fn container(field: &FieldRef<'_>, host_users: bool, errors: &mut Errors) {
     let privileged = field.child("privileged");
     if privileged.is_true() && !Features::of_caller().allow_privileged {
         errors.push(privileged.forbidden("disallowed by cluster policy"));
@@ -54,7 +54,7 @@ pub fn container(field: &FieldRef<'_>, host_users: bool, errors: &mut Errors) {
 }
 
 /// Validates the `securityContext` of a pod.
-pub fn pod(spec: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn pod(spec: &FieldRef<'_>, errors: &mut Errors) {
     let field_ref = spec.child("securityContext");
     for field in ["fsGroup", "runAsUser", "runAsGroup"] {
         id(&field_ref.child(field), errors);

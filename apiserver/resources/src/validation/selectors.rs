@@ -23,7 +23,7 @@ pub fn labels(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates a map of annotations.
-pub fn annotations(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn annotations(field: &FieldRef<'_>, errors: &mut Errors) {
     for (key, _) in field.entries() {
         let detail = names::qualified_name(&key.to_lowercase());
         errors.extend(detail.into_iter().map(|detail| field.invalid_as(key, detail)));
@@ -31,7 +31,7 @@ pub fn annotations(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// The metadata of a claim template may have only labels and annotations.
-pub fn template_metadata(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn template_metadata(field: &FieldRef<'_>, errors: &mut Errors) {
     annotations(&field.child("annotations"), errors);
     labels(&field.child("labels"), errors);
     for (name, _) in field.map().into_iter().flatten() {
@@ -78,24 +78,24 @@ pub fn requirement_of_any_operator(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Whether a label selector is invalid.
-pub fn is_invalid(field: &FieldRef<'_>) -> bool {
+pub(crate) fn is_invalid(field: &FieldRef<'_>) -> bool {
     let mut errors = Errors::new();
     label_selector(field, &mut errors);
     !errors.is_empty()
 }
 
 /// Whether a selector has no requirement.
-pub fn selects_everything(field: &FieldRef<'_>) -> bool {
+pub(crate) fn selects_everything(field: &FieldRef<'_>) -> bool {
     field.child("matchLabels").is_empty() && field.child("matchExpressions").is_empty()
 }
 
 /// Whether labels match a selector.
-pub fn matches(selector: &FieldRef<'_>, labels: &Object) -> bool {
+pub(crate) fn matches(selector: &FieldRef<'_>, labels: &Object) -> bool {
     selector.map().is_some_and(|selector| selector_matches(selector, labels))
 }
 
 /// Validates a node selector.
-pub fn node_selector(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn node_selector(field: &FieldRef<'_>, errors: &mut Errors) {
     let terms = field.child("nodeSelectorTerms");
     if terms.is_empty() {
         errors.push(terms.required("must have at least one node selector term"));
@@ -106,7 +106,7 @@ pub fn node_selector(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates a node selector term. With `strict`, values must be valid label values.
-pub fn node_term(field: &FieldRef<'_>, strict: bool, errors: &mut Errors) {
+pub(crate) fn node_term(field: &FieldRef<'_>, strict: bool, errors: &mut Errors) {
     for requirement in field.child("matchExpressions").items() {
         node_requirement(&requirement, strict, errors);
     }

@@ -44,7 +44,7 @@ const HOST_PATH_TYPES: [&str; 8] = [
 const HOST_AND_PORT: &str = "must be a host:port pair or multiple pairs separated by commas";
 const MAX_TENANT_BYTES: usize = 64;
 const MAX_PORTAL_BYTES: usize = 64;
-pub const LONG_PORTAL: &str = "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.";
+pub(crate) const LONG_PORTAL: &str = "Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.";
 
 /// What a volume source belongs to.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -169,7 +169,7 @@ fn iscsi(field: &FieldRef<'_>, owner: Owner<'_>, errors: &mut Errors) {
     }
 }
 
-pub fn is_long_portal(volume: &str, portal: &str) -> bool {
+pub(crate) fn is_long_portal(volume: &str, portal: &str) -> bool {
     volume.len() + 1 + portal.len() > MAX_PORTAL_BYTES
 }
 

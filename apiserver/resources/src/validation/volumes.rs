@@ -49,7 +49,7 @@ pub struct Volumes(BTreeMap<String, bool>);
 
 impl Volumes {
     /// Validates `volumes`. `pod` is the pod's name, or empty.
-    pub fn check(field: &FieldRef<'_>, pod: &str, errors: &mut Errors) -> Volumes {
+    pub(crate) fn check(field: &FieldRef<'_>, pod: &str, errors: &mut Errors) -> Volumes {
         let mut volumes = Volumes::default();
         let made: HashSet<String> = field
             .items()
@@ -81,7 +81,7 @@ impl Volumes {
     }
 
     /// Validates the `volumeMounts` of a container.
-    pub fn mounts(&self, container: &FieldRef<'_>, errors: &mut Errors) {
+    pub(crate) fn mounts(&self, container: &FieldRef<'_>, errors: &mut Errors) {
         let list = container.child("volumeMounts");
         let (device_names, device_paths) =
             names_and_paths(&container.child("volumeDevices"), "devicePath");
@@ -112,7 +112,7 @@ impl Volumes {
     }
 
     /// Validates the `volumeDevices` of a container.
-    pub fn devices(&self, container: &FieldRef<'_>, errors: &mut Errors) {
+    pub(crate) fn devices(&self, container: &FieldRef<'_>, errors: &mut Errors) {
         let (mount_names, mount_paths) =
             names_and_paths(&container.child("volumeMounts"), "mountPath");
         let (mut names, mut paths): (HashSet<&str>, HashSet<&str>) = Default::default();

@@ -41,7 +41,7 @@ const MAX_DOMAIN_BYTES: usize = 255;
 const MAX_USER_BYTES: usize = 104;
 
 /// Refuses the fields that a pod for `os` cannot set.
-pub fn system(spec: &FieldRef<'_>, os: &str, errors: &mut Errors) {
+pub(crate) fn system(spec: &FieldRef<'_>, os: &str, errors: &mut Errors) {
     if os == "linux" {
         let detail = "windows options cannot be set for a linux pod";
         for owner in [vec![spec.clone()], all_containers(spec)].concat() {
@@ -71,7 +71,7 @@ pub fn system(spec: &FieldRef<'_>, os: &str, errors: &mut Errors) {
 }
 
 /// Validates the `windowsOptions` of a security context.
-pub fn options(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn options(field: &FieldRef<'_>, errors: &mut Errors) {
     let [name, text, user] = ["gmsaCredentialSpecName", "gmsaCredentialSpec", "runAsUserName"]
         .map(|own| field.child(own));
     if name.is_set() {
@@ -137,7 +137,7 @@ fn is_domain(name: &str) -> bool {
 }
 
 /// Either all containers are host process containers or none is.
-pub fn host_processes(spec: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn host_processes(spec: &FieldRef<'_>, errors: &mut Errors) {
     const HOST_PROCESS: [&str; 3] = ["securityContext", "windowsOptions", "hostProcess"];
     let (whole, containers) = (spec.descend(&HOST_PROCESS), all_containers(spec));
     let mut count = 0;

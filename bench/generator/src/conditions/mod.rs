@@ -18,5 +18,6 @@ pub mod tuning;
 pub(crate) mod user;
 pub(crate) mod webhook;
 
-pub use options::{ConditionOptions, Conditions, DelayOptions};
+pub(crate) use options::Conditions;
+pub use options::{ConditionOptions, DelayOptions};
 pub use record::Record;

@@ -18,11 +18,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 /// The JSON media type.
-pub const JSON: HeaderValue = HeaderValue::from_static("application/json");
+pub(crate) const JSON: HeaderValue = HeaderValue::from_static("application/json");
 /// The media type that kubelets and controllers use.
-pub const PROTOBUF: HeaderValue = HeaderValue::from_static("application/vnd.kubernetes.protobuf");
+pub(crate) const PROTOBUF: HeaderValue =
+    HeaderValue::from_static("application/vnd.kubernetes.protobuf");
 /// A strategic merge patch.
-pub const STRATEGIC_MERGE: HeaderValue =
+pub(crate) const STRATEGIC_MERGE: HeaderValue =
     HeaderValue::from_static("application/strategic-merge-patch+json");
 /// A JSON merge patch.
 pub(crate) const MERGE: HeaderValue = HeaderValue::from_static("application/merge-patch+json");
@@ -52,13 +53,13 @@ pub struct ApiRequest<'a> {
 impl<'a> ApiRequest<'a> {
     /// A request with a JSON body.
     #[must_use]
-    pub fn json(method: Method, path: &'a str, body: impl Into<Bytes>) -> Self {
+    pub(crate) fn json(method: Method, path: &'a str, body: impl Into<Bytes>) -> Self {
         Self { method, path, content_type: JSON, accept: None, gzip: false, body: body.into() }
     }
 
     /// A read.
     #[must_use]
-    pub fn get(path: &'a str) -> Self {
+    pub(crate) fn get(path: &'a str) -> Self {
         Self::json(Method::GET, path, Bytes::new())
     }
 
@@ -106,7 +107,7 @@ impl Client {
     ///
     /// # Errors
     /// [`CallError::Connect`] with the system's reason, or a timeout.
-    pub async fn open(target: &Target, accept: HeaderValue) -> Result<Self, CallError> {
+    pub(crate) async fn open(target: &Target, accept: HeaderValue) -> Result<Self, CallError> {
         let link = Rc::new(Link::open(&target.endpoint, Some(&target.tls)).await?);
         Ok(Self { link, http1: None, accept, impersonated: None, program: None })
     }
@@ -178,7 +179,7 @@ impl Client {
 
     /// The underlying connections.
     #[must_use]
-    pub fn link(&self) -> &Link {
+    pub(crate) fn link(&self) -> &Link {
         &self.link
     }
 
@@ -186,7 +187,7 @@ impl Client {
     ///
     /// # Errors
     /// No complete response arrived in time.
-    pub async fn exchange(
+    pub(crate) async fn exchange(
         &self,
         request: ApiRequest<'_>,
         timeout: Duration,
@@ -202,7 +203,7 @@ impl Client {
     ///
     /// # Errors
     /// No complete response arrived in time, or its status is an error.
-    pub async fn call(
+    pub(crate) async fn call(
         &self,
         request: ApiRequest<'_>,
         timeout: Duration,
@@ -210,20 +211,6 @@ impl Client {
         let (status, body) = self.exchange(request, timeout).await?;
         success(status, &body)?;
         Ok(body)
-    }
-
-    /// Sends a request and returns the status and the body stream.
-    ///
-    /// # Errors
-    /// The connection broke.
-    pub async fn start(
-        &self,
-        request: ApiRequest<'_>,
-    ) -> Result<(StatusCode, RecvStream), CallError> {
-        match self.send(&request).await? {
-            Response { status, body: Body::Http2 { stream, .. }, .. } => Ok((status, stream)),
-            _ => Err(CallError::Protocol("only HTTP/2 has streams")),
-        }
     }
 
     /// Sends a request once.
@@ -399,7 +386,7 @@ impl Response {
 ///
 /// # Errors
 /// [`CallError::Refused`].
-pub fn success(status: StatusCode, body: &[u8]) -> Result<(), CallError> {
+pub(crate) fn success(status: StatusCode, body: &[u8]) -> Result<(), CallError> {
     if status.is_success() { Ok(()) } else { Err(refusal(status, body)) }
 }
 

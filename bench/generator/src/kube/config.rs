@@ -117,14 +117,6 @@ struct User {
     as_groups: Vec<String>,
 }
 
-/// Reads the current context of the kubeconfig at `path`.
-///
-/// # Errors
-/// Says which part is missing or unreadable.
-pub fn read(path: &Path) -> Result<Target, String> {
-    read_context(path, None)
-}
-
 /// Reads a context, the current one by default. As for kubectl, `paths` may list several files,
 /// separated by colons, and the first definition of a name wins.
 pub fn read_context(paths: &Path, context: Option<&str>) -> Result<Target, String> {

@@ -45,7 +45,8 @@ pub enum Action {
 
 impl Action {
     /// The actions that need existing pods.
-    pub const READ_PODS: [Self; 9] = [
+    #[cfg(test)]
+    pub(crate) const READ_PODS: [Self; 9] = [
         Self::GetPod,
         Self::ListPods,
         Self::CompressedPods,
@@ -133,7 +134,7 @@ impl Mix {
     }
 
     /// The names that [`Mix::find`] knows.
-    pub const BUILT_IN: [&str; 23] = [
+    pub(crate) const BUILT_IN: [&str; 23] = [
         "lease",
         "lease-watched",
         "node-status",
@@ -217,7 +218,8 @@ impl Mix {
 
     /// The sum of all weights.
     #[must_use]
-    pub fn total(&self) -> u64 {
+    #[cfg(test)]
+    pub(crate) fn total(&self) -> u64 {
         self.actions.values().map(|weight| u64::from(*weight)).sum()
     }
 

@@ -14,7 +14,6 @@ use futures_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rcgen::{Certificate, CertificateParams, DnType, ExtendedKeyUsagePurpose, Issuer, KeyPair};
 
 use super::config::Target;
-use super::objects;
 use crate::load::grpc::Endpoint;
 
 /// The server's client CA.
@@ -36,14 +35,6 @@ impl Authority {
                 "no ca.crt and ca.key to sign for nodes in {directory}: {error}; see --cert-dir"
             )
         })
-    }
-
-    /// The same server with the identity of node `number`. The key stays in this process.
-    ///
-    /// # Errors
-    /// The certificate cannot be signed.
-    pub fn as_node(&self, target: &Target, number: u64) -> Result<Target, Box<dyn Error>> {
-        self.sign_node(target, &format!("system:node:{}", objects::node_name(number)))
     }
 
     /// The same server with a certificate for the node user `name`, and no other credential.

@@ -8,12 +8,12 @@ use time::macros::format_description;
 /// Where pods and ConfigMaps of the load live.
 pub const NAMESPACE: &str = "mainstay-bench";
 /// Where the Leases of nodes live.
-pub const LEASE_NAMESPACE: &str = "kube-node-lease";
+pub(crate) const LEASE_NAMESPACE: &str = "kube-node-lease";
 
 /// Path of the nodes.
-pub const NODES: &str = "/api/v1/nodes";
+pub(crate) const NODES: &str = "/api/v1/nodes";
 /// Path of the Leases.
-pub const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
+pub(crate) const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 
 /// `DeleteOptions` without a grace period.
 pub(crate) const DELETE_NOW: &str = r#"{"gracePeriodSeconds":0}"#;
@@ -22,13 +22,14 @@ pub(crate) const STAMP_DIGITS: usize = 20;
 
 /// The name of node `number`.
 #[must_use]
-pub fn node_name(number: u64) -> String {
+#[cfg(test)]
+pub(crate) fn node_name(number: u64) -> String {
     format!("bench-node-{number:07}")
 }
 
 /// A time as Kubernetes' MicroTime.
 #[must_use]
-pub fn micro_time(at: OffsetDateTime) -> String {
+pub(crate) fn micro_time(at: OffsetDateTime) -> String {
     let format =
         format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:6]Z");
     at.format(&format).unwrap_or_default()
@@ -43,13 +44,13 @@ pub fn time(at: OffsetDateTime) -> String {
 
 /// A namespace.
 #[must_use]
-pub fn namespace(name: &str) -> String {
+pub(crate) fn namespace(name: &str) -> String {
     format!(r#"{{"apiVersion":"v1","kind":"Namespace","metadata":{{"name":"{name}"}}}}"#)
 }
 
 /// The service account that pods need where no controller makes it.
 #[must_use]
-pub fn service_account() -> String {
+pub(crate) fn service_account() -> String {
     r#"{"apiVersion":"v1","kind":"ServiceAccount","metadata":{"name":"default"}}"#.to_owned()
 }
 
@@ -64,7 +65,7 @@ pub(crate) const CONDITIONS: [(&str, &str, &str); 4] = [
 /// A kubelet's status heartbeat: a strategic merge patch with only the changed times and the order
 /// of the conditions.
 #[must_use]
-pub fn node_status_patch(at: OffsetDateTime) -> String {
+pub(crate) fn node_status_patch(at: OffsetDateTime) -> String {
     let now = time(at);
     let order = CONDITIONS.map(|(kind, ..)| format!(r#"{{"type":"{kind}"}}"#)).join(",");
     let conditions =
@@ -97,7 +98,7 @@ pub(crate) fn query_value(text: &str) -> String {
 /// Where the text of the JSON string member `name` lies in a compact document: the first member of
 /// that name.
 #[must_use]
-pub fn string_member(document: &[u8], name: &str) -> Option<Range<usize>> {
+pub(crate) fn string_member(document: &[u8], name: &str) -> Option<Range<usize>> {
     let needle = format!("\"{name}\":\"");
     let found = memchr::memmem::find(document, needle.as_bytes())?;
     let start = found + needle.len();
@@ -108,7 +109,7 @@ pub fn string_member(document: &[u8], name: &str) -> Option<Range<usize>> {
 /// The document with other text in its string member `name`, as a client sends an object back that
 /// it has received.
 #[must_use]
-pub fn with_member(document: &[u8], name: &str, text: &str) -> Option<Vec<u8>> {
+pub(crate) fn with_member(document: &[u8], name: &str, text: &str) -> Option<Vec<u8>> {
     let range = string_member(document, name)?;
     Some([&document[..range.start], text.as_bytes(), &document[range.end..]].concat())
 }

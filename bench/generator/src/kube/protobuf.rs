@@ -11,7 +11,7 @@ const RENEW_TIME: [u64; 3] = [2, 2, 4];
 
 /// A Lease as it was received, renewed now.
 #[must_use]
-pub fn with_renew_time(document: &[u8], now: OffsetDateTime) -> Option<Vec<u8>> {
+pub(crate) fn with_renew_time(document: &[u8], now: OffsetDateTime) -> Option<Vec<u8>> {
     let mut time = Vec::with_capacity(12);
     number(&mut time, 1, now.unix_timestamp() as u64);
     number(&mut time, 2, u64::from(now.nanosecond() / 1000 * 1000));

@@ -22,13 +22,6 @@ use std::time::{Duration, Instant};
 /// The text before the timestamp in the events of the built-in mixes.
 pub(super) const STAMP_MARKER: &str = r#""stamp":""#;
 
-/// The path of watch number `slot` of a node: its pods, itself, what every kubelet watches, then
-/// ConfigMaps by name, as for those that its pods use.
-#[must_use]
-pub fn path(node: u64, slot: usize) -> String {
-    node_watch_path(&Scope::default(), node, slot)
-}
-
 pub(super) fn node_watch_path(scope: &Scope, node: u64, slot: usize) -> String {
     let (name, namespace) = (scope.node_name(node), &scope.namespace);
     let watch = "watch=true&allowWatchBookmarks=true";
@@ -57,7 +50,7 @@ pub(crate) async fn current_version(
 }
 
 /// A watch that is open.
-pub struct Watch {
+pub(crate) struct Watch {
     events: EventStream,
     endpoint: Endpoint,
     /// The text before the timestamp in each measured event.
@@ -86,7 +79,11 @@ impl Watch {
     ///
     /// # Errors
     /// When it is refused or does not begin in time.
-    pub async fn open(client: &Client, path: &str, timeout: Duration) -> Result<Self, CallError> {
+    pub(crate) async fn open(
+        client: &Client,
+        path: &str,
+        timeout: Duration,
+    ) -> Result<Self, CallError> {
         Self::open_as(client, path, None, timeout).await
     }
 
@@ -144,19 +141,6 @@ impl Watch {
     /// Makes it one of several watches that together receive each event once.
     pub(crate) fn counting_in(self, received: &Rc<Cell<u64>>) -> Self {
         Self { received: received.clone(), ..self }
-    }
-
-    /// Reads and discards events; the watch exists to load the server. Its end counts as a failure,
-    /// because the server would then have less work than the mix specifies.
-    pub async fn idle(mut self, context: Rc<Context>) {
-        let failure = self.read(&context, Purpose::Idle).await;
-        context.failure(&self.endpoint, &failure);
-    }
-
-    /// Records how long each event took from when its write was due, until the run ends.
-    pub async fn measure(mut self, context: Rc<Context>) {
-        let failure = self.read(&context, Purpose::Measured).await;
-        context.failure(&self.endpoint, &failure);
     }
 
     /// Checks and counts events until the watch ends, and returns why it did.

@@ -87,7 +87,7 @@ pub enum CallError {
 impl CallError {
     /// True when the connection has to be opened again before the next call.
     #[must_use]
-    pub fn breaks_connection(&self) -> bool {
+    pub(crate) fn breaks_connection(&self) -> bool {
         matches!(self, Self::Connect { .. } | Self::Transport(_))
     }
 
@@ -243,7 +243,7 @@ impl Channel {
     ///
     /// # Errors
     /// [`CallError::Connect`] with the system's reason, or a timeout.
-    pub async fn open(endpoint: &Endpoint) -> Result<Self, CallError> {
+    pub(crate) async fn open(endpoint: &Endpoint) -> Result<Self, CallError> {
         let link = Link::open(endpoint, None).await?;
         let uris = METHODS.map(|(_, path)| uri(endpoint, path).unwrap_or_default());
         uri(endpoint, "/")?;
@@ -252,7 +252,7 @@ impl Channel {
 
     /// The underlying connection.
     #[must_use]
-    pub fn link(&self) -> &Link {
+    pub(crate) fn link(&self) -> &Link {
         &self.link
     }
 
@@ -260,7 +260,7 @@ impl Channel {
     ///
     /// # Errors
     /// See [`CallError`].
-    pub async fn unary(
+    pub(crate) async fn unary(
         &self,
         method: Method,
         frame: Bytes,
@@ -299,7 +299,7 @@ impl Channel {
     ///
     /// # Errors
     /// See [`CallError`].
-    pub async fn stream(
+    pub(crate) async fn stream(
         &self,
         method: Method,
         first_frame: Bytes,

@@ -106,13 +106,13 @@ impl Link {
 
     /// Counts reconnections, for [`Link::recover`].
     #[must_use]
-    pub fn generation(&self) -> u64 {
+    pub(crate) fn generation(&self) -> u64 {
         self.generation.get()
     }
 
     /// Reconnects after a pause, unless another client has done so since `failed_generation`. A
     /// failure is not reported: the next call fails and is counted.
-    pub async fn recover(&self, failed_generation: u64) {
+    pub(crate) async fn recover(&self, failed_generation: u64) {
         tokio::time::sleep(limits::RECONNECT_PAUSE).await;
         let _one_at_a_time = self.dialing.write().await;
         if self.generation.get() != failed_generation {

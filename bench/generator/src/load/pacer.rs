@@ -15,7 +15,7 @@ use crate::sys;
 
 /// Evenly spaced intended send times, shared out among threads.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Schedule {
+pub(crate) struct Schedule {
     /// Requests per second of all threads together.
     pub rate: f64,
     /// This thread's number.
@@ -27,21 +27,21 @@ pub struct Schedule {
 impl Schedule {
     /// The intended time of this thread's `slot`-th request after the start.
     #[must_use]
-    pub fn intended(&self, slot: u64) -> Duration {
+    pub(crate) fn intended(&self, slot: u64) -> Duration {
         let position = (slot * self.threads + self.thread) as f64;
         Duration::from_secs_f64(position / self.rate)
     }
 
     /// How many requests all threads should have sent within `elapsed`.
     #[must_use]
-    pub fn due(rate: f64, elapsed: Duration) -> u64 {
+    pub(crate) fn due(rate: f64, elapsed: Duration) -> u64 {
         (rate * elapsed.as_secs_f64()).ceil() as u64
     }
 }
 
 /// Hands out the slots of a schedule to the clients of one thread and wakes them in time.
 /// Any idle client takes the next slot; when all are busy, slots fall behind and are sent late.
-pub struct Pacer {
+pub(crate) struct Pacer {
     schedule: Schedule,
     start: Instant,
     next_slot: Cell<u64>,
@@ -54,7 +54,7 @@ impl Pacer {
     ///
     /// # Errors
     /// The system's reason when no timer can be made.
-    pub fn new(schedule: Schedule, start: Instant) -> io::Result<Self> {
+    pub(crate) fn new(schedule: Schedule, start: Instant) -> io::Result<Self> {
         let timer = sys::timer_create()?;
         Ok(Self {
             schedule,
@@ -67,7 +67,7 @@ impl Pacer {
 
     /// Takes the next slot and waits for its time; returns the intended time. `None` when the
     /// slot lies at or behind `deadline`.
-    pub async fn next(&self, deadline: Option<Instant>) -> Option<Instant> {
+    pub(crate) async fn next(&self, deadline: Option<Instant>) -> Option<Instant> {
         let slot = self.next_slot.get();
         let intended = self.due(slot);
         if deadline.is_some_and(|deadline| intended >= deadline) {
@@ -121,7 +121,7 @@ impl Pacer {
     ///
     /// # Errors
     /// The system's reason when the timer fails.
-    pub async fn drive(&self) -> io::Result<()> {
+    pub(crate) async fn drive(&self) -> io::Result<()> {
         loop {
             let mut guard = self.timer.readable().await?;
             let expired = guard.try_io(|timer| sys::timer_drain(timer.get_ref()));

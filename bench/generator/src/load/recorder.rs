@@ -50,7 +50,7 @@ impl Default for Metrics {
 
 /// A histogram with the bounds that all of ours share.
 #[must_use]
-pub fn new_histogram() -> Histogram<u64> {
+pub(crate) fn new_histogram() -> Histogram<u64> {
     Histogram::new_with_bounds(1, LATENCY_NS_MAX, LATENCY_DIGITS).expect("constant bounds")
 }
 
@@ -70,7 +70,7 @@ impl Metrics {
     }
 
     /// Records the latency of a request kind. Kinds are constants, so their number is bounded.
-    pub fn part(&mut self, name: &'static str, latency: Duration) {
+    pub(crate) fn part(&mut self, name: &'static str, latency: Duration) {
         let latencies = self.parts.entry(name).or_insert_with(new_histogram);
         latencies.saturating_record(nanoseconds(latency));
     }
@@ -81,7 +81,7 @@ impl Metrics {
     }
 
     /// Counts several failures of one kind.
-    pub fn failures(&mut self, kind: &str, count: u64) {
+    pub(crate) fn failures(&mut self, kind: &str, count: u64) {
         let known =
             self.errors.contains_key(kind) || self.errors.len() < ERROR_KINDS_MAX || kind == UNSENT;
         let kind = if known { kind } else { watch_fault(kind).unwrap_or("other") };
@@ -134,7 +134,7 @@ struct Slot {
 
 impl Recorder {
     /// Records into the current interval.
-    pub fn with(&self, record: impl FnOnce(&mut Metrics)) {
+    pub(crate) fn with(&self, record: impl FnOnce(&mut Metrics)) {
         record(&mut self.locked().interval);
     }
 

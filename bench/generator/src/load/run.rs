@@ -159,7 +159,7 @@ pub struct Finished {
 impl Finished {
     /// Operations per second.
     #[must_use]
-    pub fn rate(&self) -> f64 {
+    pub(crate) fn rate(&self) -> f64 {
         self.window_operations as f64 / self.window.as_secs_f64().max(1e-9)
     }
 }
@@ -183,16 +183,11 @@ pub enum Event {
     Ended(Result<(), String>),
 }
 
-/// Runs the plan.
+/// Runs the job. When it returns, no thread sends any more requests.
 ///
 /// # Errors
 /// When a server cannot be reached or the keys cannot be prepared. Errors of single requests
 /// are counted, not returned.
-pub fn run(plan: &Plan, observer: &mut dyn Observer) -> Result<Finished, RunError> {
-    run_job(&Job::of(plan), observer)
-}
-
-/// Like [`run`]. When it returns, no thread sends any more requests.
 pub fn run_job(job: &Job, observer: &mut dyn Observer) -> Result<Finished, RunError> {
     let (team, mut threads) = (Arc::new(Team::new(job)), Vec::new());
     let window = run_threads(job, &team, &mut threads, observer);

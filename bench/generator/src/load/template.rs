@@ -6,13 +6,13 @@ use bytes::{Bytes, BytesMut};
 use super::wire::{put_bytes, put_number, put_varint, varint_width};
 
 /// Stands in a value where the stamp goes (16 hexadecimal digits).
-pub const STAMP_PLACEHOLDER: &[u8; STAMP_WIDTH] = b"<stamp-16-bytes>";
+pub(crate) const STAMP_PLACEHOLDER: &[u8; STAMP_WIDTH] = b"<stamp-16-bytes>";
 /// Characters of a stamp.
-pub const STAMP_WIDTH: usize = 16;
+pub(crate) const STAMP_WIDTH: usize = 16;
 /// Stands in a key where a digit goes: a byte that no text and no key of ours holds.
 const DIGIT_PLACEHOLDER: u8 = 0xfe;
 /// Length prefix of a gRPC message: a flag byte and four of length.
-pub const GRPC_PREFIX_BYTES: usize = mainstay_grpc::PREFIX_BYTES;
+pub(crate) const GRPC_PREFIX_BYTES: usize = mainstay_grpc::PREFIX_BYTES;
 
 /// How keys are written: `prefix` and a number of fixed width.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub struct KeyShape {
 impl KeyShape {
     /// Keys 0 to `key_space` - 1 behind `prefix`.
     #[must_use]
-    pub fn new(prefix: &str, key_space: u64) -> Self {
+    pub(crate) fn new(prefix: &str, key_space: u64) -> Self {
         assert!(!prefix.is_empty() && key_space > 0, "keys have a prefix, and there is one");
         Self { prefix: prefix.to_owned(), digits: Self::digits_for(key_space) }
     }
@@ -43,7 +43,7 @@ impl KeyShape {
 
     /// The key with placeholders for its digits.
     #[must_use]
-    pub fn placeholder(&self) -> Vec<u8> {
+    pub(crate) fn placeholder(&self) -> Vec<u8> {
         let mut key = self.prefix.clone().into_bytes();
         key.extend(self.digit_placeholders());
         key
@@ -51,13 +51,13 @@ impl KeyShape {
 
     /// The placeholders of the number alone, for values that name the key.
     #[must_use]
-    pub fn digit_placeholders(&self) -> Vec<u8> {
+    pub(crate) fn digit_placeholders(&self) -> Vec<u8> {
         vec![DIGIT_PLACEHOLDER; self.digits]
     }
 
     /// The end of the range of all keys with the prefix.
     #[must_use]
-    pub fn prefix_end(&self) -> Vec<u8> {
+    pub(crate) fn prefix_end(&self) -> Vec<u8> {
         let mut end = self.prefix.clone().into_bytes();
         if let Some(last) = end.last_mut() {
             *last += 1; // prefixes are ASCII, so this never overflows
@@ -68,7 +68,7 @@ impl KeyShape {
 
 /// A gRPC frame with the offsets to patch.
 #[derive(Clone, Debug)]
-pub struct Template {
+pub(crate) struct Template {
     frame: Vec<u8>,
     digit_offsets: Vec<usize>,
     digits: usize,
@@ -79,7 +79,7 @@ pub struct Template {
 impl Template {
     /// Frames `message` and finds its placeholders.
     #[must_use]
-    pub fn new(message: &[u8], shape: &KeyShape) -> Self {
+    pub(crate) fn new(message: &[u8], shape: &KeyShape) -> Self {
         let mut frame = vec![0u8];
         frame.extend(u32::try_from(message.len()).expect("requests are small").to_be_bytes());
         frame.extend_from_slice(message);
@@ -90,7 +90,13 @@ impl Template {
     }
 
     /// Copies the frame to `buffer` with everything patched in, and splits it off.
-    pub fn render(&self, index: u64, stamp: u64, revision: i64, buffer: &mut BytesMut) -> Bytes {
+    pub(crate) fn render(
+        &self,
+        index: u64,
+        stamp: u64,
+        revision: i64,
+        buffer: &mut BytesMut,
+    ) -> Bytes {
         assert!(buffer.is_empty(), "the buffer holds nothing between requests");
         buffer.extend_from_slice(&self.frame);
         for offset in &self.digit_offsets {
@@ -108,13 +114,13 @@ impl Template {
 
 /// A `PutRequest`.
 #[must_use]
-pub fn put(shape: &KeyShape, value: &[u8]) -> Template {
+pub(crate) fn put(shape: &KeyShape, value: &[u8]) -> Template {
     Template::new(&put_message(shape, value), shape)
 }
 
 /// A `RangeRequest` for one key.
 #[must_use]
-pub fn get(shape: &KeyShape, serializable: bool) -> Template {
+pub(crate) fn get(shape: &KeyShape, serializable: bool) -> Template {
     let mut message = Vec::new();
     put_bytes(&mut message, 1, &shape.placeholder());
     put_number(&mut message, 7, u64::from(serializable));
@@ -123,7 +129,7 @@ pub fn get(shape: &KeyShape, serializable: bool) -> Template {
 
 /// A `RangeRequest` for all keys of the prefix, at most `limit` of them (0: all).
 #[must_use]
-pub fn list(shape: &KeyShape, limit: u64, serializable: bool) -> Template {
+pub(crate) fn list(shape: &KeyShape, limit: u64, serializable: bool) -> Template {
     let mut message = Vec::new();
     put_bytes(&mut message, 1, shape.prefix.as_bytes());
     put_bytes(&mut message, 2, &shape.prefix_end());
@@ -132,32 +138,28 @@ pub fn list(shape: &KeyShape, limit: u64, serializable: bool) -> Template {
     Template::new(&message, shape)
 }
 
-/// A `WatchRequest` that creates a watch on the whole prefix.
-#[must_use]
-pub fn watch_create(shape: &KeyShape) -> Template {
-    let (mut create, mut message) = (Vec::new(), Vec::new());
-    put_bytes(&mut create, 1, shape.prefix.as_bytes());
-    put_bytes(&mut create, 2, &shape.prefix_end());
-    put_bytes(&mut message, 1, &create);
-    Template::new(&message, shape)
-}
-
 /// Kubernetes' optimistic update: `Txn{mod_revision(key) == revision ? Put : Range}`, one
 /// template for every width that the revision's varint can have.
 #[derive(Clone, Debug)]
-pub struct UpdateTemplates {
+pub(crate) struct UpdateTemplates {
     by_width: Vec<Template>,
 }
 
 impl UpdateTemplates {
     /// Encodes the update of a key of `shape` to `value`.
     #[must_use]
-    pub fn new(shape: &KeyShape, value: &[u8]) -> Self {
+    pub(crate) fn new(shape: &KeyShape, value: &[u8]) -> Self {
         Self { by_width: (1..=9).map(|width| update(shape, value, width)).collect() }
     }
 
     /// Renders the update that expects `revision`.
-    pub fn render(&self, index: u64, stamp: u64, revision: i64, buffer: &mut BytesMut) -> Bytes {
+    pub(crate) fn render(
+        &self,
+        index: u64,
+        stamp: u64,
+        revision: i64,
+        buffer: &mut BytesMut,
+    ) -> Bytes {
         let revision = revision.max(0);
         let width = varint_width(revision as u64); // 1 to 9: revisions are positive 64 bit
         self.by_width[width - 1].render(index, stamp, revision, buffer)
@@ -237,7 +239,7 @@ fn write_varint(out: &mut [u8], mut value: u64) {
 
 /// Reads a stamp back from the front of a value.
 #[must_use]
-pub fn read_stamp(value: &[u8]) -> Option<u64> {
+pub(crate) fn read_stamp(value: &[u8]) -> Option<u64> {
     let digits = std::str::from_utf8(value.get(..STAMP_WIDTH)?).ok()?;
     u64::from_str_radix(digits, 16).ok()
 }
@@ -248,7 +250,7 @@ mod tests {
         Compare, CompareResult, CompareTarget, PutRequest, RangeRequest, Request, RequestOp,
         TargetUnion, TxnRequest,
     };
-    use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion};
+
     use prost::Message;
 
     use super::*;
@@ -311,9 +313,6 @@ mod tests {
         check(list(&shape(), 500, false), all.encode_to_vec());
         let written = PutRequest { key, value: Bytes::from("value"), ..Default::default() };
         check(put(&shape(), b"value"), written.encode_to_vec());
-        let create = WatchCreateRequest { key: prefix, range_end: end, ..Default::default() };
-        let union = Some(WatchRequestUnion::Create(create));
-        check(watch_create(&shape()), WatchRequest { request_union: union }.encode_to_vec());
     }
 
     #[test]

@@ -98,19 +98,6 @@ impl Sequence {
 }
 
 /// Runs the watchers of thread `number`; the first thread writes too.
-///
-/// # Errors
-/// When a watch cannot be created.
-pub async fn run(
-    number: usize,
-    shared: &Arc<Shared>,
-    channels: &[Rc<Channel>],
-    start: oneshot::Receiver<Start>,
-    events: &Sender<Event>,
-) -> Result<(), String> {
-    run_in_team(number, shared, &Team::alone(&Job::of(&shared.plan)), channels, start, events).await
-}
-
 pub(super) async fn run_in_team(
     number: usize,
     shared: &Arc<Shared>,

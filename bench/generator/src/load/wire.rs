@@ -84,7 +84,7 @@ impl<'a> Iterator for Fields<'a> {
 }
 
 /// Appends a varint.
-pub fn put_varint(out: &mut Vec<u8>, value: u64) {
+pub(crate) fn put_varint(out: &mut Vec<u8>, value: u64) {
     put_raw_varint(out, value);
 }
 
@@ -107,7 +107,7 @@ pub fn put_bytes(out: &mut Vec<u8>, field: u64, value: &[u8]) {
 
 /// How many bytes the varint of `value` takes.
 #[must_use]
-pub fn varint_width(value: u64) -> usize {
+pub(crate) fn varint_width(value: u64) -> usize {
     (64 - (value | 1).leading_zeros() as usize).div_ceil(7)
 }
 
@@ -123,7 +123,7 @@ pub struct WriteResponse {
 }
 
 /// Reads a `PutResponse` or a `TxnResponse`.
-pub fn write_response(response: &[u8]) -> Result<WriteResponse, WireError> {
+pub(crate) fn write_response(response: &[u8]) -> Result<WriteResponse, WireError> {
     let mut parsed = WriteResponse::default();
     for field in Fields::of(response) {
         match field? {
@@ -139,7 +139,7 @@ pub fn write_response(response: &[u8]) -> Result<WriteResponse, WireError> {
 }
 
 /// The number of key-value pairs in a `RangeResponse`.
-pub fn range_length(response: &[u8]) -> Result<usize, WireError> {
+pub(crate) fn range_length(response: &[u8]) -> Result<usize, WireError> {
     let mut length = 0;
     for field in Fields::of(response) {
         if let (2, Field::Bytes(_)) = field? {

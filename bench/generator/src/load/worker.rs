@@ -86,11 +86,6 @@ impl Team {
         }
     }
 
-    /// The team of a thread that waits for no other.
-    pub fn alone(job: &Job) -> Arc<Self> {
-        Arc::new(Self { prepared: Barrier::new(1), ..Self::new(job) })
-    }
-
     /// Ends the threads that are still running.
     pub(crate) fn cancel(&self) {
         self.cancelled.send_replace(true);
@@ -110,16 +105,6 @@ pub struct Start {
 ///
 /// # Errors
 /// When connecting or preparing failed; the text says what.
-pub fn run_thread(
-    number: usize,
-    shared: &Arc<Shared>,
-    start: oneshot::Receiver<Start>,
-    events: &Sender<Event>,
-) -> Result<(), String> {
-    let team = Team::alone(&Job::of(&shared.plan));
-    run_in_team(number, shared, &team, start, events)
-}
-
 pub(crate) fn run_in_team(
     number: usize,
     shared: &Arc<Shared>,
@@ -268,7 +253,11 @@ impl Context {
     ///
     /// # Errors
     /// When the system has no timer.
-    pub fn new(number: usize, shared: &Arc<Shared>, start: Start) -> Result<Rc<Self>, String> {
+    pub(crate) fn new(
+        number: usize,
+        shared: &Arc<Shared>,
+        start: Start,
+    ) -> Result<Rc<Self>, String> {
         Self::in_team(number, shared, None, start)
     }
 
@@ -458,30 +447,30 @@ impl Context {
 
     /// When the run began.
     #[must_use]
-    pub fn start(&self) -> Instant {
+    pub(crate) fn start(&self) -> Instant {
         self.start.start
     }
 
     /// Where this thread records.
     #[must_use]
-    pub fn recorder(&self) -> &Recorder {
+    pub(crate) fn recorder(&self) -> &Recorder {
         &self.recorder
     }
 
     /// The buffer that requests are rendered in; never held across an await.
     #[must_use]
-    pub fn buffer(&self) -> &RefCell<BytesMut> {
+    pub(crate) fn buffer(&self) -> &RefCell<BytesMut> {
         &self.buffer
     }
 
     /// What is shared with the other threads.
     #[must_use]
-    pub fn shared(&self) -> &Shared {
+    pub(crate) fn shared(&self) -> &Shared {
         &self.shared
     }
 
     /// Wakes paced clients; never returns for a closed loop.
-    pub async fn drive(&self) {
+    pub(crate) async fn drive(&self) {
         if !self.pacers.is_empty() {
             let mut timers: Vec<_> =
                 self.pacers.values().map(|pacer| Box::pin(pacer.drive())).collect();

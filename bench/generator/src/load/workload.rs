@@ -42,7 +42,8 @@ pub type Revisions = Arc<[AtomicI64]>;
 
 /// Revisions of `key_space` keys, none known.
 #[must_use]
-pub fn no_revisions(key_space: u64) -> Revisions {
+#[cfg(test)]
+pub(crate) fn no_revisions(key_space: u64) -> Revisions {
     (0..key_space).map(|_| AtomicI64::new(0)).collect()
 }
 
@@ -55,7 +56,7 @@ pub struct Puts {
 impl Puts {
     /// Puts `template` to random keys out of `key_space`.
     #[must_use]
-    pub fn new(template: Arc<Template>, key_space: u64) -> Self {
+    pub(crate) fn new(template: Arc<Template>, key_space: u64) -> Self {
         Self { template, key_space }
     }
 }
@@ -80,7 +81,7 @@ pub struct Ranges {
 impl Ranges {
     /// Sends `template` for random keys out of `key_space`.
     #[must_use]
-    pub fn new(template: Arc<Template>, key_space: u64) -> Self {
+    pub(crate) fn new(template: Arc<Template>, key_space: u64) -> Self {
         Self { template, key_space }
     }
 }
@@ -148,7 +149,11 @@ struct Group {
 impl Updates {
     /// Updates keys picked by `choice` and tracks their revisions in `revisions`.
     #[must_use]
-    pub fn new(templates: Arc<UpdateTemplates>, revisions: Revisions, choice: KeyChoice) -> Self {
+    pub(crate) fn new(
+        templates: Arc<UpdateTemplates>,
+        revisions: Revisions,
+        choice: KeyChoice,
+    ) -> Self {
         Self { templates, revisions, choice, current: 0, group: None }
     }
 
@@ -191,7 +196,7 @@ impl Workload for Updates {
 
 /// A value of `length` bytes that starts with a stamp, if one fits.
 #[must_use]
-pub fn stamped_value(length: usize, random: &mut Random) -> Vec<u8> {
+pub(crate) fn stamped_value(length: usize, random: &mut Random) -> Vec<u8> {
     let mut value = random.text(length);
     if let Some(front) = value.get_mut(..template::STAMP_WIDTH) {
         front.copy_from_slice(template::STAMP_PLACEHOLDER);

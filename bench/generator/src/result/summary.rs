@@ -1,16 +1,9 @@
 //! The result of a run in words, for a terminal.
 
 use super::saved::Details;
-use super::warnings::warnings;
 use std::fmt::Write;
 
 use super::figures::{Figures, Parameters};
-
-/// Formats the load, throughput, latency and errors of a run.
-#[must_use]
-pub fn summary(figures: &Figures) -> String {
-    summary_with(figures, &Details { warnings: warnings(figures), ..Details::default() })
-}
 
 /// The summary with the server's cost, each endpoint and all warnings.
 pub fn summary_with(figures: &Figures, details: &Details) -> String {

@@ -304,7 +304,7 @@ fn read_if_changed<'a>(
         std::fs::read(kubeconfig).map_err(|error| format!("{}: {error}", kubeconfig.display()))?;
     let target = match known.take() {
         Some((before, target)) if before == text => target,
-        _ => config::read(kubeconfig)?,
+        _ => config::read_context(kubeconfig, None)?,
     };
     Ok(&known.insert((text, target)).1)
 }

@@ -1,7 +1,7 @@
 //! A cluster (or a single node) under test. Members start together and can be killed and restarted
 //! individually. Dropping it ends all processes and removes their directories.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -89,16 +89,12 @@ pub struct Status {
 }
 
 impl Fleet {
-    /// Starts `members` of `peer` in fresh directories beneath `parent`, and waits until each
-    /// serves a linearizable read. A single member starts without cluster flags.
+    /// Starts `members` of `peer` in fresh directories, and waits until each serves a linearizable read.
+    /// A single member starts without cluster flags. The testbed's delays wait for
+    /// [`Fleet::impose_conditions`].
     ///
     /// # Errors
     /// A member does not start or respond; includes the end of its log.
-    pub fn start(peer: &Peer, parent: &Path, label: &str, members: usize) -> Result<Self, String> {
-        Self::start_on(&Testbed::plain(parent, members), peer, label, members)
-    }
-
-    /// The same on a testbed, whose delays wait for [`Fleet::impose_conditions`].
     pub fn start_on(
         testbed: &Testbed,
         peer: &Peer,

@@ -21,7 +21,7 @@ use crate::load::template::{self, KeyShape};
 use crate::{interrupt, limits, proc, sys};
 
 /// The data directory's name beneath a scratch directory.
-pub const DATA: &str = "data";
+pub(crate) const DATA: &str = "data";
 
 /// The end of the log of each process, by its name.
 pub type Logs = std::collections::BTreeMap<String, String>;
@@ -119,7 +119,7 @@ impl Server {
     ///
     /// # Errors
     /// It cannot be started.
-    pub fn spawn(
+    pub(crate) fn spawn(
         peer: &Peer,
         flags: &[String],
         client_port: u16,
@@ -303,7 +303,7 @@ async fn probe(endpoint: &Endpoint) -> Result<(), String> {
 ///
 /// # Errors
 /// When there are none.
-pub fn free_ports() -> Result<[u16; 2], String> {
+pub(crate) fn free_ports() -> Result<[u16; 2], String> {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     let range = limits::SERVER_PORTS;
     // Concurrent processes start their search at different ports.

@@ -9,7 +9,6 @@ use crate::kube::config::Target;
 use crate::load::grpc::Endpoint;
 use crate::load::run::Plan;
 use crate::result::cost::CostSource;
-use std::path::Path;
 use std::time::Duration;
 
 pub enum Subject {
@@ -18,16 +17,6 @@ pub enum Subject {
 }
 
 impl Subject {
-    pub fn start(
-        peer: &Peer,
-        is_kubernetes: bool,
-        parent: &Path,
-        label: &str,
-        members: usize,
-    ) -> Result<Self, String> {
-        Self::start_on(&Testbed::plain(parent, members), peer, is_kubernetes, label)
-    }
-
     /// Starts the servers, and imposes the testbed's conditions once they are ready.
     pub fn start_on(
         testbed: &Testbed,

@@ -69,7 +69,7 @@ impl<V> Cache<V> {
         Cache::with_size(name, Size::Bytes(full_bytes))
     }
 
-    pub fn with_size(name: &'static str, size: Size) -> Cache<V> {
+    pub(crate) fn with_size(name: &'static str, size: Size) -> Cache<V> {
         let allowance = Allowance::new(name, size);
         Cache { map: empty(&allowance), allowance }
     }

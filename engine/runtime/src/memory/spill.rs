@@ -141,7 +141,8 @@ impl Buffer {
         copy
     }
 
-    pub fn is_spilled(&self) -> bool {
+    #[cfg(test)]
+    pub(crate) fn is_spilled(&self) -> bool {
         matches!(self.0, Place::File(_))
     }
 

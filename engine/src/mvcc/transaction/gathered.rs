@@ -8,7 +8,7 @@ use crate::request::KeyRange;
 
 /// Everything in a transaction's `shard::Footprint`. Accessing anything else panics.
 #[derive(Debug, Default)]
-pub struct Gathered {
+pub(crate) struct Gathered {
     ranges: Vec<KeyRange>,
     /// Sorted by key once ready.
     newest: Vec<Record>,
@@ -19,7 +19,7 @@ pub struct Gathered {
 
 impl Gathered {
     /// Takes the frozen ranges, the existing leases and the compaction revision.
-    pub fn new(
+    pub(crate) fn new(
         ranges: Vec<KeyRange>,
         leases: impl IntoIterator<Item = LeaseId>,
         compacted: Revision,
@@ -29,7 +29,7 @@ impl Gathered {
 
     /// Adds a shard's newest versions in the ranges, in any order. A tombstone that is committed
     /// may be left out.
-    pub fn add_newest(&mut self, mut records: Vec<Record>) {
+    pub(crate) fn add_newest(&mut self, mut records: Vec<Record>) {
         append(&mut self.newest, &mut records);
     }
 
@@ -39,7 +39,7 @@ impl Gathered {
     }
 
     /// Sorts the records once all are added, making the view readable. May take long.
-    pub fn ready(mut self) -> Gathered {
+    pub(crate) fn ready(mut self) -> Gathered {
         // The stable sort exploits that each shard's records are sorted.
         self.newest.sort_by(|left, right| left.key().cmp(right.key()));
         // Ranges may overlap.

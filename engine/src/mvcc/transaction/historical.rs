@@ -5,7 +5,7 @@ use crate::error::StoreError;
 use crate::request::{HistoricalRange, Operation, RangeRequest, RangeResponse, Transaction};
 
 /// The ranges at older revisions in both branches of a transaction and of those nested in it.
-pub fn historical_ranges(transaction: &Transaction) -> Vec<&RangeRequest> {
+pub(crate) fn historical_ranges(transaction: &Transaction) -> Vec<&RangeRequest> {
     let mut ranges = Vec::new();
     add_historical_ranges(transaction, &mut ranges);
     ranges
@@ -22,7 +22,7 @@ fn add_historical_ranges<'a>(transaction: &'a Transaction, ranges: &mut Vec<&'a 
 }
 
 /// Replaces the [`historical_ranges`] by their outcomes, which come in the same order.
-pub fn fill_in_historical(
+pub(crate) fn fill_in_historical(
     transaction: &mut Transaction,
     outcomes: &mut dyn Iterator<Item = Result<RangeResponse, StoreError>>,
 ) {

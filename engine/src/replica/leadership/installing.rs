@@ -12,7 +12,7 @@ use crate::sequencer::LogEntry;
 use crate::shard::Shard;
 
 /// A received snapshot that is loaded and durable, along with the log that continues it.
-pub struct Installed {
+pub(crate) struct Installed {
     pub state: State,
     /// Where it ends.
     pub reached: LogPosition,
@@ -34,13 +34,13 @@ impl Replica {
     }
 
     /// Delivers requested entries, starting with the first requested one.
-    pub fn entries_read(&mut self, entries: Vec<LogEntry>, now_ms: u64, out: &mut Output) {
+    pub(crate) fn entries_read(&mut self, entries: Vec<LogEntry>, now_ms: u64, out: &mut Output) {
         let entries = entries.iter().map(LogEntry::to_entry).collect();
         self.with_raft(now_ms, out, |node| node.entries_read(entries));
     }
 
     /// Reports that the requested entries from `from` on are compacted.
-    pub fn entries_compacted(&mut self, from: u64, now_ms: u64, out: &mut Output) {
+    pub(crate) fn entries_compacted(&mut self, from: u64, now_ms: u64, out: &mut Output) {
         self.with_raft(now_ms, out, |node| node.entries_compacted(from));
     }
 
@@ -61,14 +61,14 @@ impl Replica {
     }
 
     /// Reports an unreadable entry, to be repaired from peers.
-    pub fn entry_damaged(&mut self, damage: Damage, now_ms: u64, out: &mut Output) {
+    pub(crate) fn entry_damaged(&mut self, damage: Damage, now_ms: u64, out: &mut Output) {
         self.with_raft(now_ms, out, |node| node.damaged(damage));
     }
 
     /// Delivers a part of the snapshot with this index and fingerprint for peer `to`. `done` marks
     /// the last.
     #[expect(clippy::too_many_arguments, reason = "as raft has it")]
-    pub fn snapshot_part(
+    pub(crate) fn snapshot_part(
         &mut self,
         to: u64,
         snapshot: (u64, u64),
@@ -82,7 +82,7 @@ impl Replica {
     }
 
     /// There is no snapshot for `to` now.
-    pub fn snapshot_unavailable(&mut self, to: u64, now_ms: u64, out: &mut Output) {
+    pub(crate) fn snapshot_unavailable(&mut self, to: u64, now_ms: u64, out: &mut Output) {
         self.with_raft(now_ms, out, |node| node.snapshot_unavailable(to));
     }
 
@@ -92,13 +92,18 @@ impl Replica {
     }
 
     /// Whether the log up to `index`, which a snapshot covers, may be deleted.
-    pub fn may_compact_log(&mut self, index: u64) -> bool {
+    pub(crate) fn may_compact_log(&mut self, index: u64) -> bool {
         let controller = self.controller.as_mut().expect("only core 0 has raft");
         !controller.is_clustered() || controller.sequencer.node_mut().compact(index)
     }
 
     /// Replaces the state with the durably installed snapshot.
-    pub fn snapshot_installed(&mut self, installed: Installed, now_ms: u64, out: &mut Output) {
+    pub(crate) fn snapshot_installed(
+        &mut self,
+        installed: Installed,
+        now_ms: u64,
+        out: &mut Output,
+    ) {
         let Installed { state: State { mut shards, rest }, reached } = installed;
         assert_eq!(shards.len(), self.placement.cores(), "a shard for each core");
         let controller = self.controller.as_mut().expect("only core 0 has raft");

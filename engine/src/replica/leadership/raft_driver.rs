@@ -175,7 +175,7 @@ impl StoreController {
     }
 
     /// Publishes this member's identity to all cores. Must be called before they start.
-    pub fn introduce(&self, shared: &Shared) {
+    pub(crate) fn introduce(&self, shared: &Shared) {
         if self.is_clustered() {
             shared.set_clustered();
         }
@@ -195,7 +195,7 @@ impl StoreController {
     }
 
     /// Sets the timeouts and membership rules.
-    pub fn set_rules(&mut self, rules: Rules) {
+    pub(crate) fn set_rules(&mut self, rules: Rules) {
         self.cluster.rules = rules;
     }
 
@@ -374,7 +374,7 @@ impl StoreController {
 
 impl Replica {
     /// Advances Raft by one heartbeat interval.
-    pub fn raft_tick(&mut self, now_ms: u64, out: &mut Output) {
+    pub(crate) fn raft_tick(&mut self, now_ms: u64, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 has raft");
         if controller.is_clustered() {
             controller.cluster.peer_activity.tick(now_ms);
@@ -397,7 +397,7 @@ impl Replica {
     }
 
     /// Reports a broken peer connection. If that peer is the leader, an election may start early.
-    pub fn peer_lost(&mut self, peer: u64, now_ms: u64, out: &mut Output) {
+    pub(crate) fn peer_lost(&mut self, peer: u64, now_ms: u64, out: &mut Output) {
         if let Some(controller) = &mut self.controller
             && controller.is_clustered()
         {
@@ -446,7 +446,7 @@ impl Replica {
 
     /// Continues as a new incarnation after Raft has found that the disk lost acknowledged entries.
     /// The incarnation must be durable.
-    pub fn reincarnate(&mut self, incarnation: u64, now_ms: u64, out: &mut Output) {
+    pub(crate) fn reincarnate(&mut self, incarnation: u64, now_ms: u64, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 has raft");
         controller.sequencer.node_mut().reincarnate(incarnation);
         controller.cluster.raft_pending = true;
@@ -454,7 +454,13 @@ impl Replica {
     }
 
     /// Handles a message from a peer. Malformed messages are dropped.
-    pub fn peer_message(&mut self, from: u64, message: PeerMessage, now_ms: u64, out: &mut Output) {
+    pub(crate) fn peer_message(
+        &mut self,
+        from: u64,
+        message: PeerMessage,
+        now_ms: u64,
+        out: &mut Output,
+    ) {
         let controller = self.controller.as_mut().expect("only core 0 has peers");
         if controller.take_departure_message(from, &message, out)
             || controller.take_disk_message((from, &message), now_ms, &self.shared, out)

@@ -52,7 +52,7 @@ impl StoreController {
 
 impl Replica {
     /// Begins the shutdown. The member serves requests until its listeners are closed.
-    pub fn stop_soon(&mut self) {
+    pub(crate) fn stop_soon(&mut self) {
         if let Some(controller) = &mut self.controller {
             controller.cluster.stopping.has_begun = true;
         }

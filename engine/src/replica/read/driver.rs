@@ -82,7 +82,7 @@ impl Replica {
 
     /// Delivers the results of a lookup from [`Output`], one per key. They may end early, after the
     /// first key or a later one.
-    pub fn history_found(
+    pub(crate) fn history_found(
         &mut self,
         id: u64,
         found: Result<Vec<Option<Record>>, StoreError>,
@@ -149,7 +149,11 @@ impl Replica {
 
     /// The live record of a key at the committed revision, and that revision. `None` if the read
     /// needs another core, another member or the log.
-    pub fn at_hand(&self, key: &[u8], serializable: bool) -> Option<(Option<Record>, Revision)> {
+    pub(crate) fn at_hand(
+        &self,
+        key: &[u8],
+        serializable: bool,
+    ) -> Option<(Option<Record>, Revision)> {
         let needs_confirmation = !serializable && self.shared.is_clustered();
         if needs_confirmation || self.placement.owner_of(key) != self.core {
             return None;

@@ -92,7 +92,7 @@ impl OffloadedEvaluation {
 
 impl OffloadedResult {
     /// The log payload, if it is large enough to be written ahead.
-    pub fn payload(&mut self) -> Option<&mut Payload> {
+    pub(crate) fn payload(&mut self) -> Option<&mut Payload> {
         self.deletion.as_mut().map(|deletion| &mut deletion.payload)
     }
 

@@ -31,7 +31,7 @@ const EVICTIONS_AT_ONCE: usize = 512;
 
 impl Replica {
     /// A large transaction was evaluated.
-    pub fn evaluated(&mut self, done: OffloadedResult, now_ms: u64, out: &mut Output) {
+    pub(crate) fn evaluated(&mut self, done: OffloadedResult, now_ms: u64, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 coordinates");
         let mut outbox = Outbox { own: &mut self.own, out };
         controller.evaluated(done, &self.shared, &mut outbox);
@@ -40,7 +40,7 @@ impl Replica {
 
     /// Does one slice of background work, such as collecting or deleting very many keys. Returns
     /// whether more remains.
-    pub fn work_slice(&mut self, now_ms: u64, out: &mut Output) -> bool {
+    pub(crate) fn work_slice(&mut self, now_ms: u64, out: &mut Output) -> bool {
         if let Some(collecting) = self.collecting.pop_front() {
             self.collect(collecting, out);
         }

@@ -33,7 +33,7 @@ pub enum JoinError {
 
 /// Gets the member list, and the id of the member with one of `own_peer_urls`, from `peers`.
 /// Blocks for up to 30 seconds; call it before the cores start.
-pub fn request_join(
+pub(crate) fn request_join(
     network: Arc<dyn PeerNetwork>,
     name: &str,
     peers: Vec<PeerUrl>,

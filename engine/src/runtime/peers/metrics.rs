@@ -13,7 +13,7 @@ pub struct PeerMetrics(Mutex<BTreeMap<u64, Arc<PeerCounters>>>);
 
 /// The counters of one peer.
 #[derive(Debug, Default)]
-pub struct PeerCounters {
+pub(crate) struct PeerCounters {
     is_active: AtomicBool,
     disconnects: Counter,
     sent_bytes: Counter,

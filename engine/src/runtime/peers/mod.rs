@@ -23,13 +23,14 @@ use std::io;
 use std::rc::Rc;
 use std::sync::Arc;
 
-pub use join::{JoinError, probe_membership, request_join};
+pub use join::probe_membership;
+pub(crate) use join::{JoinError, request_join};
 pub(super) use join::{probe_acceptance, probe_all};
 use link::Link;
 pub use mainstay_runtime::peer::{
-    BoxedStream, Incoming, LocalFuture, PeerListener, PeerNetwork, PeerStream, PlainNetwork,
+    BoxedStream, Incoming, LocalFuture, PeerListener, PeerNetwork, PlainNetwork,
 };
-pub use metrics::{PeerCounters, PeerCounts, PeerMetrics};
+pub use metrics::{PeerCounts, PeerMetrics};
 
 use super::spawn_local;
 use super::timer::sleep;
@@ -165,7 +166,7 @@ impl Peers {
     }
 
     /// Records members removed before this process started, so that they are refused.
-    pub fn note_removed(&self, ids: impl IntoIterator<Item = u64>) {
+    pub(crate) fn note_removed(&self, ids: impl IntoIterator<Item = u64>) {
         self.0.roster.borrow_mut().note_removed(ids);
     }
 

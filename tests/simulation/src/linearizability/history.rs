@@ -70,7 +70,7 @@ pub enum Keys {
 }
 
 impl Keys {
-    pub fn all() -> Keys {
+    pub(crate) fn all() -> Keys {
         Keys::Range { start: Bytes::new(), end: None }
     }
 
@@ -148,7 +148,7 @@ pub enum Response {
 
 impl Response {
     /// The store's revision in the response header.
-    pub fn revision(&self) -> Revision {
+    pub(crate) fn revision(&self) -> Revision {
         match self {
             Response::Read(found) => found.revision,
             Response::Transact(done) => done.revision,
@@ -156,7 +156,7 @@ impl Response {
     }
 
     /// Whether it reports a change. If so, `revision` is the revision of that change.
-    pub fn wrote(&self) -> bool {
+    pub(crate) fn wrote(&self) -> bool {
         let Response::Transact(done) = self else { return false };
         done.results.iter().any(|result| match result {
             Effect::Put { .. } => true,

@@ -13,7 +13,7 @@ use crate::linearizability::history::{Keys, Revision, Seen, Version};
 
 /// The changes at each revision, from the most trusted source: a log, or a watcher of all keys.
 #[derive(Debug, Clone, Default)]
-pub struct Truth {
+pub(crate) struct Truth {
     /// The changes of a revision in their order.
     pub changes: BTreeMap<Revision, Vec<Seen>>,
     /// The live keys before the first change.
@@ -24,7 +24,7 @@ pub struct Truth {
 
 /// One client's watch request and the messages that it received, in order.
 #[derive(Debug, Clone)]
-pub struct Watch {
+pub(crate) struct Watch {
     pub keys: Keys,
     /// The first requested revision.
     pub start_revision: Revision,
@@ -37,7 +37,7 @@ pub struct Watch {
 
 /// One message of a watch stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum WatchMessage {
+pub(crate) enum WatchMessage {
     Events(Vec<Event>),
     /// It has seen everything up to this revision.
     Progress(Revision),
@@ -50,25 +50,21 @@ pub enum WatchMessage {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Event {
+pub(crate) struct Event {
     pub revision: Revision,
     pub seen: Seen,
     pub previous: Option<Version>,
-}
-
-/// Checks one watch stream. With `until`, it must be complete up to that revision.
-///
-/// # Errors
-/// The first violation.
-pub fn check(watch: &Watch, truth: &Truth, until: Option<Revision>) -> Result<(), String> {
-    check_all(std::slice::from_ref(watch), truth, until)
 }
 
 /// Checks many watch streams.
 ///
 /// # Errors
 /// The first violation.
-pub fn check_all(watches: &[Watch], truth: &Truth, until: Option<Revision>) -> Result<(), String> {
+pub(crate) fn check_all(
+    watches: &[Watch],
+    truth: &Truth,
+    until: Option<Revision>,
+) -> Result<(), String> {
     let history = Versions::of(truth);
     for (number, watch) in watches.iter().enumerate() {
         let mut cursor = Cursor { watch, truth, history: &history, next: watch.start_revision };

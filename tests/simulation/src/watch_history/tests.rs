@@ -2,6 +2,10 @@
 
 use super::*;
 
+fn check(watch: &Watch, truth: &Truth, until: Option<Revision>) -> Result<(), String> {
+    check_all(std::slice::from_ref(watch), truth, until)
+}
+
 fn version(key: &str, create_revision: Revision, mod_revision: Revision, version: i64) -> Version {
     let value = Bytes::from(format!("v{mod_revision}"));
     let key = Bytes::from(key.to_owned());

@@ -19,7 +19,7 @@ use super::authorizer::CelAuthorizer;
 
 /// The values that expressions can read from a request.
 #[derive(Debug)]
-pub struct Inputs<'a> {
+pub(crate) struct Inputs<'a> {
     pub object: Option<&'a Object>,
     old: Option<&'a Object>,
     request: Object,
@@ -37,7 +37,7 @@ const HIDDEN_METADATA: [&str; 3] = ["managedFields", "ownerReferences", "selfLin
 struct VisibleNamespace(Object);
 
 impl<'a> Inputs<'a> {
-    pub fn new(
+    pub(crate) fn new(
         request: &'a AdmissionRequest<'_>,
         versioned: &'a VersionedObjects,
         namespace: Option<&Object>,
@@ -70,7 +70,7 @@ impl<'a> Inputs<'a> {
 
     /// Runs `evaluate`, and repeats it while it makes authorization checks that are not resolved
     /// yet.
-    pub async fn settle<T>(&self, evaluate: impl Fn() -> T) -> T {
+    pub(crate) async fn settle<T>(&self, evaluate: impl Fn() -> T) -> T {
         loop {
             let result = evaluate();
             if !self.rights.resolve_pending().await {
@@ -104,7 +104,7 @@ pub(crate) fn can_be_ignored(error: &str) -> bool {
 
 /// The inputs together with a policy's own variables.
 #[derive(Debug)]
-pub struct Activation<'a>(Rc<Shared<'a>>);
+pub(crate) struct Activation<'a>(Rc<Shared<'a>>);
 
 #[derive(Debug)]
 struct Shared<'a> {
@@ -123,7 +123,7 @@ struct Shared<'a> {
 }
 
 impl<'a> Activation<'a> {
-    pub fn new(
+    pub(crate) fn new(
         variables: &'a Inputs<'a>,
         definitions: &'a [(String, Expression)],
     ) -> Activation<'a> {
@@ -139,7 +139,7 @@ impl<'a> Activation<'a> {
     }
 
     /// Evaluates an expression and charges its cost to `budget`.
-    pub fn evaluate(
+    pub(crate) fn evaluate(
         &self,
         expression: &'a Expression,
         budget: &mut Budget,

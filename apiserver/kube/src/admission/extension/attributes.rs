@@ -14,7 +14,7 @@ use crate::authn::User;
 use crate::catalog::{Entry, Target};
 use crate::write_context::Warnings;
 
-pub const NAMESPACES: Named<'static> = Named { group: "", kind: "namespaces" };
+pub(crate) const NAMESPACES: Named<'static> = Named { group: "", kind: "namespaces" };
 
 /// The admission operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,14 +65,14 @@ pub struct Objects<'a> {
 
 /// The objects converted to the version that a webhook or policy matches.
 #[derive(Clone)]
-pub struct VersionedObjects {
+pub(crate) struct VersionedObjects {
     pub entry: Rc<Entry>,
     pub new: Option<Object>,
     pub old: Option<Object>,
 }
 
 impl<'a> AdmissionRequest<'a> {
-    pub fn new(
+    pub(crate) fn new(
         admission: &'a Admission,
         operation: Operation,
         target: &'a Target,
@@ -102,26 +102,26 @@ impl<'a> AdmissionRequest<'a> {
         &self.target.entry.resource
     }
 
-    pub fn is_of_namespace(&self) -> bool {
+    pub(crate) fn is_of_namespace(&self) -> bool {
         let row = self.resource();
         row.group.is_empty() && row.plural == "namespaces"
     }
 
     /// The request's namespace. For a Namespace object, this is its own name.
-    pub fn namespace(&self) -> &str {
+    pub(crate) fn namespace(&self) -> &str {
         if self.is_of_namespace() { &self.name } else { &self.target.namespace }
     }
 
     /// The kind of the request's object in the version of `entry`. A subresource may have its own
     /// kind.
-    pub fn kind_in(&self, entry: &Entry) -> GroupVersionKind {
+    pub(crate) fn kind_in(&self, entry: &Entry) -> GroupVersionKind {
         let parts = &entry.resource.subresources;
         let part = parts.iter().find(|part| part.name == self.target.subresource);
         part.map_or_else(|| entry.gvk(), |part| part.kind.clone())
     }
 
     /// The other versions of the resource, which serve the same objects.
-    pub fn equivalents(&self) -> &[Rc<Entry>] {
+    pub(crate) fn equivalents(&self) -> &[Rc<Entry>] {
         self.equivalents.get_or_init(|| {
             let part = &self.target.subresource;
             let mut others = self.admission().lister.catalog().equivalents(&self.target.entry);
@@ -136,7 +136,7 @@ impl<'a> AdmissionRequest<'a> {
     }
 
     /// The Namespace that contains the object; `None` for cluster-scoped objects and Namespaces.
-    pub async fn namespace_object(&self) -> Result<Option<Rc<Object>>, ApiError> {
+    pub(crate) async fn namespace_object(&self) -> Result<Option<Rc<Object>>, ApiError> {
         if self.is_of_namespace() || self.target.namespace.is_empty() {
             return Ok(None);
         }
@@ -153,7 +153,10 @@ impl<'a> AdmissionRequest<'a> {
     }
 
     /// The labels that a `namespaceSelector` matches; `None` for cluster-scoped objects.
-    pub async fn namespace_labels(&self, objects: Objects<'_>) -> Result<Option<Object>, ApiError> {
+    pub(crate) async fn namespace_labels(
+        &self,
+        objects: Objects<'_>,
+    ) -> Result<Option<Object>, ApiError> {
         let namespace = self.namespace();
         if namespace.is_empty() && !self.is_of_namespace() {
             return Ok(None);
@@ -168,7 +171,7 @@ impl<'a> AdmissionRequest<'a> {
     }
 
     /// Converts the request's objects to the version of `entry`.
-    pub async fn to_version(
+    pub(crate) async fn to_version(
         &self,
         entry: &Rc<Entry>,
         objects: Objects<'_>,
@@ -182,7 +185,7 @@ impl<'a> AdmissionRequest<'a> {
     }
 
     /// Converts an object between versions. A subresource's own kind is the same in all versions.
-    pub async fn convert(
+    pub(crate) async fn convert(
         &self,
         from: &Rc<Entry>,
         to: &Rc<Entry>,

@@ -5,7 +5,6 @@ use mainstay_machinery::object::{self, Object, into_object};
 use mainstay_machinery::patch::apply::check_managed_fields;
 
 use super::attributes::AdmissionRequest;
-use crate::admission::Admission;
 use crate::catalog::Entry;
 
 const BAD_MANAGERS: &str = ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests: ";

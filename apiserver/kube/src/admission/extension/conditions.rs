@@ -34,7 +34,7 @@ fn compile(language: &CelEnvironment, conditions: &[Json]) -> Vec<Expression> {
 }
 
 impl Conditions {
-    pub fn read(language: &CelEnvironment, conditions: &[Json], fails: bool) -> Conditions {
+    pub(crate) fn read(language: &CelEnvironment, conditions: &[Json], fails: bool) -> Conditions {
         match compile(language, conditions) {
             compiled if compiled.is_empty() => Conditions::default(),
             compiled => Conditions { programs: Programs::Compiled(compiled), fails },

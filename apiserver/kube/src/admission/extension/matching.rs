@@ -48,7 +48,7 @@ struct Selector(Object);
 
 impl Matching {
     /// Reads a webhook.
-    pub fn of_webhook(hook: &Object) -> Matching {
+    pub(crate) fn of_webhook(hook: &Object) -> Matching {
         Matching {
             rules: Rule::read_all(hook, "rules"),
             equivalent: object::text(hook, "matchPolicy") != "Exact",
@@ -59,7 +59,7 @@ impl Matching {
     }
 
     /// Reads `matchConstraints` of a policy, or `matchResources` of a binding.
-    pub fn of_policy(resources: Option<&Value>) -> Matching {
+    pub(crate) fn of_policy(resources: Option<&Value>) -> Matching {
         let empty = Object::new();
         let resources = resources.and_then(Value::as_object).unwrap_or(&empty);
         let rules = Rule::read_all(resources, "resourceRules");

@@ -1,16 +1,16 @@
 //! Dynamic admission: webhooks and policies. All cores share their compiled configuration.
 
-pub mod activation;
-pub mod attributes;
+pub(crate) mod activation;
+pub(crate) mod attributes;
 mod authorizer;
 mod cache;
 pub(crate) mod changes;
-pub mod conditions;
-pub mod matching;
+pub(crate) mod conditions;
+pub(crate) mod matching;
 pub mod options;
 mod phases;
 pub(crate) mod programs;
-pub mod reinvocation;
+pub(crate) mod reinvocation;
 pub mod sync;
 
 use std::rc::Rc;
@@ -71,12 +71,7 @@ impl Extensions {
         }
     }
 
-    /// Makes requests wait for the initial sync.
-    pub fn expect(&self) {
-        self.expect_sync(false);
-    }
-
-    /// Like [`expect`](Self::expect). If the sync `is_elsewhere`, on another core, it may be over already.
+    /// Makes requests wait for the initial sync. If it `is_elsewhere`, on another core, it may be over already.
     pub(crate) fn expect_sync(&self, is_elsewhere: bool) {
         self.mutating_policies.bound.expect(is_elsewhere);
         self.mutating_webhooks.expect(is_elsewhere);
@@ -135,12 +130,12 @@ impl Extensions {
     }
 
     /// Whether there are no mutating webhooks or policies.
-    pub fn changes_nothing(&self) -> bool {
+    pub(crate) fn changes_nothing(&self) -> bool {
         self.mutating_policies.bound.is_empty() && self.mutating_webhooks.is_empty()
     }
 
     /// Whether there are no validating webhooks or policies.
-    pub fn refuses_nothing(&self) -> bool {
+    pub(crate) fn refuses_nothing(&self) -> bool {
         self.validating_policies.bound.is_empty() && self.validating_webhooks.is_empty()
     }
 }

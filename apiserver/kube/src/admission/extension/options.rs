@@ -19,7 +19,7 @@ fn of_kind(kind: &str, dry_run: bool) -> Object {
 }
 
 /// `CreateOptions` or `UpdateOptions`. A patch is reported as one of these.
-pub fn of_write(operation: Operation, options: &WriteOptions) -> Value {
+pub(crate) fn of_write(operation: Operation, options: &WriteOptions) -> Value {
     let kind = if operation == Operation::Create { "CreateOptions" } else { "UpdateOptions" };
     let mut value = of_kind(kind, options.dry_run);
     if !options.field_manager.is_empty() {
@@ -35,7 +35,7 @@ pub fn of_write(operation: Operation, options: &WriteOptions) -> Value {
     Value::Object(value)
 }
 
-pub fn of_deletion(options: &DeleteOptions) -> Value {
+pub(crate) fn of_deletion(options: &DeleteOptions) -> Value {
     let mut value = of_kind("DeleteOptions", options.dry_run);
     if let Some(seconds) = options.grace_period_seconds {
         value.insert("gracePeriodSeconds", seconds.into());
@@ -62,7 +62,7 @@ pub fn of_deletion(options: &DeleteOptions) -> Value {
 
 /// The options of a CONNECT request, as an object of the subresource's kind, such as
 /// `PodExecOptions`.
-pub fn of_connection(kind: &str, subresource: &str, query: &Query, path: &str) -> Object {
+pub(crate) fn of_connection(kind: &str, subresource: &str, query: &Query, path: &str) -> Object {
     let mut options = into_object(json!({"kind": kind, "apiVersion": "v1"}));
     let (flags, texts): (&[&str], &[&str]) = match subresource {
         "attach" | "exec" => (&["stdin", "stdout", "stderr", "tty"], &["container"]),

@@ -21,7 +21,7 @@ const READY_STEP: Duration = Duration::from_millis(10);
 
 impl Extensions {
     /// Whether no rule matches this request, regardless of its objects.
-    pub fn ignore(&self, request: &AdmissionRequest<'_>) -> bool {
+    pub(crate) fn ignore(&self, request: &AdmissionRequest<'_>) -> bool {
         let policies = [&self.mutating_policies.bound, &self.validating_policies.bound];
         let hooks = [&self.mutating_webhooks, &self.validating_webhooks];
         policies

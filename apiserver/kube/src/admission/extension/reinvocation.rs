@@ -27,22 +27,22 @@ pub struct Reinvocation {
 
 impl Reinvocation {
     /// Begins the second round. Other plugins may have changed the object since the first.
-    pub fn begin_second(&mut self, object: Option<&Object>) {
+    pub(crate) fn begin_second(&mut self, object: Option<&Object>) {
         if self.last_output.as_ref() != object {
             self.changed();
         }
     }
 
     /// Marks all earlier calls for reinvocation.
-    pub fn changed(&mut self) {
+    pub(crate) fn changed(&mut self) {
         self.due.append(&mut self.called);
     }
 
-    pub fn called(&mut self, id: String) {
+    pub(crate) fn called(&mut self, id: String) {
         self.called.insert(id);
     }
 
-    pub fn is_due(&self, id: &str) -> bool {
+    pub(crate) fn is_due(&self, id: &str) -> bool {
         self.due.contains(id)
     }
 

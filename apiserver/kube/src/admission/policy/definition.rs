@@ -219,7 +219,7 @@ impl Mutation {
 }
 
 impl Binding {
-    pub fn read(binding: &Object) -> Binding {
+    pub(crate) fn read(binding: &Object) -> Binding {
         let empty = Object::new();
         let spec = object::map(binding, "spec").unwrap_or(&empty);
         let actions = object::list(spec, "validationActions").iter().filter_map(Value::as_str);

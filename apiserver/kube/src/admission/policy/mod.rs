@@ -3,8 +3,8 @@
 pub mod definition;
 mod evaluation;
 mod metrics;
-pub mod mutating;
+pub(crate) mod mutating;
 mod mutation;
 mod params;
-pub mod type_check;
-pub mod validating;
+pub(crate) mod type_check;
+pub(crate) mod validating;

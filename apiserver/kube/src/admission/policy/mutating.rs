@@ -37,7 +37,7 @@ impl Invocation<'_> {
 }
 
 /// Runs all matching policies. Returns whether the object changed.
-pub async fn run(
+pub(crate) async fn run(
     policies: &[Bound],
     request: &AdmissionRequest<'_>,
     object: &mut Option<Object>,

@@ -18,12 +18,7 @@ use crate::catalog::{Catalog, Entry};
 const MAX_KINDS: usize = 10;
 const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
-/// `status.typeChecking.expressionWarnings`.
-pub fn warnings(catalog: &Catalog, policy: &Object) -> Vec<Value> {
-    prepare(catalog, policy)()
-}
-
-/// Looks the kinds up, and returns the rest of [`warnings`], which any thread can run.
+/// Looks the kinds up. Any thread can run the result, which gives `status.typeChecking.expressionWarnings`.
 pub(crate) fn prepare(
     catalog: &Catalog,
     policy: &Object,
@@ -199,7 +194,7 @@ mod tests {
                 {"expression": "object.spec.replica > 1", "messageExpression": "object.kind"},
             ],
         }}));
-        let warnings = warnings(&catalog, &policy);
+        let warnings = prepare(&catalog, &policy)();
         assert_eq!(warnings.len(), 1, "{warnings:?}");
         assert_eq!(warnings[0]["fieldRef"], "spec.validations[1].expression");
         let text = warnings[0]["warning"].as_str().unwrap();

@@ -35,7 +35,7 @@ struct Failures {
 }
 
 /// Evaluates all policies against a request.
-pub async fn run(
+pub(crate) async fn run(
     policies: &[Bound],
     request: &AdmissionRequest<'_>,
     objects: Objects<'_>,

@@ -97,7 +97,7 @@ pub(super) fn grows(target: &Target, new: &Object, old: &Object) -> bool {
 }
 
 /// Recounts a quota's usage and stores it if it changed. Returns `true` when that is done.
-pub async fn recount(client: &dyn Client, quota: &Target) -> Result<bool, ApiError> {
+pub(crate) async fn recount(client: &dyn Client, quota: &Target) -> Result<bool, ApiError> {
     let of_quota = Target { subresource: "status".into(), ..quota.clone() };
     let mut attempts = client.attempts();
     loop {

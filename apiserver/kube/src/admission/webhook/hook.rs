@@ -13,21 +13,21 @@ use crate::webhook::WebhookClient;
 
 /// Whether a webhook is mutating or validating.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(crate) enum Kind {
     Mutating,
     Validating,
 }
 
 /// The supported versions of `AdmissionReview`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ReviewVersion {
+pub(crate) enum ReviewVersion {
     V1,
     V1Beta1,
 }
 
 /// A webhook.
 #[derive(Debug, Clone)]
-pub struct Hook {
+pub(crate) struct Hook {
     pub configuration: String,
     pub name: String,
     /// Unique among all webhooks, even those with the same name.
@@ -48,7 +48,7 @@ pub struct Hook {
 
 impl Hook {
     /// The webhooks of a configuration, in order.
-    pub fn read_all(configuration: &Object) -> Vec<Hook> {
+    pub(crate) fn read_all(configuration: &Object) -> Vec<Hook> {
         let hooks = object::list(configuration, "webhooks").iter().filter_map(Value::as_object);
         hooks.enumerate().map(|(index, hook)| Hook::read(configuration, index, hook)).collect()
     }
@@ -85,7 +85,7 @@ impl Hook {
     }
 
     #[inline]
-    pub fn client(&self) -> &WebhookClient {
+    pub(crate) fn client(&self) -> &WebhookClient {
         &self.callee
     }
 }

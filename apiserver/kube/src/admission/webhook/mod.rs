@@ -2,8 +2,8 @@
 
 mod call;
 pub(super) mod credentials;
-pub mod hook;
+pub(crate) mod hook;
 pub mod metrics;
-pub mod mutating;
+pub(crate) mod mutating;
 mod review;
-pub mod validating;
+pub(crate) mod validating;

@@ -21,7 +21,7 @@ use crate::interruption::limited;
 
 /// Calls every matching webhook. Returns whether the object changed. `object` is `None` for a
 /// delete.
-pub async fn run(
+pub(crate) async fn run(
     hooks: &[Hook],
     request: &AdmissionRequest<'_>,
     object: &mut Option<Object>,

@@ -13,7 +13,7 @@ use crate::admission::extension::attributes::{AdmissionRequest, Objects, Version
 use crate::interruption;
 
 /// Calls every matching webhook.
-pub async fn run(
+pub(crate) async fn run(
     hooks: &[Hook],
     request: &AdmissionRequest<'_>,
     objects: Objects<'_>,

@@ -35,7 +35,7 @@ const READS: [&str; 3] = ["get", "list", "watch"];
 const OWN: [&str; 5] = ["create", "delete", "get", "patch", "update"];
 
 /// The node name of a kubelet's user; `None` for any other user.
-pub fn node_of(user: &User) -> Option<&str> {
+pub(crate) fn node_of(user: &User) -> Option<&str> {
     user.name.strip_prefix(NODE_PREFIX).filter(|_| user.is_in(NODES_GROUP))
 }
 

@@ -11,7 +11,7 @@ use crate::storage::keys;
 
 /// A check that a change makes necessary.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Check {
+pub(crate) enum Check {
     /// Whether the owner with this uid exists.
     Owner(String),
     /// Whether the object with this key still has an owner.
@@ -37,7 +37,7 @@ struct Owner {
 
 /// All owners and dependents.
 #[derive(Debug, Default)]
-pub struct Graph {
+pub(crate) struct Graph {
     owners: HashMap<Rc<str>, Owner>,
     /// The uids of an object's owners, by its key.
     dependents: HashMap<Rc<str>, Vec<Rc<str>>>,
@@ -49,16 +49,16 @@ pub struct Graph {
 
 impl Graph {
     /// Whether a change of an object without owners can matter.
-    pub fn knows(&self, key: &str) -> bool {
+    pub(crate) fn knows(&self, key: &str) -> bool {
         self.dependents.contains_key(key)
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.owners.is_empty() && self.waiting_keys.is_empty()
     }
 
     /// Records a new or changed object.
-    pub fn put(&mut self, key: &str, namespace: &str, metadata: &Metadata) -> Vec<Check> {
+    pub(crate) fn put(&mut self, key: &str, namespace: &str, metadata: &Metadata) -> Vec<Check> {
         let mut checks = Vec::new();
         let key: Rc<str> = key.into();
         let known = self.dependents.remove(&key).unwrap_or_default();
@@ -121,7 +121,7 @@ impl Graph {
     }
 
     /// An object is gone.
-    pub fn remove(&mut self, key: &str, uid: &str) -> Vec<Check> {
+    pub(crate) fn remove(&mut self, key: &str, uid: &str) -> Vec<Check> {
         self.owners.get_mut(uid).into_iter().for_each(|owner| owner.deleted_key = Some(key.into()));
         self.forget(key, uid)
     }
@@ -179,12 +179,12 @@ impl Graph {
     }
 
     /// An owner's reference and its dependents' namespace.
-    pub fn owner(&self, uid: &str) -> Option<(OwnerReference, String)> {
+    pub(crate) fn owner(&self, uid: &str) -> Option<(OwnerReference, String)> {
         self.owners.get(uid).map(|owner| (owner.reference.clone(), owner.namespace.clone()))
     }
 
     /// The keys of an owner's dependents.
-    pub fn dependents_of(&self, uid: &str) -> Vec<String> {
+    pub(crate) fn dependents_of(&self, uid: &str) -> Vec<String> {
         let owner = self.owners.get(uid);
         owner.map_or_else(Vec::new, |owner| {
             owner.dependents.keys().map(|key| key.to_string()).collect()
@@ -198,12 +198,12 @@ impl Graph {
 
     /// Whether one of these objects waits for dependents of its own or, as kube-controller-manager sees
     /// it, ever has.
-    pub fn any_waits(&self, keys: &[String]) -> bool {
+    pub(crate) fn any_waits(&self, keys: &[String]) -> bool {
         keys.iter().any(|key| self.waiting_keys.contains(key.as_str()))
     }
 
     /// The keys of those dependents that an owner waits for.
-    pub fn blocking(&self, uid: &str) -> Vec<String> {
+    pub(crate) fn blocking(&self, uid: &str) -> Vec<String> {
         let dependents = self.owners.get(uid).map(|owner| owner.dependents.iter());
         let blocking = dependents.into_iter().flatten().filter(|(_, blocks)| **blocks);
         blocking.map(|(key, _)| key.to_string()).collect()

@@ -1,7 +1,7 @@
 //! The garbage collector deletes objects whose `ownerReferences` are all gone. An owner is deleted
 //! before its dependents (background), after them (foreground) or without them (orphan).
 
-pub mod graph;
+pub(crate) mod graph;
 mod place;
 mod polled;
 

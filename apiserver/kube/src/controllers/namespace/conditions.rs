@@ -8,7 +8,7 @@ use mainstay_machinery::object::Object;
 
 /// What is left in a namespace.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Remaining {
+pub(crate) struct Remaining {
     /// How many objects there are, by `resource.group`.
     pub objects: BTreeMap<String, usize>,
     /// How many objects each finalizer holds.
@@ -18,7 +18,7 @@ pub struct Remaining {
 }
 
 impl Remaining {
-    pub fn is_nothing(&self) -> bool {
+    pub(crate) fn is_nothing(&self) -> bool {
         self.objects.is_empty() && self.errors.is_empty()
     }
 
@@ -107,11 +107,6 @@ impl Remaining {
         ]
     }
 
-    /// Sets a namespace's conditions and returns whether they changed.
-    pub fn update_conditions(&self, namespace: &mut Object, now: &str) -> bool {
-        self.set_conditions(&[], namespace, now)
-    }
-
     /// The same, given the group versions whose resources are unknown.
     pub(super) fn set_conditions(
         &self,
@@ -154,8 +149,8 @@ mod tests {
         remaining.objects.insert("configmaps.".to_owned(), 1);
         remaining.finalizers.insert("example.com/f".to_owned(), 1);
         let mut namespace = Object::new();
-        assert!(remaining.update_conditions(&mut namespace, "a"));
-        assert!(!remaining.update_conditions(&mut namespace, "b"));
+        assert!(remaining.set_conditions(&[], &mut namespace, "a"));
+        assert!(!remaining.set_conditions(&[], &mut namespace, "b"));
         let describe = |namespace: &Object, index: usize| {
             let one = &namespace["status"]["conditions"][index];
             format!("{} {} {}", one["status"], one["message"], one["lastTransitionTime"])
@@ -168,7 +163,7 @@ mod tests {
             describe(&namespace, 4),
             "\"True\" \"Some content in the namespace has finalizers remaining: example.com/f in 1 resource instances\" \"a\""
         );
-        assert!(Remaining::default().update_conditions(&mut namespace, "c"));
+        assert!(Remaining::default().set_conditions(&[], &mut namespace, "c"));
         assert_eq!(describe(&namespace, 3), "\"False\" \"All content successfully removed\" \"c\"");
         assert_eq!(
             describe(&namespace, 0),

@@ -1,6 +1,6 @@
 //! Empties terminating namespaces and then removes their finalizer.
 
-pub mod conditions;
+pub(crate) mod conditions;
 
 use std::rc::Rc;
 use std::sync::Arc;

@@ -23,7 +23,7 @@ const REASONS: [&str; 4] =
     ["FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired"];
 
 /// Validates the fields of each rule without compiling its expressions.
-pub fn texts(schema: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn texts(schema: &FieldRef<'_>, errors: &mut Errors) {
     for rule in schema.child("x-kubernetes-validations").items() {
         let (text, message) = (rule.child("rule"), rule.child("message"));
         let has_lines = |position: &FieldRef<'_>| position.text().trim().contains(['\n', '\r']);
@@ -62,7 +62,7 @@ pub fn texts(schema: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Compiles all rules of an otherwise valid schema and checks their estimated cost.
-pub fn expressions(schema: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn expressions(schema: &FieldRef<'_>, errors: &mut Errors) {
     check_expressions(schema, &language(), COST_PER_RULE, errors);
 }
 

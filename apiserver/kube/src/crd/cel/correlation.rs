@@ -9,7 +9,7 @@ use crate::crd::str_field;
 
 /// A new value and the old value it corresponds to.
 #[derive(Debug, Clone, Copy)]
-pub struct Pair<'a> {
+pub(crate) struct Pair<'a> {
     pub new: &'a Value,
     pub old: &'a Value,
     pub schema: &'a Value,
@@ -17,7 +17,7 @@ pub struct Pair<'a> {
 
 impl<'a> Pair<'a> {
     /// The pair for a field that is in both values and in the schema.
-    pub fn field(self, name: &str) -> Option<Pair<'a>> {
+    pub(crate) fn field(self, name: &str) -> Option<Pair<'a>> {
         let (new, old) = (self.new.get(name)?, self.old.get(name)?);
         let property = self.schema.get("properties").and_then(|own| own.get(name));
         let values = || self.schema.get("additionalProperties").filter(|one| one.is_object());
@@ -25,13 +25,13 @@ impl<'a> Pair<'a> {
     }
 
     /// The pair for an item of a map list.
-    pub fn element(self, index: usize, old: &OldElements<'a>) -> Option<Pair<'a>> {
+    pub(crate) fn element(self, index: usize, old: &OldElements<'a>) -> Option<Pair<'a>> {
         let new = self.new.as_array()?.get(index)?;
         Some(Pair { new, old: old.of(new)?, schema: self.schema.get("items")? })
     }
 
     /// Whether both values are equal, matching the items of map lists by key.
-    pub fn is_unchanged(self) -> bool {
+    pub(crate) fn is_unchanged(self) -> bool {
         match (self.new, self.old) {
             (Value::Array(new), Value::Array(old)) => {
                 let elements = OldElements::new(old, self.schema);
@@ -52,13 +52,13 @@ impl<'a> Pair<'a> {
 }
 
 /// The items of an old map list, indexed by key. Empty for other list types.
-pub struct OldElements<'a> {
+pub(crate) struct OldElements<'a> {
     keys: Vec<&'a str>,
     elements: HashMap<Vec<u8>, &'a Value>,
 }
 
 impl<'a> OldElements<'a> {
-    pub fn new(old: &'a [Value], schema: &'a Value) -> OldElements<'a> {
+    pub(crate) fn new(old: &'a [Value], schema: &'a Value) -> OldElements<'a> {
         let is_map = str_field(schema, "x-kubernetes-list-type") == "map";
         let keys = schema["x-kubernetes-list-map-keys"].as_array().filter(|_| is_map);
         let keys: Vec<&str> = keys.into_iter().flatten().filter_map(Value::as_str).collect();
@@ -78,7 +78,7 @@ impl<'a> OldElements<'a> {
     }
 
     /// The old item with the same keys as `new`.
-    pub fn of(&self, new: &Value) -> Option<&'a Value> {
+    pub(crate) fn of(&self, new: &Value) -> Option<&'a Value> {
         self.elements.get(&key(new, &self.keys)?).copied()
     }
 }

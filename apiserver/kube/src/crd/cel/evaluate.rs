@@ -1,6 +1,6 @@
 //! Evaluates the CEL rules of a schema against an object.
 
-use mainstay_cel::{Budget, EvaluationError, Value, Variables, limits, value};
+use mainstay_cel::{Budget, EvaluationError, Value, Variables, value};
 use mainstay_json::Value as Json;
 use mainstay_machinery::status::FieldError;
 use std::cell::OnceCell;
@@ -10,7 +10,7 @@ use super::{Rule, Rules};
 
 /// The result of evaluating all rules.
 #[derive(Debug, Default)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     pub errors: Vec<FieldError>,
     /// Violations by unchanged values, which ratcheting turns into warnings.
     pub warnings: Vec<String>,
@@ -21,12 +21,7 @@ const MESSAGE_BYTES: usize = 5 * 1024;
 const NO_BUDGET: &str =
     "validation failed due to running out of cost budget, no further validation rules will be run";
 
-/// Evaluates all rules against `new`, with `old` as the source of `oldSelf`.
-pub fn evaluate(rules: &Rules, schema: &Json, new: &Json, old: Option<&Json>) -> Outcome {
-    evaluate_at("", rules, schema, new, old, &mut Budget::new(limits::COST_PER_OBJECT))
-}
-
-/// Like [`evaluate`], for a value at `path`.
+/// Evaluates all rules against `new`, which is at `path`, with `old` as the source of `oldSelf`.
 pub(crate) fn evaluate_at(
     path: &str,
     rules: &Rules,

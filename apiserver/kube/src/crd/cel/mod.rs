@@ -1,9 +1,9 @@
 //! CEL validation rules (`x-kubernetes-validations`, KEP-2876). `checks` validates them when a CRD
 //! is written; `evaluate` runs them on custom objects.
 
-pub mod checks;
-pub mod correlation;
-pub mod evaluate;
+pub(crate) mod checks;
+pub(crate) mod correlation;
+pub(crate) mod evaluate;
 mod field_path;
 
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use super::{flag, str_field};
 
 /// The compiled rules of a schema node and its descendants.
 #[derive(Debug)]
-pub struct Rules {
+pub(crate) struct Rules {
     declared: Arc<Declared>,
     /// The schema's `type`, for error messages.
     type_name: String,

@@ -4,11 +4,21 @@ use mainstay_json::Value;
 
 use super::{evaluate, rules};
 
+fn outcome_of(
+    rules: &super::Rules,
+    schema: &mainstay_json::Value,
+    new: &mainstay_json::Value,
+    old: Option<&mainstay_json::Value>,
+) -> evaluate::Outcome {
+    let mut budget = mainstay_cel::Budget::new(mainstay_cel::limits::COST_PER_OBJECT);
+    evaluate::evaluate_at("", rules, schema, new, old, &mut budget)
+}
+
 /// All errors and warnings of a case. The recordings were made without ratcheting.
 fn messages(case: &Value) -> Vec<String> {
     let schema = &case["schema"];
     let Some(rules) = rules(schema) else { return Vec::new() };
-    let outcome = evaluate::evaluate(&rules, schema, &case["object"], case.get("old"));
+    let outcome = outcome_of(&rules, schema, &case["object"], case.get("old"));
     let errors = outcome.errors.iter().map(|one| format!("{}: {}", one.field, one.message()));
     let mut all: Vec<String> = errors.chain(outcome.warnings).collect();
     all.sort();
@@ -47,7 +57,7 @@ fn unchanged_violations_are_warnings() {
     for (new, errors, warnings) in
         [(object(0, 0), 0, 1), (object(0, 1), 1, 0), (object(2, 1), 0, 0)]
     {
-        let outcome = evaluate::evaluate(&rules, &schema, &new, Some(&object(0, 0)));
+        let outcome = outcome_of(&rules, &schema, &new, Some(&object(0, 0)));
         assert_eq!((outcome.errors.len(), outcome.warnings.len()), (errors, warnings), "{new}");
     }
 }

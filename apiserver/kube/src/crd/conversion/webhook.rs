@@ -16,7 +16,7 @@ pub struct Conversion {
 
 impl Conversion {
     /// Reads the webhook of a CRD; `None` if its conversion strategy is not `Webhook`.
-    pub fn read(definition: &Object) -> Option<Conversion> {
+    pub(crate) fn read(definition: &Object) -> Option<Conversion> {
         let conversion = object::at(definition, &["spec", "conversion"])?.as_object()?;
         if object::text(conversion, "strategy") != "Webhook" {
             return None;

@@ -10,7 +10,7 @@ use crate::crd::walk::{self, Path};
 use mainstay_machinery::status::FieldError;
 
 /// Finds duplicate items in sets and duplicate keys in map lists.
-pub fn lists(value: &Value, schema: &Value) -> Vec<FieldError> {
+pub(crate) fn lists(value: &Value, schema: &Value) -> Vec<FieldError> {
     let mut errors = Vec::new();
     walk::visit(value, schema, &mut Path::default(), &mut |value, schema, path| {
         let Value::Array(items) = value else { return };

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::iter::once_with;
 use std::sync::{Arc, OnceLock};
 
-use mainstay_engine::runtime::blocking;
 use mainstay_json::{Map, Value};
 use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
@@ -21,7 +20,7 @@ use crate::remotes::Remote;
 
 /// The documents of the custom resources of one generation. Each is made at its first use.
 #[derive(Debug, Default)]
-pub struct CustomOpenApi {
+pub(crate) struct CustomOpenApi {
     /// By path, such as `apis/example.com/v1`.
     entries: BTreeMap<String, Arc<Entry>>,
     /// The last generation's entries of aggregated servers, until `with_remotes` has seen them.
@@ -32,7 +31,6 @@ pub struct CustomOpenApi {
 struct Entry {
     content: Content,
     hash: String,
-    document: OnceLock<Document>,
 }
 
 impl Entry {
@@ -133,22 +131,8 @@ impl CustomRow {
 }
 
 impl CustomOpenApi {
-    /// Like [`updated`](Self::updated), for CRDs with the default list kind.
-    pub fn after<'a>(
-        &self,
-        rows: impl Iterator<Item = (&'a Arc<Resource>, &'a Packed)>,
-    ) -> CustomOpenApi {
-        self.with_rows(rows.map(|(resource, schema)| CustomRow {
-            resource: resource.clone(),
-            schema: schema.clone(),
-            list_kind: format!("{}List", resource.kind),
-            preserves_unknown_fields: false,
-            fragments: Arc::default(),
-        }))
-    }
-
     /// The documents of these resources and schemas, reusing unchanged ones.
-    pub fn updated<'a>(
+    pub(crate) fn updated<'a>(
         &self,
         rows: impl Iterator<Item = (&'a Arc<Resource>, &'a CustomSchema)>,
     ) -> CustomOpenApi {
@@ -179,7 +163,7 @@ impl CustomOpenApi {
             let content = Content::Version(rows);
             let entry = known.cloned().unwrap_or_else(|| {
                 let hash = hash_of_text(&format!("{content:?}"));
-                Arc::new(Entry { content, hash, document: OnceLock::new() })
+                Arc::new(Entry { content, hash })
             });
             (path, entry)
         };
@@ -192,7 +176,7 @@ impl CustomOpenApi {
     }
 
     /// Adds the documents of aggregated API servers.
-    pub fn with_remotes(mut self, remotes: &[Arc<Remote>]) -> CustomOpenApi {
+    pub(crate) fn with_remotes(mut self, remotes: &[Arc<Remote>]) -> CustomOpenApi {
         let mut previous = std::mem::take(&mut self.previous_remotes);
         for remote in remotes {
             let described = remote.described.as_ref();
@@ -207,37 +191,25 @@ impl CustomOpenApi {
             let remote =
                 RemoteDocument { document, hash: OnceLock::new(), fragments: Default::default() };
             let content = Content::Remote(remote.into());
-            let new = || Arc::new(Entry { content, hash, document: OnceLock::new() });
+            let new = || Arc::new(Entry { content, hash });
             self.entries.insert(path, known.unwrap_or_else(new));
         }
         self
     }
 
     /// Paths and hashes, for the index.
-    pub fn hashes(&self) -> Vec<(String, String)> {
+    pub(crate) fn hashes(&self) -> Vec<(String, String)> {
         self.entries.iter().map(|(path, entry)| (path.clone(), entry.hash.clone())).collect()
     }
 
     /// The hash of the document at this path.
-    pub fn hash(&self, path: &str) -> Option<&str> {
+    pub(crate) fn hash(&self, path: &str) -> Option<&str> {
         self.entries.get(path.trim_matches('/')).map(|entry| entry.hash.as_str())
     }
 
     /// The document of a path such as `apis/example.com/v1`.
-    pub fn document(&self, path: &str) -> Option<&Document> {
-        let entry = self.entries.get(path.trim_matches('/'))?;
-        Some(entry.document.get_or_init(|| entry.streamed(SwaggerFormat::Json).into_document()))
-    }
-
-    /// Like [`document`](Self::document), without keeping it.
     pub(crate) fn streamed(&self, path: &str, encoding: SwaggerFormat) -> Option<Streamed> {
         Some(self.entries.get(path.trim_matches('/'))?.streamed(encoding))
-    }
-
-    /// The document of OpenAPI v2, with the built-in types.
-    pub async fn swagger(&self, builtin: &'static OpenApi, format: SwaggerFormat) -> Arc<Document> {
-        let streamed = self.streamed_swagger(builtin, format);
-        blocking(move || Arc::new(streamed.into_document())).await
     }
 
     pub(crate) fn streamed_swagger(&self, builtin: &OpenApi, encoding: SwaggerFormat) -> Streamed {
@@ -304,6 +276,24 @@ mod tests {
 
     use super::*;
 
+    /// The documents of these resources, with the default list kind.
+    fn updated<'a>(
+        before: &CustomOpenApi,
+        rows: impl Iterator<Item = (&'a Arc<Resource>, &'a Packed)>,
+    ) -> CustomOpenApi {
+        before.with_rows(rows.map(|(resource, schema)| CustomRow {
+            resource: resource.clone(),
+            schema: schema.clone(),
+            list_kind: format!("{}List", resource.kind),
+            preserves_unknown_fields: false,
+            fragments: Arc::default(),
+        }))
+    }
+
+    fn document_of(all: &CustomOpenApi, path: &str) -> Option<Document> {
+        all.streamed(path, SwaggerFormat::Json).map(Streamed::into_document)
+    }
+
     fn custom() -> CustomOpenApi {
         let mut row = Resource::clone(&Schema::builtin().resources()[2]);
         row.group = "stable.example.com".to_owned();
@@ -313,7 +303,7 @@ mod tests {
         let schema = json!({"type": "object", "properties": {"spec": {
             "type": "object", "properties": {"port": {"type": "integer", "nullable": true, "default": 1}},
         }}});
-        CustomOpenApi::default().after([(&Arc::new(row), &Packed::new(&schema))].into_iter())
+        updated(&CustomOpenApi::default(), [(&Arc::new(row), &Packed::new(&schema))].into_iter())
     }
 
     #[test]
@@ -321,7 +311,7 @@ mod tests {
         let custom = custom();
         let paths: Vec<String> = custom.hashes().into_iter().map(|(path, _)| path).collect();
         assert_eq!(paths, ["apis/stable.example.com/v1"]);
-        let document = custom.document("apis/stable.example.com/v1").unwrap();
+        let document = document_of(&custom, "apis/stable.example.com/v1").unwrap();
         let document: Value = serde_json::from_slice(&document.bytes).unwrap();
         let schemas = &document["components"]["schemas"];
         let crontab = &schemas["com.example.stable.v1.CronTab"];
@@ -334,13 +324,15 @@ mod tests {
         for name in paths::referenced_types(&document) {
             assert!(schemas[&name].is_object(), "{name}");
         }
-        assert!(custom.document("apis/other.example.com/v1").is_none());
+        assert!(document_of(&custom, "apis/other.example.com/v1").is_none());
     }
 
     #[test]
     fn swagger_has_both_kinds_of_types() {
-        let (custom, builtin) = (custom(), OpenApi::builtin());
+        let (custom, builtin) = (custom(), OpenApi::of(&Default::default(), &Default::default()));
         let swagger = |format| custom.streamed_swagger(builtin, format).into_document();
+        let plain =
+            |format| CustomOpenApi::default().streamed_swagger(builtin, format).into_document();
         let made = swagger(SwaggerFormat::Json);
         let document: Value = serde_json::from_slice(&made.bytes).unwrap();
         let definitions = &document["definitions"];
@@ -351,9 +343,9 @@ mod tests {
             crontab["properties"]["metadata"]["$ref"],
             "#/definitions/io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"
         );
-        assert_ne!(made.etag, builtin.swagger(SwaggerFormat::Json).etag);
+        assert_ne!(made.etag, plain(SwaggerFormat::Json).etag);
         let protobuf = swagger(SwaggerFormat::Protobuf);
-        assert!(protobuf.bytes.len() > builtin.swagger(SwaggerFormat::Protobuf).bytes.len());
+        assert!(protobuf.bytes.len() > plain(SwaggerFormat::Protobuf).bytes.len());
     }
 
     #[test]
@@ -361,7 +353,7 @@ mod tests {
         let (before, path) = (custom(), "apis/stable.example.com/v1");
         let first = &before.entries[path].content.rows()[0];
         let tree = |all: &CustomOpenApi| {
-            serde_json::from_slice::<Value>(&all.document(path).unwrap().bytes).unwrap()
+            serde_json::from_slice::<Value>(&document_of(all, path).unwrap().bytes).unwrap()
         };
         let [paths, schemas] = [Section::Paths, Section::Schemas]
             .map(|section| first.members(section, Format::V3(SwaggerFormat::Json)));
@@ -371,8 +363,10 @@ mod tests {
         (second.kind, second.plural) = ("Other".to_owned(), "others".to_owned());
         let second = Arc::new(second);
         let rows = [(&second, &first.schema), (&first.resource, &first.schema)];
-        let (after, fresh) =
-            (before.after(rows.into_iter()), CustomOpenApi::default().after(rows.into_iter()));
+        let (after, fresh) = (
+            updated(&before, rows.into_iter()),
+            updated(&CustomOpenApi::default(), rows.into_iter()),
+        );
         assert!(Arc::ptr_eq(&after.entries[path].content.rows()[1].fragments, &first.fragments));
         assert_eq!((after.hashes(), tree(&after)), (fresh.hashes(), tree(&fresh)));
     }

@@ -8,7 +8,7 @@ use mainstay_machinery::codec::protobuf::wire::{put_bytes, put_double, put_varin
 use mainstay_machinery::codec::yaml_text;
 
 /// The accepted media types. Responses use the second.
-pub const CONTENT_TYPES: [&str; 2] = [
+pub(crate) const CONTENT_TYPES: [&str; 2] = [
     "application/com.github.proto-openapi.spec.v2@v1.0+protobuf",
     "application/com.github.proto-openapi.spec.v2.v1.0+protobuf",
 ];

@@ -15,7 +15,7 @@ mod tests;
 mod v2;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use mainstay_json::{Map, Value, json};
 use mainstay_machinery::gates::Gates;
@@ -30,20 +30,18 @@ use super::version::KUBERNETES_VERSION;
 use super::{Document, Group, Version, groups};
 use crate::crd::schema::Fragments;
 
-pub use custom::CustomOpenApi;
+pub(crate) use custom::CustomOpenApi;
 pub(crate) use fragments::CACHE;
-pub use gnostic::CONTENT_TYPES as SWAGGER_PROTOBUF_TYPES;
+pub(crate) use gnostic::CONTENT_TYPES as SWAGGER_PROTOBUF_TYPES;
 pub(crate) use gnostic::v3 as protobuf;
 pub(crate) use streamed::Streamed;
-pub use v2::SwaggerFormat;
+pub(crate) use v2::SwaggerFormat;
 
 /// The documents of the built-in types. Each is made at its first use.
 #[derive(Debug)]
-pub struct OpenApi {
+pub(crate) struct OpenApi {
     release: Release,
     entries: BTreeMap<String, Arc<Entry>>,
-    swagger: OnceLock<Document>,
-    swagger_protobuf: OnceLock<Document>,
 }
 
 #[derive(Debug)]
@@ -53,7 +51,6 @@ struct Entry {
     fragments: Fragments,
     content: Content,
     hash: String,
-    document: OnceLock<Document>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -88,11 +85,6 @@ const SINGLE_DOCUMENTS: [(&str, &str, &str, &str); 5] = [
 const META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1";
 
 impl OpenApi {
-    /// The documents of this program's own table, shared by all cores.
-    pub fn builtin() -> &'static OpenApi {
-        OpenApi::of(&RuntimeConfig::default(), &Gates::default())
-    }
-
     /// The documents of the built-in resources that `config` and `gates` choose. They depend on nothing else,
     /// so all servers with that configuration share them until the process ends.
     pub(crate) fn of(config: &RuntimeConfig, gates: &Gates) -> &'static OpenApi {
@@ -107,11 +99,6 @@ impl OpenApi {
         documents
     }
 
-    /// The documents of the served resources of a table.
-    pub fn new(schema: &'static Schema) -> OpenApi {
-        OpenApi::of_release(Release::DEFAULT, schema)
-    }
-
     fn of_release(release: Release, schema: &'static Schema) -> OpenApi {
         let served = served(schema);
         // Feature gates change the fields.
@@ -122,11 +109,8 @@ impl OpenApi {
         let mut entries = BTreeMap::new();
         let mut add = |name: String, content: Content| {
             let hash = hash_of(&content, &served_text);
-            let (fragments, document) = Default::default();
-            entries.insert(
-                name,
-                Arc::new(Entry { schema, release, fragments, content, hash, document }),
-            );
+            let fragments = Default::default();
+            entries.insert(name, Arc::new(Entry { schema, release, fragments, content, hash }));
         };
         for (name, operation, tag, type_name) in SINGLE_DOCUMENTS {
             let (path, operation, tag) = (format!("/{name}/"), operation.into(), tag.into());
@@ -147,13 +131,12 @@ impl OpenApi {
                 add(name, Content::GroupVersion { group, version });
             }
         }
-        let (swagger, swagger_protobuf) = Default::default();
-        OpenApi { release, entries, swagger, swagger_protobuf }
+        OpenApi { release, entries }
     }
 
     /// The index: where the document of each path is. `others` are documents that are not of the
     /// built-in types (custom resources), as path (`apis/example.com/v1`) and hash.
-    pub fn index(&self, others: &[(String, String)]) -> Value {
+    pub(crate) fn index(&self, others: &[(String, String)]) -> Value {
         let own = self.entries.iter().map(|(path, entry)| (path, &entry.hash));
         let all = own.chain(others.iter().map(|(path, hash)| (path, hash)));
         let paths: Map = all
@@ -166,12 +149,6 @@ impl OpenApi {
     }
 
     /// The document of a path such as `api/v1` or `apis/apps/v1`.
-    pub fn document(&self, path: &str) -> Option<&Document> {
-        let entry = self.entries.get(path.trim_matches('/'))?;
-        Some(entry.document.get_or_init(|| Document::json(&entry.make())))
-    }
-
-    /// Like [`document`](Self::document), from the cache.
     pub(crate) fn streamed(&self, path: &str, encoding: SwaggerFormat) -> Option<Streamed> {
         let entry = self.entries.get(path.trim_matches('/'))?;
         let own = entry.clone();
@@ -180,18 +157,8 @@ impl OpenApi {
     }
 
     /// The hash of the document at this path.
-    pub fn hash(&self, path: &str) -> Option<&str> {
+    pub(crate) fn hash(&self, path: &str) -> Option<&str> {
         self.entries.get(path.trim_matches('/')).map(|entry| entry.hash.as_str())
-    }
-
-    /// The document of OpenAPI v2 at `/openapi/v2`.
-    pub fn swagger(&self, format: SwaggerFormat) -> &Document {
-        let cached = match format {
-            SwaggerFormat::Json => &self.swagger,
-            SwaggerFormat::Protobuf => &self.swagger_protobuf,
-        };
-        cached
-            .get_or_init(|| CustomOpenApi::default().streamed_swagger(self, format).into_document())
     }
 }
 

@@ -10,7 +10,7 @@ use mainstay_engine::runtime::thread::offload;
 use mainstay_net::BoxedBody;
 
 use super::fragments::{Format, Fragment};
-use super::{Document, hash_of_text};
+use super::hash_of_text;
 use crate::limits::LIST_CHUNK_BYTES;
 use crate::response::gzip_parts;
 
@@ -48,11 +48,12 @@ impl Streamed {
         BoxedBody::stream(futures_util::stream::unfold(self.reader(is_compressed), next))
     }
 
-    /// The whole document, for released functions.
-    pub(super) fn into_document(self) -> Document {
+    /// The whole document.
+    #[cfg(test)]
+    pub(super) fn into_document(self) -> crate::discovery::Document {
         let mut bytes = Vec::new();
         self.reader(false).read_to_end(&mut bytes).expect("the blocks are our own");
-        Document::new(bytes.into())
+        crate::discovery::Document::new(bytes.into())
     }
 }
 

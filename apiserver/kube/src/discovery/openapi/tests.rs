@@ -9,7 +9,7 @@ use mainstay_test_support::recordings;
 use super::*;
 
 fn openapi() -> OpenApi {
-    OpenApi::new(Box::leak(Box::new(Schema::described(&Gates::default()))))
+    OpenApi::of_release(Release::DEFAULT, Box::leak(Box::new(Schema::described(&Gates::default()))))
 }
 
 /// The documents with every resource of the default release served.
@@ -22,11 +22,18 @@ fn everything() -> OpenApi {
         Arc::new(row)
     });
     let schema = Schema::new(schema.types().to_vec(), rows.collect());
-    OpenApi::new(Box::leak(Box::new(schema)))
+    OpenApi::of_release(Release::DEFAULT, Box::leak(Box::new(schema)))
+}
+
+fn swagger(openapi: &OpenApi) -> Document {
+    CustomOpenApi::default().streamed_swagger(openapi, SwaggerFormat::Json).into_document()
 }
 
 fn json_of(openapi: &OpenApi, path: &str) -> Value {
-    serde_json::from_slice(&openapi.document(path).unwrap().bytes).unwrap()
+    serde_json::from_slice(
+        &openapi.streamed(path, SwaggerFormat::Json).unwrap().into_document().bytes,
+    )
+    .unwrap()
 }
 
 #[test]
@@ -43,7 +50,7 @@ fn every_path_of_the_index_has_a_document() {
             assert!(schemas.contains_key(&name), "{path}: {name}");
         }
     }
-    assert!(openapi.document("apis/none/v1").is_none());
+    assert!(openapi.streamed("apis/none/v1", SwaggerFormat::Json).is_none());
 }
 
 #[test]
@@ -251,7 +258,7 @@ fn paths_are_those_of_kubernetes() {
 #[test]
 fn swagger_has_the_definitions_and_paths_of_kubernetes() {
     let openapi = openapi();
-    let mine: Value = serde_json::from_slice(&openapi.swagger(SwaggerFormat::Json).bytes).unwrap();
+    let mine: Value = serde_json::from_slice(&swagger(&openapi).bytes).unwrap();
     let deployment = &mine["definitions"]["io.k8s.api.apps.v1.Deployment"];
     let spec = &deployment["properties"]["spec"]["$ref"];
     assert_eq!(spec, "#/definitions/io.k8s.api.apps.v1.DeploymentSpec");
@@ -294,8 +301,7 @@ fn swagger_has_the_definitions_and_paths_of_kubernetes() {
 
 #[test]
 fn recorded_swagger() {
-    let mine: Value =
-        serde_json::from_slice(&everything().swagger(SwaggerFormat::Json).bytes).unwrap();
+    let mine: Value = serde_json::from_slice(&swagger(&everything()).bytes).unwrap();
     let mut compared = 0;
     let mut missing = Vec::new();
     for exchange in recordings::exchanges(&["openapi"]) {

@@ -6,7 +6,7 @@ use mainstay_machinery::release::Release;
 
 /// How the document is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum SwaggerFormat {
+pub(crate) enum SwaggerFormat {
     Json,
     /// See `gnostic`.
     Protobuf,

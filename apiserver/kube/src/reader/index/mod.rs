@@ -86,7 +86,7 @@ impl Default for IndexTable {
 }
 
 /// One core's access to the indexes.
-pub struct Indexes {
+pub(crate) struct Indexes {
     table: Arc<IndexTable>,
     /// The reader that an index runs on, unless it has been dropped.
     reader: Rc<dyn Fn() -> Option<Rc<ObjectReader>>>,
@@ -224,6 +224,6 @@ impl Indexes {
 pub(crate) static INDEXED_LISTS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 
 /// Counts a list served from an index.
-pub fn indexed_list() {
+pub(crate) fn indexed_list() {
     INDEXED_LISTS.get().fetch_add(1, Ordering::Relaxed);
 }

@@ -181,13 +181,13 @@ impl ListReader {
         self.source = Source::Candidates(selected.into());
     }
 
-    pub fn revision(&self) -> i64 {
+    pub(crate) fn revision(&self) -> i64 {
         self.revision
     }
 
     /// Returns the list's metadata and applies the limit. Call it before reading items. A page
     /// larger than a chunk is read twice, because its continue token precedes the items.
-    pub async fn head(&mut self) -> Result<ListHead, ApiError> {
+    pub(crate) async fn head(&mut self) -> Result<ListHead, ApiError> {
         if self.limit == 0 {
             return Ok(ListHead { revision: self.revision, continue_token: None, remaining: None });
         }

@@ -38,7 +38,7 @@ use crate::encoding;
 use crate::storage::{Stored, Write, Written, storage_error};
 use crate::write_context::WriteContext;
 
-pub use self::validated::ValidatedRevisions;
+pub(crate) use self::validated::ValidatedRevisions;
 
 /// A new version of an object that is yet to be stored.
 pub struct FastUpdate {

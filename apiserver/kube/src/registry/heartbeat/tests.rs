@@ -295,7 +295,7 @@ fn webhooks_and_policies_see_what_their_rules_name() {
             }
             let may_renew = || registry.allows_fast_path(&node.target, &node.world.context());
             assert_eq!(may_renew(), is_ignored, "{kind} {is_policy} {resource} {operation}");
-            registry.admission.extensions.expect();
+            registry.admission.extensions.expect_sync(false);
             assert!(!may_renew(), "before they are read nothing passes by them");
         }
     }

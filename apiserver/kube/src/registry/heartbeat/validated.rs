@@ -37,7 +37,7 @@ pub(super) struct KnownLayout {
 /// A bounded set. An evicted object takes the ordinary path once more. Keys are stored as hashes:
 /// on a collision, an object written directly to the store could be renewed without validation.
 #[derive(Debug)]
-pub struct ValidatedRevisions {
+pub(crate) struct ValidatedRevisions {
     /// Only one core locks them.
     tables: Arc<Lock<Vec<HashTable<Version>>>>,
     /// Random per process.
@@ -81,7 +81,7 @@ impl ValidatedRevisions {
         (known.revision == revision as u32).then_some(known)
     }
 
-    pub fn has(&self, key: &[u8], revision: i64) -> bool {
+    pub(crate) fn has(&self, key: &[u8], revision: i64) -> bool {
         self.version(key, revision).is_some()
     }
 
@@ -114,7 +114,7 @@ impl ValidatedRevisions {
     }
 
     /// Records the result of an ordinary write.
-    pub fn mark_validated(&self, key: &[u8], revision: i64) {
+    pub(crate) fn mark_validated(&self, key: &[u8], revision: i64) {
         self.replace(key, revision, None);
     }
 }

@@ -2,4 +2,4 @@
 
 mod bind;
 mod evict;
-pub mod scale;
+pub(crate) mod scale;

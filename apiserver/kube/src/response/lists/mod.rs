@@ -53,7 +53,7 @@ fn context(entry: &Entry, include: IncludeObject, now: Now) -> ShapeContext<'_> 
 }
 
 /// A `Scale` of an object.
-pub fn scale(
+pub(crate) fn scale(
     entry: &Entry,
     scale: Object,
     representation: Representation,
@@ -154,22 +154,8 @@ fn encode_without_decoding(
     })
 }
 
-/// The list of what a deletecollection deleted.
-pub fn deleted(
-    entry: &Entry,
-    objects: Vec<Object>,
-    revision: i64,
-    representation: Representation,
-    now: Now,
-) -> HttpResponse {
-    let context = context(entry, IncludeObject::default(), now);
-    let metadata = json!({"resourceVersion": revision.to_string()});
-    let list = shape_list(&context, metadata, objects, representation.shape);
-    response::document(StatusCode::OK, &Value::Object(list), representation)
-}
-
 /// A list of objects that are not stored.
-pub fn unstored(
+pub(crate) fn unstored(
     entry: &Entry,
     objects: Vec<Object>,
     representation: Representation,

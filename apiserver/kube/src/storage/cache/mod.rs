@@ -24,7 +24,7 @@ use mainstay_request::{Lock, LockGuard};
 
 use self::objects::Objects;
 use self::resource::Resource;
-pub use self::versions::Versions;
+pub(crate) use self::versions::Versions;
 pub(crate) use self::versions::{Fault, Recipe};
 use super::backend::{Backend, Health, Pending, Range};
 use super::transaction::in_sequence;

@@ -24,7 +24,7 @@ use crate::storage::{Storage, StorageError};
 
 /// Holds the two latest versions of an object, since a change has the previous value too. It also knows
 /// which objects could not be read.
-pub struct Versions {
+pub(crate) struct Versions {
     encodings: EncodingCache,
     /// Random per process.
     seed: u64,

@@ -13,4 +13,4 @@ mod queue;
 
 pub(crate) use self::attempts::{Attempts, SharedKey};
 pub(crate) use self::group::{Group, PendingRecord};
-pub use self::queue::WriteQueues;
+pub(crate) use self::queue::WriteQueues;

@@ -11,7 +11,6 @@ use mainstay_engine::runtime::net::{Listener, ReservedPorts};
 use mainstay_engine::runtime::{self, Core, spawn_local, timer};
 use mainstay_etcd::alarm::{Alarms, Quota};
 use mainstay_etcd::{AuthOptions, EtcdServer, EtcdServerOptions};
-use mainstay_machinery::schema::Schema;
 use mainstay_net::client::{Calls, Route};
 use mainstay_net::listener::{self, ConnectionLimiter};
 use mainstay_net::{Bounds, Server};
@@ -22,7 +21,7 @@ use crate::storage::backend::Pending;
 use crate::storage::bridge::{Bridge, Undecoded};
 use crate::storage::cache::Cached;
 use crate::storage::embedded::Embedded;
-use crate::storage::encryption::{self, Encrypted, Encryption};
+use crate::storage::encryption::{self, Encryption};
 use crate::storage::memory::Memory;
 use crate::storage::prefix_router::PrefixRouter;
 use crate::storage::prefixed::Prefixed;
@@ -50,7 +49,7 @@ const WRAPPERS: [(&str, Wrap); 5] = [
     }),
     ("codec", |inner| {
         let keys = Encryption::new(encryption::tests::plan(&[encryption::tests::ONE]));
-        Rc::new(Encrypted::new(inner, Arc::new(keys), Schema::builtin()))
+        Rc::new(encryption::tests::encrypted(inner, Arc::new(keys)))
     }),
 ];
 
@@ -120,7 +119,7 @@ fn serve_etcd(core: &Core) -> http::Uri {
         Listener::tcp(address).unwrap(),
         ConnectionLimiter::new(1000),
         None,
-        move |request, connection| etcd.clone().handle(request, connection),
+        move |request, connection| etcd.clone().handle_boxed(Box::new(request), connection),
     ));
     format!("http://{address}").parse().unwrap()
 }

@@ -8,7 +8,6 @@ pub mod reload;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -23,8 +22,7 @@ use mainstay_request::Lock;
 
 use super::error::untransformable;
 use super::keys::ROOT;
-use super::transform::Transformed;
-use super::{Codec, Storage, StorageError, Unreadable, prefixed};
+use super::{Storage, StorageError, prefixed};
 use crate::random::Random;
 
 /// Attempts to decrypt a value. The first may have to fetch its key from the KMS plugin.
@@ -47,7 +45,7 @@ fn keys_have_changed() {
 pub struct Encryption(Lock<Arc<Plan>>, OnceLock<String>);
 
 impl Encryption {
-    pub fn new(plan: Plan) -> Encryption {
+    pub(crate) fn new(plan: Plan) -> Encryption {
         Encryption(Lock::new(Arc::new(plan)), OnceLock::new())
     }
 
@@ -101,16 +99,6 @@ impl Folders {
             Some((group, resource)) => Some((group, resource)),
             None => first.contains('.').then_some((first, second)),
         }
-    }
-}
-
-/// Wraps a storage and encrypts its values.
-pub type Encrypted = Transformed<Rc<dyn Storage>, Codec>;
-
-impl Encrypted {
-    pub fn new(inner: Rc<dyn Storage>, encryption: Arc<Encryption>, schema: &Schema) -> Encrypted {
-        let transformer = Some(Transformer::new(encryption, schema));
-        Codec::wrap(inner, transformer, None, Arc::default(), Unreadable::AsFailure)
     }
 }
 
@@ -184,12 +172,15 @@ impl Transformer {
 
 #[cfg(test)]
 pub(super) mod tests {
+    use std::rc::Rc;
+
     use futures_util::FutureExt as _;
     use mainstay_json::json;
 
-    use super::super::Write;
-    use super::super::memory::Memory;
     use super::*;
+    use crate::storage::error::Unreadable;
+    use crate::storage::memory::Memory;
+    use crate::storage::{Codec, Storage, Write};
 
     pub(crate) fn plan(keys: &[(&str, &str)]) -> Plan {
         let keys: Vec<_> =
@@ -204,6 +195,12 @@ pub(super) mod tests {
         configuration.plan().unwrap()
     }
 
+    /// Wraps a storage and encrypts its values.
+    pub(crate) fn encrypted(inner: Rc<dyn Storage>, encryption: Arc<Encryption>) -> impl Storage {
+        let transformer = Some(Transformer::new(encryption, Schema::builtin()));
+        Codec::wrap(inner, transformer, None, Arc::default(), Unreadable::AsFailure)
+    }
+
     pub(crate) const ONE: (&str, &str) = ("one", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
     const TWO: (&str, &str) = ("two", "ICECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=");
 
@@ -211,7 +208,7 @@ pub(super) mod tests {
     fn only_what_is_configured_is_encrypted() {
         let inner: Rc<dyn Storage> = Rc::new(Memory::default());
         let encryption = Arc::new(Encryption::new(plan(&[ONE])));
-        let storage = Encrypted::new(inner.clone(), encryption.clone(), Schema::builtin());
+        let storage = encrypted(inner.clone(), encryption.clone());
         let write = |key: &'static str| {
             let value = Some(Bytes::from_static(b"{}"));
             let key = Bytes::from_static(key.as_bytes());

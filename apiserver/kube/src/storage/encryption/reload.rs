@@ -42,12 +42,7 @@ impl Configured {
     }
 
     /// The plugins' health under kube-apiserver's check names: one check for all and, without reloading,
-    /// one for each.
-    pub async fn health(&self, random: &Random) -> Vec<(String, Result<(), String>)> {
-        self.health_without(random, |_| false).await
-    }
-
-    /// Like [`health`](Self::health). A plugin that is excluded under one name fails no other check.
+    /// one for each. A plugin that is excluded under one name fails no other check.
     pub(crate) async fn health_without(
         &self,
         random: &Random,
@@ -119,7 +114,7 @@ async fn probe_all(plan: &Plan, random: &Random) -> bool {
 }
 
 /// Probes the plugins and, if enabled, reloads the file until shutdown. Runs on one core.
-pub async fn run(configured: &Configured, shutdown: &Shutdown) {
+pub(crate) async fn run(configured: &Configured, shutdown: &Shutdown) {
     let Configured { encryption, path, text, reloads } = configured;
     let mut known = text.clone();
     Subject::Encryption.loaded(known.as_bytes());

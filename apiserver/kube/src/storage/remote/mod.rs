@@ -54,10 +54,6 @@ pub struct Remote {
 }
 
 impl Remote {
-    pub fn new(calls: Calls) -> Remote {
-        Remote::with_root(calls, keys::ROOT, Arc::default())
-    }
-
     /// For a cluster that holds the objects below `root` (`--etcd-prefix`). All cores pass the same
     /// `shared` for one cluster.
     pub fn with_root(calls: Calls, root: &str, shared: Arc<SharedWatches>) -> Remote {

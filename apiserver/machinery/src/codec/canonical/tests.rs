@@ -8,8 +8,9 @@ use proptest::prelude::*;
 use proptest::test_runner::TestRng;
 
 use super::*;
+use crate::codec::typed::decode_node;
 use crate::codec::{
-    Format, api_version, canonicalize_to_store, decode_node, decode_object, decode_value, normalize,
+    Format, api_version, canonicalize_to_store, decode_object, decode_value, normalize,
 };
 use crate::patch::strategic::conversion_problem;
 

@@ -9,7 +9,8 @@ use mainstay_json::node::Node;
 use mainstay_test_support::recordings;
 
 use super::*;
-use crate::codec::{decode_node, yaml};
+use crate::codec::typed::decode_node;
+use crate::codec::yaml;
 use crate::schema::GroupVersionKind;
 
 fn type_of(meta: &TypeMeta) -> Option<TypeId> {

@@ -19,7 +19,7 @@ impl<'a> Wire<'a> {
         }
     }
 
-    pub fn double(self) -> Result<f64, DecodeError> {
+    pub(crate) fn double(self) -> Result<f64, DecodeError> {
         match self {
             Wire::Fixed64(bits) => Ok(f64::from_bits(bits)),
             _ => Err(wrong_wire_type()),
@@ -183,7 +183,7 @@ pub struct Short {
 
 impl Short {
     /// The tag and length of a length-delimited field: at most 15 bytes.
-    pub fn head(number: u32, length: usize) -> Short {
+    pub(crate) fn head(number: u32, length: usize) -> Short {
         let mut head = Short::default();
         head.put(u64::from(number) << 3 | 2);
         head.put(length as u64);
@@ -191,7 +191,7 @@ impl Short {
     }
 
     /// Adds a field.
-    pub fn put_varint(&mut self, number: u32, value: u64) {
+    pub(crate) fn put_varint(&mut self, number: u32, value: u64) {
         self.put(u64::from(number) << 3);
         self.put(value);
     }
@@ -212,12 +212,12 @@ impl Short {
 }
 
 /// Writes the tag and length of a length-delimited field.
-pub fn put_head(out: &mut Vec<u8>, number: u32, length: usize) {
+pub(crate) fn put_head(out: &mut Vec<u8>, number: u32, length: usize) {
     out.extend_from_slice(Short::head(number, length).bytes());
 }
 
 /// The encoded size of a length-delimited field, including tag and length.
-pub fn bytes_width(number: u32, length: usize) -> usize {
+pub(crate) fn bytes_width(number: u32, length: usize) -> usize {
     Short::head(number, length).bytes().len() + length
 }
 

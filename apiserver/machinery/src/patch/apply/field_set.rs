@@ -31,7 +31,7 @@ impl Node {
 
 impl FieldSet {
     /// The set of these paths of plain fields.
-    pub fn of_fields(paths: &[&[&str]]) -> FieldSet {
+    pub(crate) fn of_fields(paths: &[&[&str]]) -> FieldSet {
         let mut set = FieldSet::default();
         for path in paths {
             let path: Vec<PathElement> =
@@ -176,7 +176,7 @@ impl FieldSet {
     }
 
     /// The members of both sets.
-    pub fn intersection(&self, other: &FieldSet) -> FieldSet {
+    pub(crate) fn intersection(&self, other: &FieldSet) -> FieldSet {
         let nodes = self.common(other).map(|(element, ours, theirs)| {
             let below = ours.below.intersection(&theirs.below);
             (element.clone(), Node { member: ours.member && theirs.member, below })
@@ -185,7 +185,7 @@ impl FieldSet {
     }
 
     /// Removes the members of another set. A path below a removed one stays.
-    pub fn subtract(&mut self, other: &FieldSet) {
+    pub(crate) fn subtract(&mut self, other: &FieldSet) {
         self.remove_nodes(other, &|ours, theirs| {
             ours.member &= !theirs.member;
             ours.below.subtract(&theirs.below);
@@ -193,7 +193,7 @@ impl FieldSet {
     }
 
     /// Removes the members of another set and everything below them.
-    pub fn subtract_recursively(&mut self, other: &FieldSet) {
+    pub(crate) fn subtract_recursively(&mut self, other: &FieldSet) {
         self.remove_nodes(other, &|ours, theirs| {
             if theirs.member {
                 *ours = Node::default();

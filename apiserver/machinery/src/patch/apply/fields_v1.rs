@@ -7,7 +7,7 @@ use super::path::{ElementError, PathElement};
 use crate::patch::limits::MAX_OWNED_DEPTH;
 
 /// Writes a set. Equal sets share their encoding.
-pub fn encode(set: &FieldSet) -> Value {
+pub(crate) fn encode(set: &FieldSet) -> Value {
     let mut text = Vec::with_capacity(2048);
     write(set, false, &mut String::with_capacity(64), &mut text);
     Value::Object(intern(&text).unwrap_or_else(|| build(set)))
@@ -51,7 +51,7 @@ pub(super) fn build(set: &FieldSet) -> Map {
 }
 
 /// Decodes a set; `None` if it is malformed or too deep. Elements of an unknown kind are skipped.
-pub fn decode(fields: &Value) -> Option<FieldSet> {
+pub(crate) fn decode(fields: &Value) -> Option<FieldSet> {
     match fields {
         Value::Object(fields) => decode_below(fields, MAX_OWNED_DEPTH + 1),
         Value::Null => Some(FieldSet::default()),

@@ -265,16 +265,3 @@ fn encode_entry(key: &ManagerKey, entry: &Entry) -> Value {
     }
     Value::Object(fields.into_iter().collect())
 }
-
-/// The default field manager: the user agent up to the first slash.
-pub fn manager_of_user_agent(user_agent: &str) -> String {
-    let mut manager = String::new();
-    let name = user_agent.split('/').next().unwrap_or_default();
-    for character in name.chars().filter(|character| !character.is_control()) {
-        if manager.len() + character.len_utf8() > crate::patch::limits::MAX_MANAGER_BYTES {
-            break;
-        }
-        manager.push(character);
-    }
-    manager
-}

@@ -2,7 +2,7 @@
 //!
 //! `path`, `field_set`, `fields_v1` and `owned` implement sets of paths; `shape`, `compare`, `merge` and
 //! `validate` walk values by the schema table; `managed`, `update`, `prune` and `conflict` maintain the
-//! entries, across API `versions`. The caller handles defaulting, admission and the strategy's resets: call [`apply`]
+//! entries, across API `versions`. The caller handles defaulting, admission and the kind's resets: call [`apply`]
 //! before defaulting, and [`update_managed_fields`] after defaulting and before admission.
 
 mod compare;
@@ -30,14 +30,13 @@ use thiserror::Error;
 use self::compare::{compare, field_set_of};
 pub use self::configuration::merge_unowned;
 pub use self::conflict::{Conflict, Conflicts};
-pub use self::field_set::{FieldFilter, FieldSet};
-pub use self::fields_v1::{decode as decode_fields_v1, encode as encode_fields_v1};
+pub use self::field_set::FieldFilter;
+pub(crate) use self::field_set::FieldSet;
 use self::managed::{Entry, Managed, ManagerKey};
-pub use self::managed::{Operation, check_managed_fields, manager_of_user_agent};
-pub use self::path::PathElement;
+pub use self::managed::{Operation, check_managed_fields};
 use self::shape::Types;
 pub use self::update::update_across_versions;
-pub use self::update::{keep_times_when_unchanged, same_but_for_times, update_managed_fields};
+pub use self::update::{same_but_for_times, update_managed_fields};
 use self::versions::Changes;
 pub use self::versions::{Conversion, Version, Versions};
 use crate::codec::normalize;
@@ -53,7 +52,7 @@ pub struct Request<'a> {
     pub type_id: TypeId,
     /// Group and version as entries have them, such as `apps/v1`.
     pub api_version: &'a str,
-    /// The field manager; see [`manager_of_user_agent`] for requests that name none.
+    /// The field manager.
     pub manager: &'a str,
     /// `status`, `scale`, …; empty for the resource itself.
     pub subresource: &'a str,
@@ -90,21 +89,11 @@ pub enum ApplyError {
 }
 
 /// Applies a configuration to the live object (`None` on create) and returns the new object with
-/// its managedFields.
+/// its managedFields, which may have managers in other `versions`.
 ///
 /// The manager owns exactly the fields of the configuration. Fields that it no longer applies are
 /// removed unless another manager owns them. Changing another manager's field is a conflict unless
 /// `force` is set, which transfers ownership. A no-op apply returns an identical object.
-pub fn apply(
-    request: &Request<'_>,
-    live: Option<&Map>,
-    applied: &Value,
-    force: bool,
-) -> Result<Map, ApplyError> {
-    apply_across_versions(request, &Versions::default(), live, applied, force)
-}
-
-/// Like [`apply`], for an object with managers in other versions.
 pub fn apply_across_versions(
     request: &Request<'_>,
     versions: &Versions<'_>,
@@ -147,7 +136,7 @@ pub fn apply_across_versions(
 
 /// The zero value of a type as Go serializes it, such as `spec: {}`. Nobody owns these fields, so
 /// new objects are compared with it.
-pub fn empty_object(schema: &Schema, type_id: TypeId) -> Map {
+pub(crate) fn empty_object(schema: &Schema, type_id: TypeId) -> Map {
     let mut object = Value::Object(Map::new());
     normalize(schema, type_id, &mut object);
     into_map(object)
@@ -187,7 +176,7 @@ fn check_configuration(request: &Request<'_>, applied: &Value) -> Result<(), App
     })
 }
 
-/// [`ApplyError`] is released and cannot gain a variant, so the start of its text stands for one.
+/// The start of the text of an [`ApplyError`] for a configuration that does not fit its schema.
 const SCHEMA_MISMATCH: &str = "failed to create typed patch object";
 
 impl ApplyError {

@@ -44,16 +44,6 @@ pub fn update_across_versions(
     set_managed_fields(new, list);
 }
 
-/// Restores the old entry times if nothing else changed, so that the write is a no-op. Returns
-/// whether it did.
-pub fn keep_times_when_unchanged(live: &Map, new: &mut Map) -> bool {
-    let unchanged = same_but_for_times(live, new);
-    if unchanged {
-        set_managed_fields(new, managed_fields_of(live).cloned());
-    }
-    unchanged
-}
-
 fn updated_list(
     request: &Request<'_>,
     versions: &Versions<'_>,

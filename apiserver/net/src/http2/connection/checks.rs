@@ -26,7 +26,7 @@ impl Connection {
     }
 
     /// Whether [`check`](Connection::check) has anything to examine.
-    pub fn needs_checks(&self) -> bool {
+    pub(crate) fn needs_checks(&self) -> bool {
         self.pending > 0
             || self.has_deferred
             || !self.output.is_empty()
@@ -157,7 +157,7 @@ impl Connection {
     }
 
     /// Whether a response of `bytes` can be buffered until the client reads it.
-    pub fn keeps(&self, bytes: usize) -> bool {
+    pub(crate) fn keeps(&self, bytes: usize) -> bool {
         if bytes <= limits::CLIENT_MEMORY_BYTES_ALWAYS {
             return true;
         }

@@ -120,7 +120,7 @@ impl Default for Connection {
 
 impl Connection {
     /// Creates a connection and queues its initial SETTINGS.
-    pub fn new(bounds: Bounds) -> Connection {
+    pub(crate) fn new(bounds: Bounds) -> Connection {
         let mut output = Output::default();
         settings::write_own(output.tail(), bounds.streams_per_connection);
         frame::write_window_update(
@@ -170,7 +170,7 @@ impl Connection {
     }
 
     /// Whether so much output is queued that reading and producing must pause.
-    pub fn is_output_full(&self) -> bool {
+    pub(crate) fn is_output_full(&self) -> bool {
         self.output.len() >= limits::CONNECTION_OUTPUT_BYTES
     }
 
@@ -186,12 +186,12 @@ impl Connection {
     }
 
     /// Sends a keepalive ping. Any input from the client counts as a reply.
-    pub fn ping(&mut self) {
+    pub(crate) fn ping(&mut self) {
         frame::write_ping(self.output.tail(), false, KEEP_ALIVE);
     }
 
     /// Sets the time, in milliseconds of a monotonic clock.
-    pub fn set_time(&mut self, now_ms: u64) {
+    pub(crate) fn set_time(&mut self, now_ms: u64) {
         self.now_ms = now_ms;
     }
 

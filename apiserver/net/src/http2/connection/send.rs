@@ -70,7 +70,7 @@ impl Connection {
     }
 
     /// Sends the whole body and trailers of a response.
-    pub fn send_whole(&mut self, key: StreamKey, data: Bytes, trailers: Option<&HeaderMap>) {
+    pub(crate) fn send_whole(&mut self, key: StreamKey, data: Bytes, trailers: Option<&HeaderMap>) {
         let end = trailers.is_none();
         if self.can_send_immediately(key, &data) {
             let whole = data.len();
@@ -186,14 +186,14 @@ impl Connection {
 
     /// Whether [`send_pending`](Connection::send_pending) or
     /// [`next_with_room`](Connection::next_with_room) can make progress.
-    pub fn can_go_on(&self) -> bool {
+    pub(crate) fn can_go_on(&self) -> bool {
         self.has_room_for_any() && !self.senders.is_empty()
             || self.has_room_for_more() && !self.ready_for_data.is_empty()
     }
 
     /// Asks [`next_with_room`](Connection::next_with_room) to return this stream once it has
     /// capacity.
-    pub fn want_room(&mut self, key: StreamKey) {
+    pub(crate) fn want_room(&mut self, key: StreamKey) {
         if let Some(stream) = self.streams.get(key)
             && stream.room == Room::NotWanted
         {
@@ -203,7 +203,7 @@ impl Connection {
     }
 
     /// The next stream that asked for capacity and has some.
-    pub fn next_with_room(&mut self) -> Option<StreamKey> {
+    pub(crate) fn next_with_room(&mut self) -> Option<StreamKey> {
         if !self.has_room_for_more() {
             return None;
         }

@@ -95,7 +95,7 @@ fn webhook_url(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the port of a webhook's service reference.
-pub fn webhook_port(service: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn webhook_port(service: &FieldRef<'_>, errors: &mut Errors) {
     let port = service.child("port");
     if !(1..=65_535).contains(&port.number_or_zero()) {
         let detail = "port is not valid: must be between 1 and 65535, inclusive";

@@ -72,7 +72,7 @@ fn validate_status(object: &Object) -> Errors {
 }
 
 /// Validates an APIService.
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let (group, version) = (spec.child("group"), spec.child("version"));

@@ -31,7 +31,7 @@ pub const EVERYDAY: [(&str, [&str; 2]); 12] = [
 pub const WRITE_THROUGHPUT: (&str, u64) = ("write-throughput", 10_000);
 
 /// All built-in load files by name.
-pub fn named_loads() -> impl Iterator<Item = (&'static str, [&'static str; 2])> {
+pub(crate) fn named_loads() -> impl Iterator<Item = (&'static str, [&'static str; 2])> {
     EVERYDAY.into_iter().chain([
         // Each deletion needs a creation, which is half of the operations.
         ("pod-delete", [include_str!("built_in/pod-delete.yaml"), ""]),

@@ -27,7 +27,7 @@ use tokio::sync::oneshot;
 const PREPARING_CONNECTIONS: usize = 16;
 
 /// Runs the clients of `thread`. All threads have prepared before any opens a watch.
-pub async fn run(
+pub(crate) async fn run(
     thread: usize,
     shared: &Arc<Shared>,
     (load, scope): (&Arc<ResourceLoad>, &Scope),

@@ -8,11 +8,12 @@ mod built_in;
 #[cfg(test)]
 mod expected_bodies;
 mod file;
-pub mod generator;
+pub(crate) mod generator;
 mod load;
 mod setup;
 mod template;
 mod worker;
 
-pub use built_in::{EVERYDAY, WRITE_THROUGHPUT, named_loads};
+pub(crate) use built_in::named_loads;
+pub use built_in::{EVERYDAY, WRITE_THROUGHPUT};
 pub use load::ResourceLoad;

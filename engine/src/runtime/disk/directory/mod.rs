@@ -107,12 +107,12 @@ impl DataDirectory {
     }
 
     /// Whether the WAL belongs to a current or former cluster member.
-    pub fn has_members(&self) -> bool {
+    pub(crate) fn has_members(&self) -> bool {
         self.contents >= FORMAT_MEMBERS
     }
 
     /// Durably raises the format to that of a cluster member.
-    pub fn begin_to_have_members(&mut self) -> Result<(), DiskError> {
+    pub(crate) fn begin_to_have_members(&mut self) -> Result<(), DiskError> {
         if !self.has_members() {
             let failed = DiskError::directory(&self.path, "raising its format");
             self.format.raise(FORMAT_MEMBERS).map_err(failed)?;

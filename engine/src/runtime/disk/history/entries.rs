@@ -75,7 +75,7 @@ impl HistoryReader {
     ///
     /// # Errors
     /// The write fails, or the copy does not match the stored checksum.
-    pub fn repair_blocking(&self, entry: &LogEntry) -> Result<(), HistoryError> {
+    pub(crate) fn repair_blocking(&self, entry: &LogEntry) -> Result<(), HistoryError> {
         let Some((stretch, read)) = self.frame_of(entry.index)? else { return Ok(()) };
         if read.header.term != entry.term {
             return Ok(());

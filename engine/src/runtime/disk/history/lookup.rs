@@ -21,7 +21,6 @@ use crate::log::key_index::{Header, KeyPosition};
 use crate::mvcc::Lookup;
 use crate::placement;
 use crate::record::{Record, Revision};
-use crate::runtime::blocking;
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::file::SegmentFile;
 use crate::runtime::disk::fs;
@@ -96,26 +95,23 @@ impl Candidate {
 }
 
 impl HistoryReader {
-    /// Returns each key's newest version or tombstone at or before its revision, or `None` if there
-    /// is none. The revisions must not be compacted. Runs on the blocking thread pool.
-    pub async fn look_up(&self, lookups: Vec<Lookup>) -> Result<Vec<Option<Record>>, HistoryError> {
-        let reader = self.clone();
-        blocking(move || reader.look_up_blocking(&lookups)).await
-    }
-
     /// Sets the snapshot that covers the segments about to be released.
-    pub fn set_base(&self, base: Option<Arc<dyn Base>>) {
+    pub(crate) fn set_base(&self, base: Option<Arc<dyn Base>>) {
         self.lock_index().base = base;
     }
 
-    /// Blocking version of [`look_up`](HistoryReader::look_up).
-    pub fn look_up_blocking(
+    /// A lookup without a limit.
+    #[cfg(test)]
+    pub(crate) fn look_up_blocking(
         &self,
         lookups: &[Lookup],
     ) -> Result<Vec<Option<Record>>, HistoryError> {
         Ok(self.look_up_within(lookups, usize::MAX)?.expect("there is no limit"))
     }
 
+    /// Returns each key's newest version or tombstone at or before its revision, or `None` if there
+    /// is none. The revisions must not be compacted. Blocks.
+    ///
     /// Gives up, and returns `None`, once the versions take more than `max_bytes`.
     pub(super) fn look_up_within(
         &self,

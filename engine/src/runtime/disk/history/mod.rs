@@ -128,7 +128,7 @@ impl HistoryReader {
 
     /// Total size of segments, spare segments, key indexes and snapshots. Blocks on the file
     /// system.
-    pub fn disk_bytes_blocking(&self) -> u64 {
+    pub(crate) fn disk_bytes_blocking(&self) -> u64 {
         let Some(member) = self.member_directory() else { return 0 };
         ["wal", "snap"].iter().map(|folder| folder_bytes(&member.join(folder))).sum()
     }
@@ -162,12 +162,12 @@ impl HistoryReader {
     }
 
     /// The revision that precedes the oldest readable batch.
-    pub fn begins_after(&self) -> Revision {
+    pub(crate) fn begins_after(&self) -> Revision {
         self.lock_index().begins_after
     }
 
     /// Blocking version of [`read_from`](HistoryReader::read_from).
-    pub fn read_from_blocking(
+    pub(crate) fn read_from_blocking(
         &self,
         revision: Revision,
         max_bytes: usize,

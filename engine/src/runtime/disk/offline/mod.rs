@@ -9,12 +9,12 @@ mod survey;
 mod tests;
 
 pub use builder::DirectoryBuilder;
-pub use reader::{Batches, Frames, IdleDirectory, Snapshot};
+pub use reader::{IdleDirectory, Snapshot};
 
 pub use crate::runtime::stored_state::StoredState;
 pub(in crate::runtime) use seed::ImportedLog;
 pub use seed::seed_cluster;
-pub use survey::{FoundFrame, Survey, WalEnd};
+pub use survey::{Survey, WalEnd};
 
 /// The subdirectory in which a tool builds the content of a data directory. A store refuses a
 /// directory that has it.

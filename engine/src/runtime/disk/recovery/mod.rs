@@ -86,23 +86,13 @@ impl Recovery {
     }
 
     /// Like [`next_batch`](Recovery::next_batch), without copying out of the payload.
-    pub fn next_raw(&mut self) -> Result<Option<RawBatch>, DiskError> {
+    pub(crate) fn next_raw(&mut self) -> Result<Option<RawBatch>, DiskError> {
         self.reader.next_raw()
-    }
-
-    /// The position before the oldest entry read; `None` until a frame has been read.
-    pub fn begins_after(&self) -> Option<LogPosition> {
-        self.reader.replay.begins_after()
     }
 
     /// The newest entry read, even if a snapshot covers it.
     pub fn reached(&self) -> LogPosition {
         self.reader.replay.reached()
-    }
-
-    /// WAL bytes of the entries returned by [`next_batch`](Recovery::next_batch).
-    pub fn replayed_bytes(&self) -> u64 {
-        self.reader.found.replayed_bytes
     }
 
     /// Bytes read and total bytes.

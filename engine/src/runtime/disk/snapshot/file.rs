@@ -86,7 +86,7 @@ impl SnapshotFile {
         &self.layout
     }
 
-    pub fn as_retained(&self) -> RetainedSnapshot {
+    pub(crate) fn as_retained(&self) -> RetainedSnapshot {
         RetainedSnapshot { index: self.layout.header.index, end: self.layout.footer.end.revision }
     }
 

@@ -113,7 +113,7 @@ impl SnapshotFolder {
     }
 
     /// Whether the data directory has the cluster member format.
-    pub fn has_members(&self) -> bool {
+    pub(crate) fn has_members(&self) -> bool {
         has_members(&self.root, self.salt)
     }
 
@@ -154,7 +154,7 @@ impl SnapshotFolder {
     }
 
     /// Records that the member has become part of a cluster.
-    pub fn set_cluster_id(&mut self, cluster_id: u64) {
+    pub(crate) fn set_cluster_id(&mut self, cluster_id: u64) {
         self.cluster_id = cluster_id;
     }
 

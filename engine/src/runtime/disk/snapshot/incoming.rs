@@ -70,7 +70,7 @@ impl Incoming {
 
     /// Verifies the snapshot and durably adds it to the snapshot directory. It takes effect only
     /// once the WAL refers to it.
-    pub fn install_file(&self, folder: &SnapshotFolder) -> io::Result<Arc<SnapshotFile>> {
+    pub(crate) fn install_file(&self, folder: &SnapshotFolder) -> io::Result<Arc<SnapshotFile>> {
         let draft = folder.path().join("received.tmp");
         let output = fs::open(&draft, Access::CREATE)?;
         let mut buffer = Vec::new();
@@ -125,7 +125,7 @@ impl IncomingEntries {
     }
 
     /// Returns the next entry; `None` at the end.
-    pub fn next_entry(&mut self) -> io::Result<Option<LogEntry>> {
+    pub(crate) fn next_entry(&mut self) -> io::Result<Option<LogEntry>> {
         if self.next >= self.end {
             return Ok(None);
         }

@@ -19,10 +19,10 @@ mod transfer_tests;
 
 pub use draft::Draft;
 pub(crate) use draft::Verification;
-pub use file::SnapshotFile;
-pub use folder::SnapshotFolder;
-pub use incoming::{Incoming, IncomingEntries};
+pub(crate) use file::SnapshotFile;
+pub(crate) use folder::SnapshotFolder;
+pub use incoming::Incoming;
 pub use load::load;
-pub use outgoing::Outgoing;
-pub use partial::Partial;
+pub(crate) use outgoing::Outgoing;
+pub(crate) use partial::Partial;
 pub(crate) use thread::SnapshotThread;

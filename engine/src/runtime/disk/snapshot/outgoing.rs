@@ -23,7 +23,7 @@ const READ_BYTES: usize = 1 << 20;
 
 /// The transfer as randomly readable bytes. The same snapshot always gives the same bytes.
 #[derive(Debug)]
-pub struct Outgoing {
+pub(crate) struct Outgoing {
     snapshot: Arc<SnapshotFile>,
     prologue: Prologue,
     /// The entries, in an unlinked file.
@@ -32,7 +32,7 @@ pub struct Outgoing {
 
 impl Outgoing {
     /// Prepares the transfer by copying the snapshot's entries from the WAL. Blocks.
-    pub fn prepare(
+    pub(crate) fn prepare(
         snapshot: Arc<SnapshotFile>,
         history: &HistoryReader,
         folder: &SnapshotFolder,
@@ -73,17 +73,17 @@ impl Outgoing {
     }
 
     /// The snapshot's last index and its fingerprint.
-    pub fn name(&self) -> (u64, u64) {
+    pub(crate) fn name(&self) -> (u64, u64) {
         let layout = self.snapshot.layout();
         (layout.footer.end.index, layout.fingerprint())
     }
 
-    pub fn snapshot(&self) -> &Arc<SnapshotFile> {
+    pub(crate) fn snapshot(&self) -> &Arc<SnapshotFile> {
         &self.snapshot
     }
 
     /// Reads up to `max_bytes` at `offset`, and returns whether that reached the end.
-    pub fn read(&self, offset: u64, max_bytes: usize) -> io::Result<(Bytes, bool)> {
+    pub(crate) fn read(&self, offset: u64, max_bytes: usize) -> io::Result<(Bytes, bool)> {
         let total = self.prologue.total_bytes().expect("of files that are there");
         let length = total.saturating_sub(offset).min(max_bytes as u64) as usize;
         let mut buffer = vec![0; length];

@@ -41,7 +41,7 @@ pub(crate) struct Staged {
 
 /// Stages large payloads. Clones can be used on any thread that may block.
 #[derive(Clone)]
-pub struct Stager {
+pub(crate) struct Stager {
     pub(crate) shared: Arc<Shared>,
     pub(crate) wal: PathBuf,
     pub(crate) mode: OpenMode,
@@ -51,7 +51,7 @@ impl Stager {
     /// Writes the payload of a frame that will be appended soon, and returns the number to append
     /// it under. Returns `None` if it should be appended normally: it is small, the disk is full,
     /// or another frame is staged.
-    pub fn stage(&self, payload: &[u8]) -> Option<u64> {
+    pub(crate) fn stage(&self, payload: &[u8]) -> Option<u64> {
         if payload.len() < limits::LOG_STAGED_BYTES {
             return None;
         }

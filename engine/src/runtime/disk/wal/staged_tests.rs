@@ -4,20 +4,23 @@ use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt;
 
 use super::tests::{TestDirectory, append_all, batch, block_on};
+use mainstay_raft::EntryKind;
+
 use crate::effect::{Batch, Deleted, Deletion, Item};
 use crate::limits::LOG_STAGED_BYTES;
-use crate::log::encode::encode_deletion;
+use crate::log::encode::deletion_payload;
 use crate::log::frame::BLOCK_BYTES;
 use crate::record::Record;
 use crate::runtime::disk::*;
+use crate::sequencer::LogEntry;
 
 /// A deletion large enough to be staged, at Raft index `index`.
-fn deletion(index: u64) -> (Batch, StagedEntry) {
+fn deletion(index: u64) -> (Batch, LogEntry) {
     let revision = index as i64 + 1;
     let key = |number: usize| format!("/some/long/prefix/of/keys/{number:08}");
     let record = |number| Record::new(key(number).as_bytes(), b"", 1, 1, 1, 0);
     let records: Vec<Record> = (0..LOG_STAGED_BYTES / 30).map(record).collect();
-    let payload = encode_deletion(&records).into();
+    let payload: Vec<u8> = deletion_payload(&records).into();
     let deletion = Deletion { revision, deleted: Deleted::new(records).into() };
     let batch = Batch {
         index,
@@ -27,7 +30,11 @@ fn deletion(index: u64) -> (Batch, StagedEntry) {
         items: vec![Item::Deletion(deletion)],
     };
     let (revision_before, revision_after) = (revision - 1, revision);
-    (batch, StagedEntry { term: 1, index, revision_before, revision_after, payload })
+    let (kind, payload) = (EntryKind::Normal, payload.into());
+    (
+        batch,
+        LogEntry { term: 1, index, kind, revision_before, revision_after, payload, staged: None },
+    )
 }
 
 /// The WAL returns a deletion as an effect with the same keys.
@@ -56,12 +63,13 @@ fn a_staged_frame_is_in_the_log_like_any_other() {
     let (expected, entry) = deletion(4);
     let number = log.writer.stager().stage(&entry.payload).expect("there is room");
     append_all(&mut log, 4..=4, 100);
-    let (expected, entry) = (Batch { index: 5, ..expected }, StagedEntry { index: 5, ..entry });
-    let entry = StagedEntry { revision_before: 5, revision_after: 6, ..entry };
+    let (expected, entry) = (Batch { index: 5, ..expected }, LogEntry { index: 5, ..entry });
+    let entry = LogEntry { revision_before: 5, revision_after: 6, ..entry };
     let [Item::Deletion(deleted)] = &expected.items[..] else { unreachable!() };
     let moved = Deletion { revision: 6, ..deleted.clone() };
     let expected = Batch { items: vec![Item::Deletion(moved)], ..expected };
-    let appended = log.writer.append_staged(entry, number).expect("the log works");
+    let appended =
+        log.writer.append_entry(LogEntry { staged: Some(number), ..entry }).expect("the log works");
     append_all(&mut log, 6..=20, 5000);
     wait(&log, appended);
     let read = log.history.read_from_blocking(6, 1).expect("it is there");
@@ -94,7 +102,8 @@ fn a_frame_that_loses_its_segment_to_others_is_written_whole() {
     let number = log.writer.stager().stage(&entry.payload).expect("there is room");
     assert_eq!(log.writer.stager().stage(&entry.payload), None, "one at a time");
     append_all(&mut log, 4..=29, 5000);
-    let appended = log.writer.append_staged(entry, number).expect("the log works");
+    let appended =
+        log.writer.append_entry(LogEntry { staged: Some(number), ..entry }).expect("the log works");
     wait(&log, appended);
     append_all(&mut log, 31..=40, 100);
     drop(log);
@@ -124,7 +133,8 @@ fn a_crash_leaves_all_of_a_staged_frame_or_nothing() {
     let (_, late) = deletion(41);
     let number = log.writer.stager().stage(&late.payload).expect("there is room");
     let before = directory.segments();
-    let appended = log.writer.append_staged(late, number).expect("the log works");
+    let appended =
+        log.writer.append_entry(LogEntry { staged: Some(number), ..late }).expect("the log works");
     wait(&log, appended);
     drop(log);
     let own = before[before.len() - 2];

@@ -22,7 +22,6 @@ use crate::log::encode::{EncodedEntry, HardState};
 use crate::log::frame::FrameKind;
 use crate::log::key_index::ChangedKey;
 use crate::log::replay::{EMPTY_BATCH, LogPosition};
-use crate::record::Revision;
 use crate::runtime::disk::block_on::block_on;
 use crate::runtime::disk::directory::DataDirectory;
 use crate::runtime::disk::directory::identity::Identity;
@@ -70,16 +69,6 @@ impl Default for LogOptions {
             segment_bytes: limits::LOG_SEGMENT_BYTES,
         }
     }
-}
-
-/// An entry with a shared payload.
-#[derive(Debug, Clone)]
-pub struct StagedEntry {
-    pub term: u64,
-    pub index: u64,
-    pub revision_before: Revision,
-    pub revision_after: Revision,
-    pub payload: Bytes,
 }
 
 /// Appends to the WAL. Dropping it waits until all appends are written.
@@ -215,16 +204,6 @@ impl LogWriter {
         self.newest_index = index;
     }
 
-    /// Appends an entry whose payload was [staged](Stager::stage) under `number`. If the staged
-    /// segment was lost, the entry is written normally.
-    pub fn append_staged(&mut self, entry: StagedEntry, number: u64) -> Result<u64, LogFailure> {
-        let StagedEntry { term, index, revision_before, revision_after, payload } = entry;
-        let (kind, staged) = (EntryKind::Normal, Some(number));
-        let entry =
-            LogEntry { index, term, kind, revision_before, revision_after, payload, staged };
-        self.append_entry(entry)
-    }
-
     /// Replaces the writer threads by an io_uring that the calling core drives. After an error the
     /// threads continue. From now on, [`wait_blocking`](Self::wait_blocking) would block this core
     /// forever.
@@ -267,7 +246,7 @@ impl LogWriter {
     }
 
     /// Returns a handle for staging large payloads.
-    pub fn stager(&self) -> Stager {
+    pub(crate) fn stager(&self) -> Stager {
         self.stager.clone()
     }
 
@@ -298,12 +277,12 @@ impl LogWriter {
     }
 
     /// The newest hard state.
-    pub fn hard_state(&self) -> HardState {
+    pub(crate) fn hard_state(&self) -> HardState {
         self.hard_state
     }
 
     /// Sets the hard state without logging it, when it comes from another source.
-    pub fn set_hard_state(&mut self, state: HardState) {
+    pub(crate) fn set_hard_state(&mut self, state: HardState) {
         self.hard_state = state;
     }
 
@@ -354,7 +333,7 @@ impl LogWriter {
 
     /// Waits until the writes of more than `after` appends have started and returns how many have.
     /// Never resolves after a failure.
-    pub fn begun(&self, after: u64) -> impl Future<Output = u64> + 'static {
+    pub(crate) fn begun(&self, after: u64) -> impl Future<Output = u64> + 'static {
         let shared = Arc::clone(&self.shared);
         poll_fn(move |context| {
             let mut state = shared.lock();
@@ -378,7 +357,7 @@ impl LogWriter {
     }
 
     /// The number of durable appends.
-    pub fn durable_now(&self) -> u64 {
+    pub(crate) fn durable_now(&self) -> u64 {
         self.shared.lock().durable
     }
 
@@ -398,20 +377,20 @@ impl LogWriter {
     }
 
     /// The latency of the most recent durable write, excluding queueing; 0 before the first.
-    pub fn write_us(&self) -> u64 {
+    pub(crate) fn write_us(&self) -> u64 {
         self.shared.write_us.load(Ordering::Relaxed)
     }
 
     /// Why the next segment could not be prepared, usually a full disk; see
     /// [`look_for_space`](Self::look_for_space). Appends that do not fit in the current segment
     /// wait.
-    pub fn space_warning(&self) -> Option<LogFailure> {
+    pub(crate) fn space_warning(&self) -> Option<LogFailure> {
         self.shared.lock().prepare_failure.clone()
     }
 
     /// Retries preparing a segment after a [`space_warning`](Self::space_warning). Call it
     /// periodically: appends may be waiting.
-    pub fn look_for_space(&self) {
+    pub(crate) fn look_for_space(&self) {
         let mut state = self.shared.lock();
         state.want_measured();
         state.retry_prepare();

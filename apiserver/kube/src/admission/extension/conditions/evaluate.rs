@@ -11,7 +11,7 @@ impl Conditions {
     ///
     /// # Errors
     /// A condition cannot be evaluated, none is false, and the failure policy is `Fail`.
-    pub fn hold(
+    pub(crate) fn hold(
         &self,
         inputs: &Inputs<'_>,
         variables: &[(String, Expression)],

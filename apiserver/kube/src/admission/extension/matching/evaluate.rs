@@ -42,7 +42,7 @@ impl Matching {
     }
 
     /// Whether the namespace and object selectors match the request.
-    pub async fn selects(
+    pub(crate) async fn selects(
         &self,
         request: &AdmissionRequest<'_>,
         objects: Objects<'_>,

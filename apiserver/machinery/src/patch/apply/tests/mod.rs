@@ -93,7 +93,13 @@ impl World {
 
     fn apply_with(&mut self, manager: &str, body: Value, force: bool) -> Result<(), ApplyError> {
         let body = configuration(body);
-        self.object = Some(apply(&self.request(manager), self.object.as_ref(), &body, force)?);
+        self.object = Some(apply_across_versions(
+            &self.request(manager),
+            &Versions::default(),
+            self.object.as_ref(),
+            &body,
+            force,
+        )?);
         Ok(())
     }
 

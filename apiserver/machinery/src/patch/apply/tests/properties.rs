@@ -91,13 +91,13 @@ proptest! {
         let request = world.request("kubectl");
         let live = into_map(live);
         let applied = if new.is_object() { configuration(new.clone()) } else { new.clone() };
-        let _ = apply(&request, Some(&live), &applied, force);
-        let _ = apply(&request, None, &applied, force);
+        let _ = apply_across_versions(&request, &Versions::default(), Some(&live), &applied, force);
+        let _ = apply_across_versions(&request, &Versions::default(), None, &applied, force);
         let mut updated = into_map(new.clone());
         update_managed_fields(&request, Some(&live), &mut updated);
         let mut created = into_map(new);
         update_managed_fields(&request, None, &mut created);
-        keep_times_when_unchanged(&live, &mut updated);
+        let _ = same_but_for_times(&live, &updated);
     }
 
     #[test]
@@ -120,9 +120,8 @@ proptest! {
                 }
                 world.now = LATER;
                 world.apply(manager, body.clone()).expect("no conflict with what is there");
-                let mut twice = stored(world.object.clone().expect("an object"));
-                keep_times_when_unchanged(once.as_ref().expect("an object"), &mut twice);
-                prop_assert_eq!(Some(twice), once);
+                let twice = stored(world.object.clone().expect("an object"));
+                prop_assert!(same_but_for_times(once.as_ref().expect("an object"), &twice));
                 world.now = NOW;
                 // Everything that was applied is there.
                 for (name, value) in body["data"].as_object().into_iter().flatten() {

@@ -2,6 +2,7 @@ use mainstay_json::json;
 
 use super::super::*;
 use super::*;
+use crate::request::options::WriteOptions;
 
 #[test]
 fn creates_then_changes_and_does_nothing_the_third_time() {
@@ -413,18 +414,15 @@ fn kubectl_takes_over_from_its_client_side_configuration() {
 }
 
 #[test]
-fn a_write_without_effect_keeps_the_times() {
+fn a_write_that_changes_only_times_has_no_effect() {
     let mut world = World::new();
     world.update("e", |new| new["data"] = json!({"a": "1"}));
     let live = world.object.clone().expect("an object");
     let mut new = live.clone();
     new["metadata"]["managedFields"][0]["time"] = json!(LATER);
-    assert!(keep_times_when_unchanged(&live, &mut new));
-    assert_eq!(new, live);
-    new["metadata"]["managedFields"][0]["time"] = json!(LATER);
+    assert!(same_but_for_times(&live, &new));
     new["data"]["a"] = json!("2");
-    assert!(!keep_times_when_unchanged(&live, &mut new));
-    assert_eq!(new["metadata"]["managedFields"][0]["time"], json!(LATER));
+    assert!(!same_but_for_times(&live, &new));
 }
 
 #[test]
@@ -434,9 +432,11 @@ fn names_managers_after_user_agents() {
         ("kubectl/v1.36 (linux)", "kubectl"),
         ("Mozilla 5.0", "Mozilla 5.0"),
         ("", ""),
-        ("a\u{7}b/1", "ab"),
+        ("a\tb/1", "ab"),
         (long.as_str(), &long[..128]),
     ] {
-        assert_eq!(manager_of_user_agent(agent), manager);
+        let headers =
+            [(http::header::USER_AGENT, agent.parse().expect("a header"))].into_iter().collect();
+        assert_eq!(WriteOptions::default().field_manager_or_agent(&headers), manager);
     }
 }

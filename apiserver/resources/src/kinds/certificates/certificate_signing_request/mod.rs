@@ -58,7 +58,7 @@ pub fn are_of(resource: &Resource) -> bool {
 }
 
 /// Prepares an update through `/approval`, which changes only the conditions.
-pub fn approve(new: &mut Object, old: &Object, now: &str) {
+pub(crate) fn approve(new: &mut Object, old: &Object, now: &str) {
     stamp_conditions(new, old, now);
     let mut status = object::map(old, "status").cloned().unwrap_or_default();
     let own = object::map(new, "status").cloned().unwrap_or_default();
@@ -70,7 +70,7 @@ pub fn approve(new: &mut Object, old: &Object, now: &str) {
 
 /// Prepares an update through `/status`, which cannot modify the approval conditions. Validation refuses an update
 /// that adds or removes one.
-pub fn set_status(new: &mut Object, old: &Object, now: &str) {
+pub(crate) fn set_status(new: &mut Object, old: &Object, now: &str) {
     for kind in APPROVAL_CONDITIONS {
         let stored: Vec<&Value> =
             object::list_at(old, &CONDITIONS).iter().filter(|one| one["type"] == kind).collect();
@@ -111,7 +111,7 @@ pub fn check(object: &Object) -> Vec<FieldError> {
 }
 
 /// Validates an update through `/approval`.
-pub fn check_approval(new: &Object, old: &Object) -> Vec<FieldError> {
+pub(crate) fn check_approval(new: &Object, old: &Object) -> Vec<FieldError> {
     validation::request_conditions(new, old)
 }
 

@@ -283,7 +283,7 @@ fn traffic(spec: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates an update of a Service.
-pub fn validate_update(new: &Object, old: &Object) -> Errors {
+pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
     let kind = |spec: &FieldRef<'_>| spec.child("type").text().to_owned();
@@ -344,7 +344,7 @@ fn primary_is_immutable(
 }
 
 /// Validates the status.
-pub fn validate_status(new: &Object) -> Errors {
+pub(crate) fn validate_status(new: &Object) -> Errors {
     let mut errors = Errors::new();
     let ingress = FieldRef::of(new, "status").descend(&["loadBalancer", "ingress"]);
     let is_load_balancer = object::text_at(new, &["spec", "type"]) == "LoadBalancer";
@@ -370,7 +370,7 @@ pub fn validate_status(new: &Object) -> Errors {
 }
 
 /// Requires a DNS name that is not an IP address.
-pub fn host_name(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn host_name(field: &FieldRef<'_>, errors: &mut Errors) {
     if field.is_empty() {
         return;
     }
