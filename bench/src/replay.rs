@@ -76,7 +76,7 @@ pub(crate) fn execute(args: &ReplayArgs) -> Result<ExitCode, String> {
 /// Describes the replay as a run, so that it has the results of any other load. Its length and rate
 /// are known after the preparation.
 fn plan(args: &ReplayArgs, length: Duration) -> Result<Plan, String> {
-    let target = config::read_context(&args.kubeconfig, args.context.as_deref())?;
+    let target = config::read(&args.kubeconfig, args.context.as_deref())?;
     Ok(Plan {
         endpoints: vec![target.at(&target.endpoint)],
         target: Some(target),

@@ -142,5 +142,5 @@ fn fill(api_server: &ApiServer, leases: u64) -> Result<Plan, String> {
     plan.target = Some(api_server.target().clone());
     let spinner = ProgressBar::new_spinner().with_message("making the Leases");
     spinner.enable_steady_tick(Duration::from_millis(200));
-    run::run_job(&Job::of(&plan), &mut NoObserver).map(|_| plan).map_err(|error| error.to_string())
+    run::run(&Job::of(&plan), &mut NoObserver).map(|_| plan).map_err(|error| error.to_string())
 }

@@ -212,7 +212,7 @@ pub type Portion = Arc<Vec<RawBatch>>;
 
 /// Installs in shard `number` of `count` what the log has for it.
 /// `make_room` is called before each batch.
-pub(crate) fn follow_within(
+pub(crate) fn follow(
     shard: &mut Shard,
     (number, count): (usize, usize),
     portions: impl IntoIterator<Item = Portion>,

@@ -127,7 +127,7 @@ pub struct EtcdServer {
 
 impl EtcdServer {
     /// Starts the server of core `number` of the calling thread's server.
-    pub fn on_core(
+    pub fn new(
         store: Store,
         options: EtcdServerOptions,
         access: Arc<AccessPolicy>,
@@ -206,7 +206,7 @@ impl EtcdServer {
 
     /// Serves one gRPC or plain HTTP request. It is boxed to keep the future small, because
     /// a listener moves it several times.
-    pub async fn handle_boxed(
+    pub async fn handle(
         self: Rc<EtcdServer>,
         request: Box<Request<RequestBody>>,
         connection: Rc<ConnectionInfo>,

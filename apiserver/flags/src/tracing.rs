@@ -52,7 +52,7 @@ impl TracingFlags {
         let service = &self.distributed_tracing_service_name;
         let instance = self.distributed_tracing_instance_id.as_deref().unwrap_or_default();
         let collector = (collector, mainstay_net::trace::headers_of_environment()?);
-        Ok(Some(Tracer::with_headers(collector, None, rate, service, instance)))
+        Ok(Some(Tracer::new(collector, None, rate, service, instance)))
     }
 }
 

@@ -176,7 +176,7 @@ fn decoded(
 
 impl Kube {
     /// Creates a server on any storage.
-    pub fn with_api(
+    pub fn new(
         storage: Rc<dyn Storage>,
         store: Option<Store>,
         shutdown: Shutdown,
@@ -228,7 +228,7 @@ impl Kube {
         let address = options.advertise_address.to_string();
         let gates = &api.features.gates;
         let rows = api.runtime_config.resources_with(schema, gates);
-        let documents = Rc::new(Discovery::of_release(gates.release(), &rows, &address));
+        let documents = Rc::new(Discovery::new(gates.release(), &rows, &address));
         let discovery =
             RefCell::new(Discovered { generation: (0, 0), documents, custom: Rc::default() });
         let kubelets = Kubelets::new(options.kubelets.clone());
@@ -241,7 +241,7 @@ impl Kube {
             discovery,
             kubelets,
             fairness: Fairness::new(options.fairness.clone()),
-            authentication: Authentication::with_http(
+            authentication: Authentication::new(
                 options.authentication.clone(),
                 reader.http.clone(),
                 &deployment.issuer_selections,

@@ -62,7 +62,7 @@ impl Kube {
         let kube = self.clone();
         spawn_local(async move {
             let (own, egress) = (&kube.authentication, &kube.deployment.egress);
-            authn::configuration::reload_with_egress(own, egress, &kube.shutdown, first).await;
+            authn::configuration::reload(own, egress, &kube.shutdown, first).await;
         });
         if self.options.fairness.settings.priorities {
             self.start_fairness(first);

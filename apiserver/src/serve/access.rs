@@ -98,7 +98,7 @@ fn providers(
     };
     let issuers = &flags.service_account_issuer;
     let (configuration, selections) = read("authentication-config", path, |content| {
-        authn::configuration::read_with_egress(content, issuers, egress)
+        authn::configuration::read(content, issuers, egress)
     })?;
     if let Some((enabled, paths)) = configuration.anonymous {
         if flags.anonymous_auth.is_some() {

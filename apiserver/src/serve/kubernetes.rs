@@ -186,8 +186,8 @@ fn admission(
     features: Features,
     of_manifests: Features,
 ) -> Result<admission::Settings, ServeError> {
-    let mut settings = admission::Settings::read_with(&flags.admission, of_manifests)
-        .map_err(ServeError::Admission)?;
+    let mut settings =
+        admission::Settings::read(&flags.admission, of_manifests).map_err(ServeError::Admission)?;
     settings.enabled = settings.enabled.with_gates(&features.gates);
     Ok(settings)
 }

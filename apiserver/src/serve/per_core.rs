@@ -188,7 +188,7 @@ fn etcd_listeners(core: &Core, config: &CoreConfig, ports: &[EtcdPort]) -> Optio
 fn etcd_listener(core: &Core, config: &CoreConfig, port: EtcdPort) -> Option<Listening> {
     let listener = listen(&core.shutdown, &config.banner, &port.endpoint)?;
     let flags = &config.plan.flags;
-    let etcd = EtcdServer::on_core(
+    let etcd = EtcdServer::new(
         core.store.clone(),
         config.options.clone(),
         port.access,
@@ -222,7 +222,7 @@ fn etcd_listener(core: &Core, config: &CoreConfig, port: EtcdPort) -> Option<Lis
                 (None, Some(tracer)) => {
                     telemetry::etcd_call(tracer, etcd, *request, connection).boxed_local()
                 }
-                (None, None) => return Either::Left(etcd.handle_boxed(request, connection)),
+                (None, None) => return Either::Left(etcd.handle(request, connection)),
             })
         },
     );
@@ -238,7 +238,7 @@ fn kubernetes_listener(
     let endpoint = Endpoint::new(ListenAddress::Tcp(port.address), 0);
     let listener = listen(&core.shutdown, &config.banner, &endpoint)?;
     port.deployment.serving = config.serving.clone();
-    let kube = Kube::with_api(
+    let kube = Kube::new(
         Rc::new(Embedded::new(core.store.clone())),
         Some(core.store.clone()),
         core.shutdown.clone(),

@@ -108,7 +108,7 @@ fn check(mut flags: ServeConfig, translation: &mut Translation) {
         flags.store.storage.retention().map(drop).map_err(ServeError::Retention),
         kubernetes::api_options(&flags).map(drop),
         outbound::egress(&flags.aggregation).map(drop),
-        admission::Settings::read_with(&flags.admission, Default::default())
+        admission::Settings::read(&flags.admission, Default::default())
             .map(drop)
             .map_err(ServeError::Admission),
         access::authorization(&flags.authorization).map(drop),

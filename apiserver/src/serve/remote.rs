@@ -181,7 +181,7 @@ async fn storage(
     let calls = calls.through(config.port.deployment.egress.tunnel(Selection::Etcd));
     let calls = calls.with_tls_files(TlsFiles::new(config.tls_paths.clone()));
     let root = config.root.as_deref().unwrap_or(keys::ROOT);
-    let storage = Rc::new(Remote::with_root(calls, root, watches.clone()));
+    let storage = Rc::new(Remote::new(calls, root, watches.clone()));
     // Informers start from a known revision, so wait for one.
     while let Err(error) = storage.newest_revision(b"").await {
         if post.number == 0 {
@@ -237,7 +237,7 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
     );
     let Some(port) = chosen.await else { return };
     config.port = port;
-    let kube = Kube::with_api(
+    let kube = Kube::new(
         storage,
         None,
         shutdown.clone(),

@@ -86,7 +86,7 @@ pub(super) fn audit(
         };
         let failed =
             |error| ServeError::Flag(format!("--audit-log-path: {}: {error}", path.display()));
-        Log::open_with_room(settings, Room::for_log(data_dir)).map_err(failed)
+        Log::open(settings, Room::for_log(data_dir)).map_err(failed)
     });
     let webhook = flags.audit_webhook_config_file.as_ref().map(|path| {
         let first_pause = flags.audit_webhook_initial_backoff;

@@ -52,7 +52,7 @@ pub(super) fn kubernetes(
     let (tunnel, instance) = (egress.tunnel(Selection::ControlPlane), host::name());
     let (collector, instance) =
         ((collector, headers_of_environment()?), instance.unwrap_or_default());
-    Ok(Some(Tracer::with_headers(collector, tunnel, rate, "apiserver", &instance)))
+    Ok(Some(Tracer::new(collector, tunnel, rate, "apiserver", &instance)))
 }
 
 fn default_collector() -> Result<Collector, String> {
@@ -73,7 +73,7 @@ pub(super) async fn etcd_call(
 ) -> Response<BoxedBody> {
     let span = Span::grpc_server(&tracer, request.uri().path(), request.headers());
     span.clone().enter();
-    let response = etcd.handle_boxed(Box::new(request), connection).await;
+    let response = etcd.handle(Box::new(request), connection).await;
     if !span.is_sampled() {
         return response;
     }

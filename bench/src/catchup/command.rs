@@ -59,10 +59,8 @@ pub(crate) fn execute(options: &CatchUpArgs) -> Result<ExitCode, String> {
         output::checkpoint(&options.json, &json)?;
     }
     let record = testbed.record();
-    print!("{}", report::text_with(&report, &clusters, &flushes, Some(&record)));
-    output::write(&options.output, || {
-        report::page_with(&report, &clusters, &flushes, Some(&record))
-    })?;
+    print!("{}", report::text(&report, &clusters, &flushes, Some(&record)));
+    output::write(&options.output, || report::page(&report, &clusters, &flushes, Some(&record)))?;
 
     output::write_json(&options.json, &json)?;
     Ok(ExitCode::SUCCESS)

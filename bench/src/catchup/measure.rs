@@ -84,11 +84,11 @@ pub(crate) fn measure_cluster(
     fill: &Plan,
     load: &Plan,
 ) -> Result<(Outcome, Option<u64>, Members), String> {
-    let mut fleet = Fleet::start_on(testbed, peer, "catchup", options.members)?;
+    let mut fleet = Fleet::start(testbed, peer, "catchup", options.members)?;
     let (mut fill, mut load) = (fill.clone(), load.clone());
     fill.endpoints = fleet.endpoints()?;
     eprintln!("{}: writing {} keys", peer.name, fill.key_space);
-    let filled = run::run_job(&Job::on(&fill, fleet.processes()), &mut ())
+    let filled = run::run(&Job::on(&fill, fleet.processes()), &mut ())
         .map_err(|error| format!("{}: {error}", peer.name))?;
     check(peer, &filled)?;
     fleet.impose_conditions(&peer.name)?;
@@ -100,7 +100,7 @@ pub(crate) fn measure_cluster(
     let phase = Phase::default();
     let mut watcher = PhaseObserver::new(&phase);
     let joined = std::thread::scope(|scope| {
-        let loading = scope.spawn(|| run::run_job(&load, &mut watcher));
+        let loading = scope.spawn(|| run::run(&load, &mut watcher));
         let joined = join(&mut fleet, options, &phase);
         phase.enough.store(true, Ordering::Relaxed);
         let finished = loading.join().map_err(|_| "the load panicked".to_owned())?;

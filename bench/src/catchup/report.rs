@@ -97,7 +97,7 @@ fn rows(
 }
 
 /// The table for a terminal.
-pub(super) fn text_with(
+pub(super) fn text(
     report: &Report,
     clusters: &[Members],
     flushes: &[Option<u64>],
@@ -116,7 +116,7 @@ pub(super) fn text_with(
     lines.join("\n") + "\n"
 }
 
-pub(super) fn page_with(
+pub(super) fn page(
     report: &Report,
     clusters: &[Members],
     flushes: &[Option<u64>],
@@ -195,7 +195,7 @@ mod tests {
 
     #[test]
     fn text_contains_every_figure() {
-        let text = text_with(&example(), &[], &[], None);
+        let text = text(&example(), &[], &[], None);
         for part in
             ["One more for 3 with 1,000,000 keys", "8.0 s", "128.0 MiB", "1.50 ms", "30.00 ms"]
         {
@@ -205,7 +205,7 @@ mod tests {
 
     #[test]
     fn page_is_complete_and_escaped() {
-        let page = page_with(&example(), &[], &[], None);
+        let page = page(&example(), &[], &[], None);
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));
         assert!(page.contains("<polyline") && page.contains("new &lt;1&gt; caught up"));

@@ -68,7 +68,7 @@ impl LoadArgs {
                 (args.connection.endpoints(&args.endpoints, given)?, None)
             }
             Self::Kube(args) => {
-                let mut target = config::read_context(&args.kubeconfig, args.context.as_deref())?;
+                let mut target = config::read(&args.kubeconfig, args.context.as_deref())?;
                 target.certificates = args.cert_dir.clone().unwrap_or(target.certificates);
                 (vec![target.at(&target.endpoint)], Some(target))
             }

@@ -140,7 +140,7 @@ fn on_running_server(
     let (members, target) = match options.api {
         Api::Etcd => (running.etcd.endpoints(&running.endpoints, given)?, None),
         Api::Kubernetes => {
-            let mut target = config::read_context(&running.kubeconfig, running.context.as_deref())?;
+            let mut target = config::read(&running.kubeconfig, running.context.as_deref())?;
             if let Some(directory) = &running.cert_dir {
                 mainstay_generator::kube::nodes::Authority::read(directory)?;
                 target.certificates = directory.clone();
@@ -191,7 +191,7 @@ fn on_started_servers(
         let is_kubernetes = options.api == Api::Kubernetes;
         // The heap and the backlog that one size leaves must not count against the next.
         let on_new_server = |size| {
-            let mut servers = Subject::start_on(testbed, &peer, is_kubernetes, "cluster")?;
+            let mut servers = Subject::start(testbed, &peer, is_kubernetes, "cluster")?;
             let (members, target) = servers.address()?;
             let controllers = match &target {
                 Some(target) if !programs.is_empty() => {

@@ -118,7 +118,7 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
         } else {
             let CompareArgs { idle, dir: ref parent, .. } = *options;
             let request = Request { peer, round, idle, parent };
-            let Measured { mut run, result, .. } = measure::measure_job(&testbed, &request, job)?;
+            let Measured { mut run, result, .. } = measure::measure(&testbed, &request, job)?;
             if run.figures.interrupted {
                 return interrupt::check();
             }

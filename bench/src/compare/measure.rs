@@ -44,7 +44,7 @@ pub(crate) struct Measured {
 }
 
 /// Starts the server on `testbed`, and measures it under `job`.
-pub(crate) fn measure_job(
+pub(crate) fn measure(
     testbed: &Testbed,
     request: &Request<'_>,
     job: &Job,
@@ -52,7 +52,7 @@ pub(crate) fn measure_job(
     let (mut job, peer) = (job.clone(), request.peer);
     let label = format!("{}-{}", job.plan.clients, request.round);
     let is_kubernetes = matches!(job.plan.kind, Kind::Kube(_));
-    let subject = Subject::start_on(testbed, peer, is_kubernetes, &label)?;
+    let subject = Subject::start(testbed, peer, is_kubernetes, &label)?;
     let with_log =
         |error: String| format!("{}: {error}; its log:\n{}", peer.name, subject.log_end());
     job.servers = subject.processes();
@@ -66,7 +66,7 @@ pub(crate) fn measure_job(
     let first_metrics = FirstMetrics::scrape(subject.metrics_endpoints());
 
     let mut sampler = Sampler::new(&subject);
-    let finished = run::run_job(&job, &mut sampler).map_err(|error| with_log(error.to_string()))?;
+    let finished = run::run(&job, &mut sampler).map_err(|error| with_log(error.to_string()))?;
     let (begin, end) = sampler.samples(&peer.name)?;
     let Sampler { collector, busiest_thread, peer_bytes, .. } = sampler;
     let (logs, metrics) = (subject.logs(), first_metrics.changes());

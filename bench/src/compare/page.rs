@@ -21,11 +21,7 @@ use mainstay_generator::servers::peer::PeerInfo;
 const SERVER_AND_LOAD: &str = "Server and load";
 
 /// The page with histograms and timelines. `saved` has the details of each of the runs.
-pub(crate) fn page_with(
-    comparison: &Comparison,
-    saved: &[SavedRun],
-    record: Option<&Record>,
-) -> String {
+pub(crate) fn page(comparison: &Comparison, saved: &[SavedRun], record: Option<&Record>) -> String {
     let names: Vec<&str> = comparison.peers.iter().map(|peer| peer.name.as_str()).collect();
     let title = match comparison.members {
         1 => format!("{}, side by side", names.join(" and ")),
@@ -450,7 +446,7 @@ mod tests {
 
     #[test]
     fn page_is_complete_and_self_contained() {
-        let page = page_with(&example(), &[], None);
+        let page = page(&example(), &[], None);
         for part in ["<!doctype html>", "</html>", "prefers-color-scheme", "viewport", "In short"] {
             assert!(page.contains(part), "{part}");
         }
@@ -475,9 +471,9 @@ mod tests {
     #[test]
     fn page_names_the_cluster_size() {
         let mut example = example();
-        assert!(!page_with(&example, &[], None).contains("cluster"));
+        assert!(!page(&example, &[], None).contains("cluster"));
         example.members = 3;
-        let page = page_with(&example, &[], None);
+        let page = page(&example, &[], None);
         assert!(
             page.contains("clusters of 3, side by side") && page.contains("sum over its members")
         );
@@ -486,19 +482,19 @@ mod tests {
     #[test]
     fn errors_cannot_be_overlooked() {
         let mut example = example();
-        assert!(!page_with(&example, &[], None).contains("requests failed"));
+        assert!(!page(&example, &[], None).contains("requests failed"));
         example.runs[0].figures.errors.insert("no answer".to_owned(), 1234);
-        let page = page_with(&example, &[], None);
+        let page = page(&example, &[], None);
         assert!(page.contains("1,234 requests failed") && page.contains("<td class=\"bad\">1,234"));
     }
 
     #[test]
     fn page_warns_of_a_busy_machine() {
         let mut example = example();
-        assert!(!page_with(&example, &[], None).contains("Other processes"));
+        assert!(!page(&example, &[], None).contains("Other processes"));
         example.runs[3].other_cores = 1.26;
         assert!(
-            page_with(&example, &[], None).contains(
+            page(&example, &[], None).contains(
                 "Other processes kept 0.1 cores busy during these runs (median; up to 1.3)"
             )
         );
@@ -509,7 +505,7 @@ mod tests {
         let mut example = example();
         example.peers.truncate(1);
         example.runs.retain(|run| run.peer == "old");
-        let page = page_with(&example, &[], None);
+        let page = page(&example, &[], None);
         assert!(!page.contains("In short") && page.contains("All numbers"));
     }
 }

@@ -69,7 +69,7 @@ impl Results {
             eprintln!("{}", printable(&line));
         }
         output::write(&Some(options.output.clone()), || match options.scenario {
-            None => page::page_with(comparison, saved, Some(record)),
+            None => page::page(comparison, saved, Some(record)),
             Some(_) => tail::page::page(comparison, saved, record),
         })?;
         println!("{}", options.output.display());

@@ -43,7 +43,7 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
         };
     for peer in &peers {
         eprintln!("{}: writing {} keys, restarting twice", peer.name, fill.key_space);
-        let (filled, seen) = measure::observed_fill(peer, &fill, options.settle, &options.dir)?;
+        let (filled, seen) = measure::fill(peer, &fill, options.settle, &options.dir)?;
         interrupt::check()?;
         save("filled", &peer.name, json!(filled), seen)?;
         report.filled.push(filled);
@@ -56,14 +56,14 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
             plan.key_space,
             options.rewrite.as_secs()
         );
-        let (rewritten, seen) = measure::observed_rewrite(peer, plan, &options.dir)?;
+        let (rewritten, seen) = measure::rewrite(peer, plan, &options.dir)?;
         interrupt::check()?;
         save("rewritten", &peer.name, json!(rewritten), seen)?;
         report.rewritten.push(rewritten);
     }
     print!("{}", report::text(&report));
     html::text_alarms(&warnings).for_each(|line| println!("{line}"));
-    output::write(&options.output, || report::page_with(&report, &warnings))?;
+    output::write(&options.output, || report::page(&report, &warnings))?;
     output::write_json(&options.json, &document)?;
     Ok(ExitCode::SUCCESS)
 }

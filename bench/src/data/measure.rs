@@ -96,7 +96,7 @@ pub(super) struct Observations {
 ///
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
-pub(super) fn observed_fill(
+pub(super) fn fill(
     peer: &Peer,
     plan: &Plan,
     settle: Duration,
@@ -165,7 +165,7 @@ fn restart(
 ///
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
-pub(super) fn observed_rewrite(
+pub(super) fn rewrite(
     peer: &Peer,
     plan: &Plan,
     parent: &Path,
@@ -198,7 +198,7 @@ fn load(
     observer: &mut dyn Observer,
 ) -> Result<(), String> {
     let failed = |error: String| format!("{}: {error}; its log:\n{}", peer.name, server.log_end());
-    let finished = run::run_job(&Job::on(plan, vec![server.process()]), observer)
+    let finished = run::run(&Job::on(plan, vec![server.process()]), observer)
         .map_err(|error| failed(error.to_string()))?;
     match finished.measures.error_count() {
         _ if finished.interrupted => Err("stopped by a signal".to_owned()),

@@ -102,7 +102,7 @@ fn rewritten_title(report: &Report) -> String {
     format!("{keys} keys, rewritten by {} clients", report.rewrite_clients)
 }
 
-pub(super) fn page_with(report: &Report, warnings: &[String]) -> String {
+pub(super) fn page(report: &Report, warnings: &[String]) -> String {
     let mut out = html::head("Servers with data, side by side", &report.facts, &report.peers);
     html::alarms(&mut out, warnings);
     let columns = html::server_columns(&report.peers);
@@ -182,7 +182,7 @@ mod tests {
 
     #[test]
     fn page_is_complete_and_escaped() {
-        let page = page_with(&example(), &[]);
+        let page = page(&example(), &[]);
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));
         assert!(page.contains("A &amp; B") && page.contains("<polyline"));

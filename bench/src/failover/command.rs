@@ -49,10 +49,8 @@ pub(crate) fn execute(options: &FailoverArgs) -> Result<ExitCode, String> {
         output::checkpoint(&options.json, &json)?;
     }
     let (victim, record) = (options.victim, testbed.record());
-    print!("{}", report::text_with(&report, &clusters, victim, Some(&record)));
-    output::write(&options.output, || {
-        report::page_with(&report, &clusters, victim, Some(&record))
-    })?;
+    print!("{}", report::text(&report, &clusters, victim, Some(&record)));
+    output::write(&options.output, || report::page(&report, &clusters, victim, Some(&record)))?;
 
     output::write_json(&options.json, &json)?;
     Ok(ExitCode::SUCCESS)

@@ -50,7 +50,7 @@ pub(crate) fn measure_cluster(
     peer: &Peer,
     options: &FailoverArgs,
 ) -> Result<(Outcome, Members), String> {
-    let mut fleet = Fleet::start_on(testbed, peer, "failover", options.members)?;
+    let mut fleet = Fleet::start(testbed, peer, "failover", options.members)?;
     fleet.impose_conditions(&peer.name)?;
     let slow = testbed.conditions.slow_member(options.members);
     let first_metrics = FirstMetrics::scrape(fleet.addresses());

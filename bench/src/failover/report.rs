@@ -94,7 +94,7 @@ fn rows(
 }
 
 /// The table for a terminal.
-pub(super) fn text_with(
+pub(super) fn text(
     report: &Report,
     clusters: &[Members],
     victim: Victim,
@@ -118,7 +118,7 @@ pub(super) fn text_with(
     lines.join("\n") + "\n"
 }
 
-pub(super) fn page_with(
+pub(super) fn page(
     report: &Report,
     clusters: &[Members],
     victim: Victim,
@@ -193,7 +193,7 @@ mod tests {
 
     #[test]
     fn text_contains_gaps_and_failures() {
-        let text = text_with(&example(), &[], Victim::Leader, None);
+        let text = text(&example(), &[], Victim::Leader, None);
         for part in ["30 kills of the leader of 3", "1.01 s", "1.5 ms", "old: 90 x no answer"] {
             assert!(text.contains(part), "{part} is missing in\n{text}");
         }
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn page_is_complete_and_escaped() {
-        let page = page_with(&example(), &[], Victim::Leader, None);
+        let page = page(&example(), &[], Victim::Leader, None);
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));
         assert_eq!(page.matches("<circle").count(), 60);

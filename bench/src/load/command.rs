@@ -17,7 +17,7 @@ use mainstay_generator::result::metrics::FirstMetrics;
 use mainstay_generator::result::percentiles::distribution;
 use mainstay_generator::result::perfdash;
 use mainstay_generator::result::saved::{Collector, RunResult};
-use mainstay_generator::result::summary::{grouped, summary_with};
+use mainstay_generator::result::summary::{grouped, summary};
 use mainstay_generator::result::warnings::LEADER_CHANGED;
 use mainstay_generator::servers::machine::MachineInfo;
 use mainstay_generator::{claim, interrupt};
@@ -106,7 +106,7 @@ pub(crate) fn run_job(
     let leader = || job.variation.target_leader.then(|| find_leader(&plan.endpoints));
     let first_leader = leader();
     let mut observer = RunObserver { job, bar: bar(plan, options.quiet), log, collector };
-    let finished = run::run_job(job, &mut observer).map_err(|error| error.to_string())?;
+    let finished = run::run(job, &mut observer).map_err(|error| error.to_string())?;
     observer.bar.finish_and_clear();
     let label = options.label.as_deref().unwrap_or_default();
     let mut result = observer.collector.finish(job, &finished, label);
@@ -116,7 +116,7 @@ pub(crate) fn run_job(
         result.details.warnings.push(LEADER_CHANGED.to_owned());
     }
     result.details.metrics = first_metrics.changes();
-    print!("{}", summary_with(&result.figures, &result.details));
+    print!("{}", summary(&result.figures, &result.details));
     result.details.server_version = mainstay_generator::load::scrape::version(&plan.endpoints);
     let comments: String =
         result.details.by_endpoint.lines().map(|line| format!("#[Endpoint {line}]\n")).collect();

@@ -163,7 +163,7 @@ fn measure_steps(
             let (peer, parent) = (&with_cores(peer, count), &options.dir);
             let idle = limits::LISTENERS_WAIT;
             let request = Request { peer, round, idle, parent };
-            let one = measure::measure_job(&Testbed::plain(parent, 1), &request, job)?;
+            let one = measure::measure(&Testbed::plain(parent, 1), &request, job)?;
             interrupt::check()?;
             eprintln!(
                 "{}, --cores {count}: {:.0}/s",

@@ -19,7 +19,7 @@ pub(super) fn measure(
         let parent = ScratchDirectory::create(request.parent, &format!("separate-{number}"))?;
         let plan = share(&job.plan, number, servers);
         let job = Job { plan, start_with: Some(group.clone()), ..job.clone() };
-        measure::measure_job(&Testbed::plain(parent.path(), 1), request, &job)
+        measure::measure(&Testbed::plain(parent.path(), 1), request, &job)
     };
     let run = &|number| run(number).inspect_err(|_| group.cancel());
     std::thread::scope(|threads| {

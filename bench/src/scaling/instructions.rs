@@ -108,7 +108,7 @@ fn count(
     // valgrind runs one thread at a time, and does not switch while one waits in io_uring_enter.
     peer.arguments.push("--io-backend=threads".to_owned());
     let is_kubernetes = matches!(job.plan.kind, Kind::Kube(_));
-    let subject = Subject::start_on(&Testbed::plain(parent, 1), &peer, is_kubernetes, "counted")?;
+    let subject = Subject::start(&Testbed::plain(parent, 1), &peer, is_kubernetes, "counted")?;
     std::thread::sleep(limits::LISTENERS_WAIT_UNDER_CALLGRIND);
 
     let mut job = job.clone();
@@ -116,7 +116,7 @@ fn count(
     (job.plan.end, job.plan.warm_up) = (End::Total(total), Duration::ZERO);
     job.plan.request_timeout = limits::SETUP_REQUEST_TIMEOUT;
     job.servers = subject.processes();
-    let finished = run::run_job(&job, &mut ()).map_err(|error| error.to_string())?;
+    let finished = run::run(&job, &mut ()).map_err(|error| error.to_string())?;
     if finished.interrupted {
         return Err("stopped by a signal".to_owned());
     }

@@ -123,7 +123,7 @@ impl Scenario {
         let path = probed_directory(&mut scratch, &testbed.conditions)?.join("probe");
         let file =
             File::create_new(&path).map_err(|error| format!("{}: {error}", path.display()))?;
-        let mut fleet = Fleet::start_on(testbed, peer, "tail", testbed.members)?;
+        let mut fleet = Fleet::start(testbed, peer, "tail", testbed.members)?;
         fleet.impose_conditions(&peer.name)?;
         let first_metrics = FirstMetrics::scrape(fleet.addresses());
         let outcome = self.before_and_after_filling(&mut fleet, job, &file, results);
@@ -186,8 +186,7 @@ impl Scenario {
         let mut ended = Vec::new();
         let outcome = std::thread::scope(|scope| {
             let stop = StopGuard(probes);
-            let load =
-                scope.spawn(move || run::run_job(&endless, &mut LoadControl { began, probes }));
+            let load = scope.spawn(move || run::run(&endless, &mut LoadControl { began, probes }));
             let disk = scope.spawn(|| probes.watch_disk(probed));
             scope.spawn(|| probes.watch_costs());
             let warmed_up = warmed_up.recv().map_err(|_| "the load did not begin".to_owned());

@@ -102,7 +102,7 @@ fn a_load_can_be_aimed_at_the_leader() {
     }
     let (files, peer) = (scratch("test-leader"), Peer::parse("etcd=etcd:etcd").unwrap());
     let fleet =
-        Fleet::start_on(&Testbed::plain(files.path(), 3), &peer.locate().unwrap(), "leader", 3)
+        Fleet::start(&Testbed::plain(files.path(), 3), &peer.locate().unwrap(), "leader", 3)
             .unwrap();
     let endpoints = fleet.endpoints().unwrap();
     let [leader, one, other] = [0, 1, 2].map(|member| endpoints[member].authority());

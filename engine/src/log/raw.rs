@@ -49,10 +49,7 @@ pub enum Step<'a> {
 
 impl RawBatch {
     /// Validates an entry frame's payload. Fails exactly when [`decode`](decode::decode) does.
-    pub(crate) fn read_shared(
-        header: FrameHeader,
-        payload: Bytes,
-    ) -> Result<RawBatch, DecodeError> {
+    pub(crate) fn read(header: FrameHeader, payload: Bytes) -> Result<RawBatch, DecodeError> {
         let (mut changes, mut controls) = (Vec::new(), Vec::new());
         decode::walk(&header, &payload, |walked| match walked {
             Walked::Effect { changes: count, .. } => changes.reserve(count),
@@ -84,7 +81,7 @@ impl RawBatch {
             revision_before: entry.revision_before,
             revision_after: entry.revision_after,
         };
-        RawBatch::read_shared(header, payload)
+        RawBatch::read(header, payload)
     }
 
     pub fn index(&self) -> u64 {
@@ -221,7 +218,7 @@ mod tests {
     fn steps_are_what_the_batch_has_in_its_order() {
         let batch = batch();
         let payload: Vec<u8> = encode(&batch).payload;
-        let raw = RawBatch::read_shared(header(&batch, &payload), payload.into()).unwrap();
+        let raw = RawBatch::read(header(&batch, &payload), payload.into()).unwrap();
         let without = placement::hash(b"b");
         let mut visited = Vec::new();
         raw.steps(
@@ -259,7 +256,7 @@ mod tests {
             let cut = payload[..length].to_vec();
             let header = header(&batch, &cut);
             let expected = decode::decode(&header, &cut).unwrap_err();
-            assert_eq!(RawBatch::read_shared(header, cut.into()).unwrap_err(), expected);
+            assert_eq!(RawBatch::read(header, cut.into()).unwrap_err(), expected);
         }
     }
 }

@@ -474,7 +474,7 @@ impl<S: SegmentBytes> Replay<S> {
             Content::Membership(payload.into())
         } else {
             let batch =
-                RawBatch::read_shared(header, payload.into()).map_err(|error| error.to_string())?;
+                RawBatch::read(header, payload.into()).map_err(|error| error.to_string())?;
             Content::Batch(batch)
         };
         let pending = Pending { header, content };

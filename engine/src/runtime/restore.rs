@@ -24,7 +24,7 @@ use crate::log::raw::RawBatch;
 use crate::log::replay::{Commitment, LogPosition, Replayed, Voter};
 use crate::log::terms::Terms;
 use crate::placement::Placement;
-use crate::restored::{Portion, Restart, State, follow_within};
+use crate::restored::{Portion, Restart, State, follow};
 
 use super::executor::StartError;
 use crate::cluster::{self, MemberInfo};
@@ -370,7 +370,7 @@ fn replay_on_shards<E>(
             let (sender, portions) = sync_channel::<Portion>(PORTIONS_READY);
             let follow = move || {
                 let mut memory = ReplayMemory::new(count);
-                follow_within(shard, (number, count), portions, |restoring, batch| {
+                follow(shard, (number, count), portions, |restoring, batch| {
                     memory.make_room(restoring, batch);
                 });
             };

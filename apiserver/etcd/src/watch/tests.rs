@@ -31,7 +31,7 @@ fn server(core: &Core) -> Rc<EtcdServer> {
         request_bytes: 1 << 20,
         auth: Arc::new(AuthOptions::new("simple", minute, 4, false, false).unwrap()),
     };
-    EtcdServer::on_core(
+    EtcdServer::new(
         core.store.clone(),
         options,
         Arc::default(),
@@ -46,7 +46,7 @@ async fn call(server: &Rc<EtcdServer>, method: &str, message: Bytes) -> BoxedBod
         .version(http::Version::HTTP_2)
         .header("content-type", "application/grpc")
         .body(RequestBody::Made(BoxedBody::full(message)));
-    server.clone().handle_boxed(Box::new(request.unwrap()), Rc::default()).await.into_body()
+    server.clone().handle(Box::new(request.unwrap()), Rc::default()).await.into_body()
 }
 
 /// Reads a backlog with costly sends, and returns how often the stream waited for the bulk class.

@@ -60,7 +60,7 @@ impl Settings {
     }
 
     /// Reads the flags and the configuration file, with the features that apply to manifests.
-    pub fn read_with(flags: &AdmissionFlags, features: Features) -> Result<Settings, String> {
+    pub fn read(flags: &AdmissionFlags, features: Features) -> Result<Settings, String> {
         let enabled =
             Enabled::select(&flags.enable_admission_plugins, &flags.disable_admission_plugins)?;
         let of_plugins = match &flags.admission_control_config_file {

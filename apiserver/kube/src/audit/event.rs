@@ -155,12 +155,7 @@ pub(super) const TRUNCATED: &str = "audit.k8s.io/truncated";
 
 impl Event {
     /// Serializes the event at a stage as one line. Its own annotations take precedence over `more`.
-    pub(super) fn line_with(
-        &mut self,
-        more: &Annotations,
-        stage: Stage,
-        now: SystemTime,
-    ) -> String {
+    pub(super) fn line(&mut self, more: &Annotations, stage: Stage, now: SystemTime) -> String {
         self.stage = stage.text();
         self.stage_timestamp = match stage {
             Stage::RequestReceived => self.request_received_timestamp.clone(),
@@ -208,20 +203,20 @@ impl Event {
 
     /// Like [`line`](Self::line), dropping the objects to fit `most` bytes. Returns `None` if it
     /// still does not fit.
-    pub(super) fn short_line_with(
+    pub(super) fn short_line(
         &mut self,
         more: &Annotations,
         stage: Stage,
         now: SystemTime,
         most: usize,
     ) -> Option<String> {
-        let line = self.line_with(more, stage, now);
+        let line = self.line(more, stage, now);
         if line.len() <= most {
             return Some(line);
         }
         let mut short = Event { request_object: None, response_object: None, ..self.clone() };
         short.annotations.insert(TRUNCATED, "true".to_owned());
-        Some(short.line_with(more, stage, now)).filter(|line| line.len() <= most)
+        Some(short.line(more, stage, now)).filter(|line| line.len() <= most)
     }
 }
 
@@ -272,7 +267,7 @@ mod tests {
             ..Event::default()
         };
         event.annotations.insert("authorization.k8s.io/decision", "allow".to_owned());
-        let line = event.line_with(
+        let line = event.line(
             &Annotations::new(),
             Stage::ResponseStarted,
             received + Duration::from_micros(920),
@@ -294,16 +289,11 @@ mod tests {
         let object = Some(json!({"data": "x".repeat(1000)}));
         let mut event = Event { request_object: object, ..Event::default() };
         let short = event
-            .short_line_with(
-                &Annotations::new(),
-                Stage::ResponseComplete,
-                SystemTime::UNIX_EPOCH,
-                500,
-            )
+            .short_line(&Annotations::new(), Stage::ResponseComplete, SystemTime::UNIX_EPOCH, 500)
             .unwrap();
         assert!(short.contains(TRUNCATED) && !short.contains("xxx"));
         assert_eq!(
-            event.short_line_with(
+            event.short_line(
                 &Annotations::new(),
                 Stage::ResponseComplete,
                 SystemTime::UNIX_EPOCH,
@@ -328,11 +318,8 @@ mod tests {
                 event.annotations =
                     [("a", "<".into()), ("requestReceivedTimestamp", "b".into())].into();
             }
-            let line = event.line_with(
-                &Annotations::new(),
-                Stage::ResponseComplete,
-                SystemTime::UNIX_EPOCH,
-            );
+            let line =
+                event.line(&Annotations::new(), Stage::ResponseComplete, SystemTime::UNIX_EPOCH);
             let mut expected = serde_json::to_string(&event).unwrap() + "\n";
             for special in ['&', '<', '>', '\u{2028}', '\u{2029}'] {
                 expected = expected.replace(special, &format!("\\u{:04x}", u32::from(special)));

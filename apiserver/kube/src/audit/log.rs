@@ -77,7 +77,7 @@ impl Log {
     ///
     /// # Errors
     /// The file can't be written.
-    pub fn open_with_room(settings: Settings, room: Room) -> io::Result<Log> {
+    pub fn open(settings: Settings, room: Room) -> io::Result<Log> {
         let (sender, receiver) = sync_channel(settings.waiting.max(1));
         let lost = Arc::<AtomicU64>::default();
         let (mode, counter) = (settings.mode, lost.clone());
@@ -318,8 +318,7 @@ mod tests {
         write_lines(&settings, 5);
         assert_eq!(fs::read_to_string(&settings.path).unwrap(), "line-4\n");
         let log =
-            Log::open_with_room(Settings { most_bytes: 0, ..settings.clone() }, Room::default())
-                .unwrap();
+            Log::open(Settings { most_bytes: 0, ..settings.clone() }, Room::default()).unwrap();
         log.send("more\n".to_owned());
         drop(log);
         assert_eq!(fs::read_to_string(&settings.path).unwrap(), "line-4\nmore\n");

@@ -48,8 +48,8 @@ impl Auditor {
     fn lines(&self, event: &mut Event, more: &Annotations, stage: Stage) -> Lines {
         let now = timer::wall_clock();
         let mut line = |most| match most {
-            0 => Some(event.line_with(more, stage, now)),
-            most => event.short_line_with(more, stage, now, most),
+            0 => Some(event.line(more, stage, now)),
+            most => event.short_line(more, stage, now, most),
         };
         let logged = self.log.as_ref().and_then(|_| line(self.logged_bytes));
         let sent = match &self.webhook {

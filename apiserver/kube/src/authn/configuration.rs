@@ -17,7 +17,7 @@ use crate::egress::{Egress, IssuerSelections, Selection};
 
 /// Reads an `AuthenticationConfiguration`. `issuers` are those of service accounts. Each issuer of the
 /// file may have an `egressSelectorType` that `egress` has.
-pub fn read_with_egress(
+pub fn read(
     content: &[u8],
     issuers: &[String],
     egress: &Egress,
@@ -45,7 +45,7 @@ pub fn read_with_egress(
 }
 
 /// Reloads the JWT authenticators when the file changes. Anonymous access is fixed at startup.
-pub(crate) async fn reload_with_egress(
+pub(crate) async fn reload(
     authentication: &Authentication,
     egress: &Egress,
     shutdown: &Shutdown,
@@ -55,7 +55,7 @@ pub(crate) async fn reload_with_egress(
     let Some(path) = &settings.configuration else { return };
     let apply = async |content: &[u8]| {
         let (read, selections) =
-            read_with_egress(content, settings.issuer.names(), egress).map_err(Refusal::Invalid)?;
+            read(content, settings.issuer.names(), egress).map_err(Refusal::Invalid)?;
         let authenticators: Vec<_> = read.authenticators.into_iter().map(Arc::new).collect();
         let providers = authentication.providers_of(&authenticators, &selections);
         // A mistyped URL or CA must not lock users out. The outage of an unchanged issuer blocks nothing.

@@ -82,7 +82,7 @@ pub struct Authentication {
 }
 
 impl Authentication {
-    pub(crate) fn with_http(
+    pub(crate) fn new(
         settings: Arc<Settings>,
         http: Clients,
         selections: &IssuerSelections,
@@ -99,16 +99,12 @@ impl Authentication {
             providers: RefCell::new(Rc::from([])),
             settings,
         };
-        authentication.set_providers_with_egress(&authentication.settings.providers, selections);
+        authentication.set_providers(&authentication.settings.providers, selections);
         authentication
     }
 
     /// Replaces the OIDC providers.
-    fn set_providers_with_egress(
-        &self,
-        providers: &[Arc<Authenticator>],
-        selections: &IssuerSelections,
-    ) {
+    fn set_providers(&self, providers: &[Arc<Authenticator>], selections: &IssuerSelections) {
         self.install(self.providers_of(providers, selections));
     }
 

@@ -10,7 +10,7 @@ use super::sync::GROUP;
 const ROLES: &str = include_str!("roles.txt");
 
 /// The objects of a server with these gates, with roles before their bindings.
-pub(crate) fn objects_with(gates: &Gates) -> Vec<Value> {
+pub(crate) fn objects(gates: &Gates) -> Vec<Value> {
     let mut roles: Vec<Value> = Vec::new();
     let mut bindings = Vec::new();
     // A paragraph is a role with its rules and bindings.
@@ -138,7 +138,7 @@ mod tests {
     #[test]
     fn roles_follow_the_release() {
         let counts = mainstay_machinery::release::Release::all().map(|release| {
-            let objects = objects_with(&Gates::of(release));
+            let objects = objects(&Gates::of(release));
             objects.iter().filter(|object| object["kind"] == "ClusterRole").count()
         });
         assert_eq!(counts.collect::<Vec<_>>(), [68, 68, 69, 73]);
@@ -146,7 +146,7 @@ mod tests {
 
     #[test]
     fn the_text_is_as_described() {
-        let objects = objects_with(&Gates::default());
+        let objects = objects(&Gates::default());
         let count = |kind: &str| objects.iter().filter(|object| object["kind"] == kind).count();
         assert_eq!(count("ClusterRole"), 69);
         assert_eq!(count("Role"), 7);

@@ -33,7 +33,7 @@ use self::authorizers::{Authorizer, Authorizers};
 use crate::lister::Lister;
 
 pub(crate) use authorizers::Decision;
-pub(crate) use bootstrap::objects_with as bootstrap_objects_with;
+pub(crate) use bootstrap::objects as bootstrap_objects_with;
 
 /// Authorizes the requests of one core.
 pub(crate) struct Authorization {
@@ -171,7 +171,7 @@ mod tests {
     /// The default policy.
     fn policy() -> rbac::Policy {
         let policy = rbac::Policy::default();
-        for object in bootstrap::objects_with(&Default::default()) {
+        for object in bootstrap::objects(&Default::default()) {
             policy.put(&mainstay_machinery::object::into_object(object));
         }
         policy

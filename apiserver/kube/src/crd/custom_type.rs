@@ -125,8 +125,7 @@ impl CustomType {
         let new = Value::Object(object.clone());
         let old = old.cloned().map(Value::Object);
         let (schema, mut budget) = (&self.schema.tree(), Budget::new(COST_PER_OBJECT));
-        let outcome =
-            cel::evaluate::evaluate_at("", rules, schema, &new, old.as_ref(), &mut budget);
+        let outcome = cel::evaluate::evaluate("", rules, schema, &new, old.as_ref(), &mut budget);
         errors.extend(outcome.errors);
         outcome.warnings.into_iter().for_each(|warning| warnings.add(warning));
     }

@@ -55,7 +55,7 @@ pub struct Discovery {
 impl Discovery {
     /// The documents of all served resources. `server_address` is advertised to clients, such as
     /// `192.0.2.10:6443`.
-    pub(crate) fn of_release(
+    pub(crate) fn new(
         release: Release,
         resources: &[Arc<Resource>],
         server_address: &str,

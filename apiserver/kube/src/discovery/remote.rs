@@ -226,7 +226,7 @@ mod tests {
             remote("b.test", "v1", 17_790),
             remote("apps", "v9", 1),
         ];
-        let discovery = Discovery::of_release(
+        let discovery = Discovery::new(
             mainstay_machinery::release::Release::DEFAULT,
             Schema::builtin().resources(),
             "a:1",

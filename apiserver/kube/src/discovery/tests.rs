@@ -9,7 +9,7 @@ use mainstay_test_support::recordings;
 use super::*;
 
 fn discovery() -> Discovery {
-    Discovery::of_release(Release::DEFAULT, Schema::builtin().resources(), "192.0.2.10:6443")
+    Discovery::new(Release::DEFAULT, Schema::builtin().resources(), "192.0.2.10:6443")
 }
 
 fn json(document: &Document) -> Value {
@@ -27,7 +27,7 @@ fn everything() -> Discovery {
             Arc::new(row)
         })
         .collect();
-    Discovery::of_release(Release::DEFAULT, &rows, "192.0.2.10:6443")
+    Discovery::new(Release::DEFAULT, &rows, "192.0.2.10:6443")
 }
 
 #[test]

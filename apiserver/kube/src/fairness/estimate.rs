@@ -43,7 +43,7 @@ pub(super) fn watches_one_node(resource: &str, field_selector: &str) -> bool {
 }
 
 /// The seats of a request. Gives the number of a write's watchers to `observe`.
-pub(super) fn observed_seats(
+pub(super) fn seats(
     shared: &Shared,
     reader: &ObjectReader,
     call: &RequestContext,

@@ -149,7 +149,7 @@ impl Fairness {
 
     /// Waits until a [classified](Self::classify) request may run, or returns the 429 response.
     #[expect(clippy::result_large_err, reason = "the error is the response")]
-    pub(crate) async fn admit_by(
+    pub(crate) async fn admit(
         self: &Rc<Self>,
         mut schema: Rc<Schema>,
         reader: &ObjectReader,
@@ -172,7 +172,7 @@ impl Fairness {
         let _first = call.flow_control().flow.set([schema.uid.clone(), level.uid.borrow().clone()]);
         let widest = level.bounds.get().widest;
         let observe = |watchers| schema.observe(histograms::Measure::Watchers, watchers);
-        let seats = estimate::observed_seats(&self.shared, reader, call, widest, observe);
+        let seats = estimate::seats(&self.shared, reader, call, widest, observe);
         let hash = flow_hash(&schema.name, attributes.distinguisher(&schema.spec));
         let pass = match Pass::acquire(&schema, &user.name, call, seats, hash) {
             Ok(pass) => pass,

@@ -313,7 +313,7 @@ where
         }
     }
     let admitted = {
-        let admitting = pin!(kube.fairness.admit_by(schema, &kube.reader, call, &user, limit));
+        let admitting = pin!(kube.fairness.admit(schema, &kube.reader, call, &user, limit));
         timing::waiting(Stage::FlowControl, admitting).await
     };
     if let Err(rejection) = admitted {

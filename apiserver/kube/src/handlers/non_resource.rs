@@ -348,7 +348,7 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
         && !call.info.path.starts_with("/livez")
     {
         let is_excluded = |name: &str| call.query.all("exclude").any(|excluded| excluded == name);
-        let services = configured.health_without(&kube.reader.random, is_excluded).await;
+        let services = configured.health(&kube.reader.random, is_excluded).await;
         let kms_checks = services.into_iter().map(|(name, result)| Check::elsewhere(name, result));
         checks.extend(kms_checks);
     }

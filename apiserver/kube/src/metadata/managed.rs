@@ -109,7 +109,7 @@ pub(crate) fn track_request(
 
 /// Applies a configuration to the live object and updates its managed fields, which may have managers
 /// in other versions.
-pub(crate) fn apply_across(
+pub(crate) fn apply(
     schema: &Schema,
     target: &Target,
     versions: &Versions<'_>,
@@ -119,7 +119,7 @@ pub(crate) fn apply_across(
 ) -> Result<Object, ApiError> {
     let force = context.options.force;
     let result = with_request(schema, target, context, |request| {
-        apply::apply_across_versions(request, versions, live, applied, force)
+        apply::apply(request, versions, live, applied, force)
     });
     let mut object = result.map_err(apply_error)?;
     if let (Some(_), Some(_), Some(applied)) = (&target.entry.custom, live, applied.as_object())

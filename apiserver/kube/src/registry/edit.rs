@@ -207,7 +207,7 @@ impl GenericRegistry {
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
         let merged =
-            managed::apply_across(target.entry.schema(), target, versions, live, applied, context)?;
+            managed::apply(target.entry.schema(), target, versions, live, applied, context)?;
         if let Some(applied) = applied.as_object() {
             target.entry.check_applied(applied, live)?;
         }

@@ -155,11 +155,11 @@ pub(crate) fn shape_list(
 
 /// The `PartialObjectMetadata` of an object of `entry`.
 pub(crate) fn partial_of(entry: &Entry, object: Object, version: MetaVersion) -> Object {
-    partial_without(entry.kind.internal_annotations, object, version)
+    partial(entry.kind.internal_annotations, object, version)
 }
 
 /// An object's `PartialObjectMetadata`, without the `inner` annotations.
-fn partial_without(inner: &[&str], mut object: Object, version: MetaVersion) -> Object {
+fn partial(inner: &[&str], mut object: Object, version: MetaVersion) -> Object {
     let mut metadata = object.remove("metadata").unwrap_or_else(|| json!({}));
     if let Some(Value::Object(annotations)) = metadata.get_mut("annotations")
         && inner.iter().filter(|name| annotations.remove(name).is_some()).count() > 0

@@ -90,7 +90,7 @@ impl Background {
         options.fairness = crate::fairness::shared::Shared::new(options.fairness.settings);
         thread::spawn_executor("background", async move || {
             allow_test_interruption();
-            let kube = Kube::with_api(Rc::new(storage), None, shutdown, options, api, deployment);
+            let kube = Kube::new(Rc::new(storage), None, shutdown, options, api, deployment);
             let _first = kube.reader.role.set(Role::Background(core));
             kube.admission.extensions.expect_sync(true);
             spawn_local(kube.admission.extensions.share().release_outdated());

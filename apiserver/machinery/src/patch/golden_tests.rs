@@ -9,8 +9,7 @@ use mainstay_json::{Value, json};
 use mainstay_test_support::recordings::{first_difference, report};
 
 use super::apply::{
-    ApplyError, Conflict, FieldFilter, Request, Versions, apply_across_versions,
-    update_managed_fields,
+    ApplyError, Conflict, FieldFilter, Request, Versions, apply, update_managed_fields,
 };
 use super::{go_value, json as json_patch, merge, strategic};
 use crate::codec::normalize;
@@ -237,8 +236,7 @@ fn compare_apply(step: &Step<'_>, request: &Request<'_>, live: Option<&Value>, t
     let force = step.query.contains("force=true");
     let live = live.and_then(Value::as_object);
     match (
-        apply_across_versions(request, &Versions::default(), live, step.body, force)
-            .map(Value::Object),
+        apply(request, &Versions::default(), live, step.body, force).map(Value::Object),
         step.object(),
     ) {
         (Ok(mut object), Some(response)) => {

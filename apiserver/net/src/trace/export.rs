@@ -93,7 +93,7 @@ pub struct Tracer {
 impl Tracer {
     /// Samples `rate_per_million` of the traces that begin here. The collector comes with the headers that
     /// it needs, such as credentials. `instance` may be empty.
-    pub fn with_headers(
+    pub fn new(
         (collector, headers): (Collector, HeaderMap),
         tunnel: Option<Arc<Tunnel>>,
         rate_per_million: u32,
@@ -203,7 +203,7 @@ mod tests {
 
     #[test]
     fn the_queue_is_bounded() {
-        let tracer = Tracer::with_headers(
+        let tracer = Tracer::new(
             (Collector::Unix("unused".into()), Default::default()),
             None,
             0,

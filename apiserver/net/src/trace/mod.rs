@@ -226,7 +226,7 @@ mod tests {
 
     /// Serves a request that makes one call. Returns that call's `traceparent` and the queued spans.
     fn serve(rate: u32, flags: &str, is_trusted: bool) -> (String, Vec<otlp::Span>) {
-        let tracer = Tracer::with_headers(
+        let tracer = Tracer::new(
             (Collector::Unix("unused".into()), Default::default()),
             None,
             rate,

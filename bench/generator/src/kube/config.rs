@@ -119,7 +119,7 @@ struct User {
 
 /// Reads a context, the current one by default. As for kubectl, `paths` may list several files,
 /// separated by colons, and the first definition of a name wins.
-pub fn read_context(paths: &Path, context: Option<&str>) -> Result<Target, String> {
+pub fn read(paths: &Path, context: Option<&str>) -> Result<Target, String> {
     let listed: Vec<PathBuf> = std::env::split_paths(paths).filter(|path| path.exists()).collect();
     let listed = if paths.exists() || listed.is_empty() { vec![paths.to_owned()] } else { listed };
     let mut files = Vec::new();

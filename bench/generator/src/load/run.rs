@@ -188,7 +188,7 @@ pub enum Event {
 /// # Errors
 /// When a server cannot be reached or the keys cannot be prepared. Errors of single requests
 /// are counted, not returned.
-pub fn run_job(job: &Job, observer: &mut dyn Observer) -> Result<Finished, RunError> {
+pub fn run(job: &Job, observer: &mut dyn Observer) -> Result<Finished, RunError> {
     let (team, mut threads) = (Arc::new(Team::new(job)), Vec::new());
     let window = run_threads(job, &team, &mut threads, observer);
     team.cancel();
@@ -223,7 +223,7 @@ fn run_threads<'a>(
         let thread = std::thread::Builder::new()
             .name(format!("{THREAD_PREFIX}{number}"))
             .spawn(move || {
-                let result = worker::run_in_team(number, &shared, &team, start, &events_in);
+                let result = worker::run(number, &shared, &team, start, &events_in);
                 drop(events_in.send(Event::Ended(result))); // nobody listens after a failure
             })
             .map_err(RunError::Thread)?;

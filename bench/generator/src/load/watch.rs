@@ -98,7 +98,7 @@ impl Sequence {
 }
 
 /// Runs the watchers of thread `number`; the first thread writes too.
-pub(super) async fn run_in_team(
+pub(super) async fn run(
     number: usize,
     shared: &Arc<Shared>,
     team: &Arc<Team>,

@@ -105,7 +105,7 @@ pub struct Start {
 ///
 /// # Errors
 /// When connecting or preparing failed; the text says what.
-pub(crate) fn run_in_team(
+pub(crate) fn run(
     number: usize,
     shared: &Arc<Shared>,
     team: &Arc<Team>,
@@ -146,7 +146,7 @@ async fn work(
     }
     let channels = connect(number, &shared.plan).await.map_err(|error| error.to_string())?;
     if let Kind::Watch { .. } = shared.plan.kind {
-        return watch::run_in_team(number, shared, team, &channels, start, events).await;
+        return watch::run(number, shared, team, &channels, start, events).await;
     }
     if shared.plan.prepare {
         prepare(number, shared, &channels).await.map_err(|error| error.to_string())?;

@@ -6,7 +6,7 @@ use std::fmt::Write;
 use super::figures::{Figures, Parameters};
 
 /// The summary with the server's cost, each endpoint and all warnings.
-pub fn summary_with(figures: &Figures, details: &Details) -> String {
+pub fn summary(figures: &Figures, details: &Details) -> String {
     let Details { costs, warnings, settings, by_endpoint, .. } = details;
     let mut out = String::new();
     let requested = figures.parameters();

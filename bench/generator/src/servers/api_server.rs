@@ -55,7 +55,7 @@ impl ApiServer {
                 (store, Vec::new(), data.join("admin.kubeconfig"), ports)
             }
             (PeerKind::KubeApiserver, Some(etcd)) => {
-                let store = Fleet::start_on(testbed, etcd, &format!("{label}-etcd"), members)?;
+                let store = Fleet::start(testbed, etcd, &format!("{label}-etcd"), members)?;
                 let (fronts, kubeconfig) = start_kube_apiservers(testbed, peer, label, &store)?;
                 let ports = fronts.iter().map(|(.., port)| *port).collect();
                 (store, fronts, kubeconfig, ports)
@@ -304,7 +304,7 @@ fn read_if_changed<'a>(
         std::fs::read(kubeconfig).map_err(|error| format!("{}: {error}", kubeconfig.display()))?;
     let target = match known.take() {
         Some((before, target)) if before == text => target,
-        _ => config::read_context(kubeconfig, None)?,
+        _ => config::read(kubeconfig, None)?,
     };
     Ok(&known.insert((text, target)).1)
 }

@@ -95,7 +95,7 @@ impl Fleet {
     ///
     /// # Errors
     /// A member does not start or respond; includes the end of its log.
-    pub fn start_on(
+    pub fn start(
         testbed: &Testbed,
         peer: &Peer,
         label: &str,

@@ -18,7 +18,7 @@ pub enum Subject {
 
 impl Subject {
     /// Starts the servers, and imposes the testbed's conditions once they are ready.
-    pub fn start_on(
+    pub fn start(
         testbed: &Testbed,
         peer: &Peer,
         is_kubernetes: bool,
@@ -27,7 +27,7 @@ impl Subject {
         if is_kubernetes {
             return Ok(Self::Api(ApiServer::start_on(testbed, peer, label)?.into()));
         }
-        let mut fleet = Fleet::start_on(testbed, peer, label, testbed.members)?;
+        let mut fleet = Fleet::start(testbed, peer, label, testbed.members)?;
         fleet.impose_conditions(&peer.name)?;
         Ok(Self::Store(fleet.into()))
     }

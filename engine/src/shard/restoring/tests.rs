@@ -138,7 +138,7 @@ fn raw(batch: &Batch) -> RawBatch {
         revision_before: batch.revision_before,
         revision_after: batch.revision_after,
     };
-    RawBatch::read_shared(header, payload.into()).unwrap()
+    RawBatch::read(header, payload.into()).unwrap()
 }
 
 fn entries(shard: &Shard) -> Vec<Settled> {

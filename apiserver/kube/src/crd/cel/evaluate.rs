@@ -22,7 +22,7 @@ const NO_BUDGET: &str =
     "validation failed due to running out of cost budget, no further validation rules will be run";
 
 /// Evaluates all rules against `new`, which is at `path`, with `old` as the source of `oldSelf`.
-pub(crate) fn evaluate_at(
+pub(crate) fn evaluate(
     path: &str,
     rules: &Rules,
     schema: &Json,

@@ -11,7 +11,7 @@ fn outcome_of(
     old: Option<&mainstay_json::Value>,
 ) -> evaluate::Outcome {
     let mut budget = mainstay_cel::Budget::new(mainstay_cel::limits::COST_PER_OBJECT);
-    evaluate::evaluate_at("", rules, schema, new, old, &mut budget)
+    evaluate::evaluate("", rules, schema, new, old, &mut budget)
 }
 
 /// All errors and warnings of a case. The recordings were made without ratcheting.

@@ -94,12 +94,12 @@ impl OpenApi {
             return known;
         }
         let schema = Box::leak(Box::new(config.apply(&Schema::described(gates))));
-        let documents = Box::leak(Box::new(OpenApi::of_release(gates.release(), schema)));
+        let documents = Box::leak(Box::new(OpenApi::new(gates.release(), schema)));
         all.push((config.clone(), *gates, documents));
         documents
     }
 
-    fn of_release(release: Release, schema: &'static Schema) -> OpenApi {
+    fn new(release: Release, schema: &'static Schema) -> OpenApi {
         let served = served(schema);
         // Feature gates change the fields.
         let fields = schema.types().iter().flat_map(|one| one.fields.iter());

@@ -9,7 +9,7 @@ use mainstay_test_support::recordings;
 use super::*;
 
 fn openapi() -> OpenApi {
-    OpenApi::of_release(Release::DEFAULT, Box::leak(Box::new(Schema::described(&Gates::default()))))
+    OpenApi::new(Release::DEFAULT, Box::leak(Box::new(Schema::described(&Gates::default()))))
 }
 
 /// The documents with every resource of the default release served.
@@ -22,7 +22,7 @@ fn everything() -> OpenApi {
         Arc::new(row)
     });
     let schema = Schema::new(schema.types().to_vec(), rows.collect());
-    OpenApi::of_release(Release::DEFAULT, Box::leak(Box::new(schema)))
+    OpenApi::new(Release::DEFAULT, Box::leak(Box::new(schema)))
 }
 
 fn swagger(openapi: &OpenApi) -> Document {

@@ -104,7 +104,7 @@ fn serve_etcd(core: &Core) -> http::Uri {
         request_bytes: 1 << 20,
         auth: Arc::new(AuthOptions::new("simple", TIMEOUT, 4, false, false).unwrap()),
     };
-    let etcd = EtcdServer::on_core(
+    let etcd = EtcdServer::new(
         core.store.clone(),
         options,
         Arc::default(),
@@ -119,7 +119,7 @@ fn serve_etcd(core: &Core) -> http::Uri {
         Listener::tcp(address).unwrap(),
         ConnectionLimiter::new(1000),
         None,
-        move |request, connection| etcd.clone().handle_boxed(Box::new(request), connection),
+        move |request, connection| etcd.clone().handle(Box::new(request), connection),
     ));
     format!("http://{address}").parse().unwrap()
 }
@@ -179,7 +179,7 @@ fn an_external_store() {
     on_a_core(async |core| {
         let urls = [serve_etcd(core)];
         let calls = || Calls::new(&urls, &Route::default(), 0).unwrap();
-        check_stacks(|root| Rc::new(Remote::with_root(calls(), root, Arc::default()))).await;
+        check_stacks(|root| Rc::new(Remote::new(calls(), root, Arc::default()))).await;
     });
 }
 

@@ -43,7 +43,7 @@ impl Configured {
 
     /// The plugins' health under kube-apiserver's check names: one check for all and, without reloading,
     /// one for each. A plugin that is excluded under one name fails no other check.
-    pub(crate) async fn health_without(
+    pub(crate) async fn health(
         &self,
         random: &Random,
         is_excluded: impl Fn(&str) -> bool,

@@ -56,7 +56,7 @@ pub struct Remote {
 impl Remote {
     /// For a cluster that holds the objects below `root` (`--etcd-prefix`). All cores pass the same
     /// `shared` for one cluster.
-    pub fn with_root(calls: Calls, root: &str, shared: Arc<SharedWatches>) -> Remote {
+    pub fn new(calls: Calls, root: &str, shared: Arc<SharedWatches>) -> Remote {
         let endpoints = Endpoints::new(&calls, root, shared.latest_revision.clone());
         Remote {
             write_queues: WriteQueues::of_server(),

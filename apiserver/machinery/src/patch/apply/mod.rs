@@ -94,7 +94,7 @@ pub enum ApplyError {
 /// The manager owns exactly the fields of the configuration. Fields that it no longer applies are
 /// removed unless another manager owns them. Changing another manager's field is a conflict unless
 /// `force` is set, which transfers ownership. A no-op apply returns an identical object.
-pub fn apply_across_versions(
+pub fn apply(
     request: &Request<'_>,
     versions: &Versions<'_>,
     live: Option<&Map>,

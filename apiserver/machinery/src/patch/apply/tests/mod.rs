@@ -93,7 +93,7 @@ impl World {
 
     fn apply_with(&mut self, manager: &str, body: Value, force: bool) -> Result<(), ApplyError> {
         let body = configuration(body);
-        self.object = Some(apply_across_versions(
+        self.object = Some(apply(
             &self.request(manager),
             &Versions::default(),
             self.object.as_ref(),

@@ -91,8 +91,8 @@ proptest! {
         let request = world.request("kubectl");
         let live = into_map(live);
         let applied = if new.is_object() { configuration(new.clone()) } else { new.clone() };
-        let _ = apply_across_versions(&request, &Versions::default(), Some(&live), &applied, force);
-        let _ = apply_across_versions(&request, &Versions::default(), None, &applied, force);
+        let _ = apply(&request, &Versions::default(), Some(&live), &applied, force);
+        let _ = apply(&request, &Versions::default(), None, &applied, force);
         let mut updated = into_map(new.clone());
         update_managed_fields(&request, Some(&live), &mut updated);
         let mut created = into_map(new);

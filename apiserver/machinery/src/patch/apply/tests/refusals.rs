@@ -61,7 +61,7 @@ fn refuses_configurations_with_the_texts_of_kube_apiserver() {
         let mut applied = json!({"apiVersion": "v1", "kind": "Thing", "metadata": {"name": "x"}});
         merge_patch(&mut applied, body.clone()).expect("a merge patch");
         let request = Request { schema: &schema, ..world.request("m1") };
-        let error = apply_across_versions(&request, &Versions::default(), None, &applied, false)
+        let error = apply(&request, &Versions::default(), None, &applied, false)
             .expect_err("must be refused");
         assert_eq!(error.to_string(), expected, "{body}");
     }
@@ -99,8 +99,7 @@ fn reports_at_most_a_hundred_problems() {
     let world = World::new();
     let data: Map = (0..1000).map(|n| (n.to_string(), json!(n))).collect();
     let applied = configuration(json!({"data": data}));
-    let error =
-        apply_across_versions(&world.request("m1"), &Versions::default(), None, &applied, false)
-            .expect_err("must be refused");
+    let error = apply(&world.request("m1"), &Versions::default(), None, &applied, false)
+        .expect_err("must be refused");
     assert_eq!(error.to_string().lines().count(), 1 + MAX_APPLY_PROBLEMS);
 }
