@@ -92,7 +92,7 @@ impl Classes {
     }
 
     /// The class of one key.
-    pub fn of_key(&self, key: &[u8]) -> Class {
+    pub(crate) fn of_key(&self, key: &[u8]) -> Class {
         let found = self.prefixes.iter().find(|(prefix, _)| key.starts_with(prefix));
         found.map_or(Class::Fsync, |(_, class)| *class)
     }

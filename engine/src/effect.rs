@@ -109,7 +109,7 @@ impl Deleted {
     }
 
     /// Returns the records, so that the caller can drop them in slices.
-    pub fn into_records(self) -> Vec<Record> {
+    pub(crate) fn into_records(self) -> Vec<Record> {
         self.records
     }
 }

@@ -145,7 +145,7 @@ pub(crate) const LEASES: usize = 8 << 20;
 pub(crate) const CONTROLS: usize = 16_384;
 
 /// The same limit in bytes; only documents are large.
-pub const CONTROL_BYTES: usize = 64 << 20;
+pub(crate) const CONTROL_BYTES: usize = 64 << 20;
 
 /// Revisions by which the ceiling of relaxed writes is raised, and so the most that a crash may
 /// skip.
@@ -176,7 +176,7 @@ pub const FORWARDED_REQUESTS: usize = 16_384;
 pub(crate) const MEMBER_CHANGES: usize = 64;
 
 /// Multi-slice reads in progress per core.
-pub const READS: usize = 16_384;
+pub(crate) const READS: usize = 16_384;
 
 /// Counts that a core keeps from one page of a range for the next: one for each list in progress.
 pub(crate) const REMEMBERED_COUNTS: usize = 256;
@@ -418,7 +418,7 @@ pub(crate) const DAMAGED_ENTRIES: usize = 1024;
 
 /// Bytes of durable entries not known to be committed that start-up holds in memory. Further ones,
 /// which exist if the recorded commit index is old, are read again when needed.
-pub const PENDING_BYTES: usize = 256 << 20;
+pub(crate) const PENDING_BYTES: usize = 256 << 20;
 
 /// The largest payload of one frame, bytes: one effect that deletes some fifty million keys. Its
 /// length takes 32 bits.

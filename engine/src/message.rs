@@ -158,7 +158,7 @@ impl ReleaseCondition {
     }
 
     #[inline]
-    pub fn needs_read_index(&self) -> bool {
+    pub(crate) fn needs_read_index(&self) -> bool {
         self.confirm
     }
 }
@@ -200,7 +200,7 @@ pub struct Gathered {
 
 impl Gathered {
     /// The number of records that the transaction has to examine.
-    pub fn records(&self) -> usize {
+    pub(crate) fn records(&self) -> usize {
         self.newest.len()
     }
 }

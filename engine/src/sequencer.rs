@@ -302,7 +302,7 @@ impl Sequencer {
     }
 
     /// Queues a control after the effect of revision `after` (0: anywhere).
-    pub fn control(&mut self, control: Control, after: Revision, control_id: u64) {
+    pub(crate) fn control(&mut self, control: Control, after: Revision, control_id: u64) {
         self.controls.push_back(QueuedControl { control, after, control_id });
     }
 

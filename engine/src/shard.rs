@@ -188,7 +188,7 @@ impl Shard {
 
     /// Installs `record`, from a coordinated transaction, the WAL or the leader, as its key's
     /// newest version. Returns the live version before the record's revision, for watchers.
-    pub fn install(&mut self, record: Record) -> Option<Record> {
+    pub(crate) fn install(&mut self, record: Record) -> Option<Record> {
         let before = self.mvcc.install(record.clone());
         self.attachments.update_key(record.key(), before.as_ref(), Some(&record));
         let before = before?;
@@ -250,7 +250,7 @@ impl Shard {
     }
 
     /// Compacts history before `revision`, which a received snapshot does not include.
-    pub fn compact_to(&mut self, revision: Revision) {
+    pub(crate) fn compact_to(&mut self, revision: Revision) {
         self.mvcc.compact(revision);
     }
 
@@ -293,7 +293,7 @@ impl Shard {
     /// [`release`](Self::release) reports when it is.
     ///
     /// There is no deadlock as long as freezes reach all shards in the same order.
-    pub fn freeze(
+    pub(crate) fn freeze(
         &mut self,
         freeze_id: FreezeId,
         ranges: Vec<KeyRange>,

@@ -159,7 +159,7 @@ pub struct CoreStatus {
 
 impl CoreStatus {
     /// Records the core's key count and size.
-    pub fn note(&self, usage: Usage) {
+    pub(crate) fn note(&self, usage: Usage) {
         self.keys.store(usage.live_keys as u64, Ordering::Relaxed);
         self.live_bytes.store(usage.live_bytes as u64, Ordering::Relaxed);
     }
@@ -343,7 +343,7 @@ impl Shared {
     }
 
     /// A counter that changes whenever a document does.
-    pub fn documents_version(&self) -> u64 {
+    pub(crate) fn documents_version(&self) -> u64 {
         self.documents_version.load(Ordering::SeqCst)
     }
 
@@ -564,7 +564,7 @@ impl Shared {
     }
 
     /// Whether there are, or were since the start, other members, so that reads need a read index.
-    pub fn is_clustered(&self) -> bool {
+    pub(crate) fn is_clustered(&self) -> bool {
         self.is_clustered.load(Ordering::SeqCst)
     }
 
@@ -589,7 +589,7 @@ impl Shared {
     }
 
     /// Bytes of live keys and values, committed or not, on all cores.
-    pub fn live_bytes(&self) -> u64 {
+    pub(crate) fn live_bytes(&self) -> u64 {
         self.core_statuses
             .iter()
             .map(|core_statuses| core_statuses.live_bytes.load(Ordering::Relaxed))

@@ -157,7 +157,7 @@ impl<'a, S: Source + ?Sized> Database<'a, S> {
     }
 
     /// The top-level bucket `name`.
-    pub fn bucket(&self, name: &[u8]) -> Result<Option<Bucket>, Error> {
+    pub(crate) fn bucket(&self, name: &[u8]) -> Result<Option<Bucket>, Error> {
         let mut cursor = self.cursor(&self.root())?;
         while let Some((key, value)) = cursor.next()? {
             if let Value::Bucket(bucket) = value
@@ -170,7 +170,7 @@ impl<'a, S: Source + ?Sized> Database<'a, S> {
     }
 
     /// A cursor over a bucket, in key order.
-    pub fn cursor(&self, bucket: &Bucket) -> Result<Cursor<'a, S>, Error> {
+    pub(crate) fn cursor(&self, bucket: &Bucket) -> Result<Cursor<'a, S>, Error> {
         let page = match &bucket.inline {
             Some(bytes) => Page::parse(bucket.page, bytes.clone())?,
             None => self.page(bucket.page, 0)?,
@@ -351,7 +351,7 @@ impl<S: Source + ?Sized> Cursor<'_, S> {
     }
 
     /// The number of unread pages, for progress reporting.
-    pub fn pages_left(&self) -> u64 {
+    pub(crate) fn pages_left(&self) -> u64 {
         self.pages_left
     }
 

@@ -106,7 +106,7 @@ impl Writer {
     }
 
     /// Takes the output so far. Call it often to keep memory use low.
-    pub fn take_bytes(&mut self) -> Vec<u8> {
+    pub(crate) fn take_bytes(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.pages.bytes)
     }
 

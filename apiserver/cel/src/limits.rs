@@ -10,7 +10,7 @@ pub const COST_OF_MATCH_CONDITIONS: u64 = 2_500_000;
 pub(crate) const AUTHORIZATION_COST: u64 = 350_000;
 
 /// The maximum object size assumed by cost estimation.
-pub const REQUEST_BYTES: u64 = 3 * 1024 * 1024;
+pub(crate) const REQUEST_BYTES: u64 = 3 * 1024 * 1024;
 
 /// Characters of an expression.
 pub(crate) const SOURCE_CHARACTERS: usize = 100_000;

@@ -61,7 +61,13 @@ impl Cipher {
     }
 
     /// Encrypts the value of the storage key `name` and appends it to `out`.
-    pub fn seal(&self, value: &[u8], name: &[u8], random: RandomFill<'_>, out: &mut Vec<u8>) {
+    pub(crate) fn seal(
+        &self,
+        value: &[u8],
+        name: &[u8],
+        random: RandomFill<'_>,
+        out: &mut Vec<u8>,
+    ) {
         match self {
             Cipher::AesGcm(key) => {
                 let mut nonce = [0; GCM_NONCE_BYTES];

@@ -22,7 +22,7 @@ pub fn member_id(peer_urls: &[String], token: &str, added_at: Option<u64>) -> u6
 }
 
 /// Derives the cluster ID from the initial members.
-pub fn cluster_id(members: &[MemberInfo]) -> u64 {
+pub(crate) fn cluster_id(members: &[MemberInfo]) -> u64 {
     ids::cluster_id(members)
 }
 

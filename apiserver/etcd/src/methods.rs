@@ -10,7 +10,7 @@ pub enum Kind {
 
 impl Kind {
     /// The `grpc_type` label of etcd's metrics.
-    pub fn label(self) -> &'static str {
+    pub(crate) fn label(self) -> &'static str {
         match self {
             Kind::Unary => "unary",
             Kind::ServerStream => "server_stream",

@@ -9,7 +9,7 @@ pub(crate) const MAX_CARDS: usize = 15;
 
 /// The most queues of a level on one core. The API allows ten million, which would take a gigabyte
 /// without isolating flows any better.
-pub const MAX_QUEUES: u32 = 16_384;
+pub(crate) const MAX_QUEUES: u32 = 16_384;
 
 /// How often levels lend each other seats, microseconds.
 pub const BORROWING_PERIOD_US: u64 = 10_000_000;

@@ -418,7 +418,8 @@ impl<T> Queues<T> {
     }
 
     /// Advances time, releasing lingering seats and dispatching waiting requests.
-    pub fn advance(&mut self, now_us: u64) {
+    #[cfg(test)]
+    pub(crate) fn advance(&mut self, now_us: u64) {
         self.pass(now_us);
         self.serve();
     }

@@ -116,7 +116,7 @@ impl Expression {
         Ok(Expression { source: source.to_owned(), subject, program: Arc::new(program) })
     }
 
-    pub fn source(&self) -> &str {
+    pub(crate) fn source(&self) -> &str {
         &self.source
     }
 
@@ -165,7 +165,7 @@ impl Condition {
         }
     }
 
-    pub fn source(&self) -> &str {
+    pub(crate) fn source(&self) -> &str {
         self.expression.source()
     }
 

@@ -98,7 +98,7 @@ pub fn check_times(claims: &Value, now_unix_seconds: i64) -> Result<(), Untimely
 }
 
 /// The `aud` claim, which is a string or a list of strings.
-pub fn audiences(claims: &Value) -> Vec<String> {
+pub(crate) fn audiences(claims: &Value) -> Vec<String> {
     match &claims["aud"] {
         Value::String(one) => vec![one.clone().into()],
         Value::Array(list) => list.iter().filter_map(Value::as_str).map(str::to_owned).collect(),

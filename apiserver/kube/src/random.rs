@@ -19,7 +19,7 @@ impl Default for Random {
 }
 
 impl Random {
-    pub fn fill(&self, bytes: &mut [u8]) {
+    pub(crate) fn fill(&self, bytes: &mut [u8]) {
         self.0.secure_random.fill(bytes).expect("the system has random bytes");
     }
 

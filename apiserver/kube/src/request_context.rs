@@ -144,7 +144,7 @@ impl RequestContext {
     }
 
     #[inline]
-    pub fn flow_control(&self) -> &FlowControlState {
+    pub(crate) fn flow_control(&self) -> &FlowControlState {
         &self.turn
     }
 }

@@ -1,7 +1,7 @@
 //! The limits of metadata and selectors, each with its reason.
 
 /// The bytes of all annotations of an object, keys and values.
-pub const ANNOTATION_BYTES: usize = 256 * 1024;
+pub(crate) const ANNOTATION_BYTES: usize = 256 * 1024;
 
 /// The errors that the refusal of an invalid object lists. A body can have millions, which would take
 /// gigabytes to report.

@@ -151,7 +151,7 @@ impl Server {
         &self.buffer
     }
 
-    pub fn shutdown(&self) -> &Shutdown {
+    pub(crate) fn shutdown(&self) -> &Shutdown {
         &self.shutdown
     }
 
@@ -159,7 +159,7 @@ impl Server {
     ///
     /// `handler` is called once per request. Its future runs on this core, need not be `Send`, and
     /// is dropped if the client cancels. The response body may stream ([`BoxedBody::stream`]).
-    pub async fn serve_connection<S, H, F>(
+    pub(crate) async fn serve_connection<S, H, F>(
         &self,
         mut stream: S,
         info: Rc<ConnectionInfo>,

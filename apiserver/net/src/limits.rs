@@ -50,7 +50,7 @@ pub(crate) const TARGET_BYTES: usize = u16::MAX as usize - 1;
 
 /// How long an HTTP/1.1 connection may idle between requests, including the next request's head.
 /// kube-apiserver also uses 90 s.
-pub const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
+pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// The longest wait of a request for a starting member. The states in which it waits usually last
 /// milliseconds, and at most a few election timeouts.
@@ -158,7 +158,7 @@ pub(crate) const FIRST_STREAM_WINDOW_BYTES: u32 = 65_535;
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 2 << 20;
 
 /// The receive window of a connection, beside the first window of each of its streams.
-pub const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
+pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 4 << 20;
 
 /// The data buffered per stream for a slow reader. A watch is a cursor, so nothing more is encoded
 /// until the client reads.
@@ -210,7 +210,7 @@ pub(crate) const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 pub(crate) const TIMER_TICK: Duration = Duration::from_millis(100);
 
 /// The default limit of a collected body. kube-apiserver accepts 3 MiB of JSON.
-pub const BODY_BYTES: usize = 3 << 20;
+pub(crate) const BODY_BYTES: usize = 3 << 20;
 
 /// Bytes of incomplete request bodies and messages per core: eighty of the largest requests.
 /// Further ones get a retryable error.
@@ -323,7 +323,7 @@ pub(crate) const DELAYED_RETRIES: usize = 10;
 pub(crate) const UNPROCESSED_RETRIES: usize = 3;
 
 /// The default timeout of an outbound request: kube-apiserver's maximum for webhooks.
-pub const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
+pub(crate) const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The default size limit of a response to an outbound request: enough for the largest OpenAPI
 /// documents.

@@ -31,7 +31,6 @@ pub mod recycling;
 pub mod ring;
 mod run_queue;
 pub mod scheduler;
-#[doc(hidden)]
 pub mod shell;
 pub mod signal;
 pub mod simulated;

@@ -178,7 +178,7 @@ impl LeaseTable {
     }
 
     /// Whether the lease is in force.
-    pub fn exists(&self, id: LeaseId) -> bool {
+    pub(crate) fn exists(&self, id: LeaseId) -> bool {
         self.leases.get(&id).is_some_and(|lease| lease.state == State::Granted)
     }
 

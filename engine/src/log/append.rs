@@ -76,7 +76,7 @@ impl Appender {
 
     /// Whether an entry after `revision_before` may go in this segment. The key index stores
     /// revisions as 32-bit offsets from the segment's start.
-    pub fn spans(&self, revision_before: Revision) -> bool {
+    pub(crate) fn spans(&self, revision_before: Revision) -> bool {
         revision_before - self.base <= limits::LOG_SEGMENT_REVISIONS
     }
 
@@ -109,7 +109,7 @@ impl Appender {
     }
 
     /// The offset of the next frame.
-    pub fn offset(&self) -> u64 {
+    pub(crate) fn offset(&self) -> u64 {
         self.offset
     }
 
@@ -125,7 +125,8 @@ impl Appender {
 
     /// Writes the next frame's header into `frame`, which holds the whole padded frame, and returns
     /// its position.
-    pub fn place(
+    #[cfg(test)]
+    pub(crate) fn place(
         &mut self,
         meta: &FrameMeta,
         durable_position: u64,
@@ -135,8 +136,8 @@ impl Appender {
         self.place_beginning(meta, durable_position, frame)
     }
 
-    /// Like [`place`](Appender::place), when only the first blocks are in `beginning` and the rest
-    /// is already on disk.
+    /// Writes the next frame's header into `beginning`, which holds its first blocks, and returns its
+    /// position. The rest may be on disk already.
     pub(crate) fn place_beginning(
         &mut self,
         meta: &FrameMeta,

@@ -31,7 +31,7 @@ pub enum Commitment {
 
 impl Commitment {
     /// Whether any known membership includes another member.
-    pub fn is_clustered(&self) -> bool {
+    pub(crate) fn is_clustered(&self) -> bool {
         match self {
             Commitment::EveryEntry => false,
             Commitment::HardState(voter) => {
@@ -256,7 +256,7 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     /// The position of the newest entry read, or the one before the oldest.
-    pub fn reached(&self) -> LogPosition {
+    pub(crate) fn reached(&self) -> LogPosition {
         self.reached
     }
 

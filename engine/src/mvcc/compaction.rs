@@ -3,29 +3,13 @@
 
 use super::index::Mvcc;
 use super::version::{Handle, Versions};
-use crate::error::StoreError;
 use crate::limits::DELETED_VALUE_FACTOR;
 use crate::record::{Record, Revision};
 
 impl Mvcc {
     /// The compaction revision, or 0. Reads at it succeed; reads below it fail.
-    pub fn compacted_revision(&self) -> Revision {
+    pub(crate) fn compacted_revision(&self) -> Revision {
         self.compacted
-    }
-
-    /// Checks a compaction to `requested` when the store is at `current`.
-    ///
-    /// # Errors
-    /// `Compacted`, including for the current compaction revision, and `FutureRevision`.
-    pub fn check_compaction(
-        &self,
-        requested: Revision,
-        current: Revision,
-    ) -> Result<(), StoreError> {
-        if requested <= self.compacted {
-            return Err(StoreError::Compacted { requested, compacted: self.compacted });
-        }
-        self.check_revision(requested, current)
     }
 
     /// Reads at or after this revision are served from memory.
@@ -35,7 +19,7 @@ impl Mvcc {
 
     /// Raises the floor, so that versions invisible at `floor` and later may leave memory. It never
     /// drops or exceeds the settled revision. [`evict_slice`](Mvcc::evict_slice) does the work.
-    pub fn evict(&mut self, floor: Revision) {
+    pub(crate) fn evict(&mut self, floor: Revision) {
         self.floor = self.floor.max(floor.min(self.settled));
     }
 
@@ -61,7 +45,7 @@ impl Mvcc {
 
     /// Compacts up to `max_keys` keys and returns whether it is done. The total cost is
     /// proportional to the garbage, not to the keys.
-    pub fn compact_slice(&mut self, max_keys: usize) -> bool {
+    pub(crate) fn compact_slice(&mut self, max_keys: usize) -> bool {
         for _ in 0..max_keys {
             if let Some(handle) = self.superseded.pop_upto(self.floor) {
                 self.evict_key(handle);

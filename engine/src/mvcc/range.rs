@@ -62,7 +62,7 @@ impl Chunk {
     }
 
     /// Merges lookup results, one per entry of `unresolved`.
-    pub fn resolve(&mut self, found: Vec<Option<Record>>) {
+    pub(crate) fn resolve(&mut self, found: Vec<Option<Record>>) {
         assert_eq!(self.unresolved.len(), found.len());
         if self.unresolved.is_empty() {
             return;
@@ -82,7 +82,7 @@ impl Chunk {
 
 impl Chunk {
     /// Keeps only the records that satisfy `keep`.
-    pub fn retain(&mut self, keep: impl Fn(&Record) -> bool) {
+    pub(crate) fn retain(&mut self, keep: impl Fn(&Record) -> bool) {
         let mut count_before = 0;
         let mut slots = Vec::with_capacity(self.records.len() + 1);
         for record in &self.records {
@@ -108,7 +108,7 @@ impl CountChunk {
     }
 
     /// Counts lookup results, one per entry of `unresolved`.
-    pub fn resolve(&mut self, found: &[Option<Record>]) {
+    pub(crate) fn resolve(&mut self, found: &[Option<Record>]) {
         assert_eq!(self.unresolved.len(), found.len());
         self.unresolved.clear();
         self.count += found.iter().flatten().filter(|record| !record.is_tombstone()).count();

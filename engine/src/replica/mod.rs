@@ -193,7 +193,7 @@ impl Replica {
     ///
     /// # Errors
     /// `Compacted` if the start revision is.
-    pub fn subscribe(
+    pub(crate) fn subscribe(
         &mut self,
         request: &WatchRequest,
         committed: Revision,
@@ -204,7 +204,7 @@ impl Replica {
         Ok(watcher)
     }
 
-    pub fn unsubscribe(&mut self, watcher: WatcherId) {
+    pub(crate) fn unsubscribe(&mut self, watcher: WatcherId) {
         self.hub.unsubscribe(watcher);
         self.shared.set_watched(self.core, self.hub.prefixes());
     }
@@ -382,7 +382,7 @@ impl Replica {
     }
 
     /// Cancels a request: a multi-slice read is dropped.
-    pub fn forget(&mut self, request_id: RequestId) {
+    pub(crate) fn forget(&mut self, request_id: RequestId) {
         self.reads.retain(|_, read| read.request_id != request_id);
         if self.historical.remove(&request_id).is_some() {
             self.open.forget(request_id);
@@ -416,7 +416,7 @@ impl Replica {
     }
 
     /// The store stops. Leases can still expire, and queued writes are still logged.
-    pub fn stop(&mut self, out: &mut Output) {
+    pub(crate) fn stop(&mut self, out: &mut Output) {
         if let Some(controller) = &mut self.controller {
             controller.end_relaxed_writes();
             controller.persist_commit_index(out);
@@ -481,7 +481,7 @@ impl Replica {
     }
 
     /// Discards some compacted versions. Returns whether more remain.
-    pub fn compact_slice(&mut self, now_ms: u64, out: &mut Output) -> bool {
+    pub(crate) fn compact_slice(&mut self, now_ms: u64, out: &mut Output) -> bool {
         const KEYS: usize = 512;
         let revision = self.shard.mvcc().compacted_revision();
         let done = self.shard.compact_slice(KEYS);

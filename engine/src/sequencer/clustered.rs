@@ -11,7 +11,7 @@ use crate::record::Revision;
 
 impl Sequencer {
     /// Whether this member has, or has had since its start, other members.
-    pub fn is_clustered(&self) -> bool {
+    pub(crate) fn is_clustered(&self) -> bool {
         self.tail.is_some()
     }
 

@@ -132,7 +132,7 @@ impl Sequencer {
     }
 
     /// The log's writes were submitted to the kernel up to `index`.
-    pub fn submitted(&mut self, index: u64) -> Progress {
+    pub(crate) fn submitted(&mut self, index: u64) -> Progress {
         self.submitted_index = self.submitted_index.max(index);
         Progress { committed: self.commit(), durable_bytes: 0 }
     }

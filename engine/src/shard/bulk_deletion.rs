@@ -102,7 +102,7 @@ impl Shard {
 
     /// Like [`Mvcc::count_chunk`](crate::mvcc::Mvcc::count_chunk). Where a bulk deletion is in
     /// progress, each key is checked.
-    pub fn count_chunk(
+    pub(crate) fn count_chunk(
         &self,
         range: &KeyRange,
         revision: Revision,

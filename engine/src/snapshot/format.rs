@@ -75,12 +75,12 @@ pub(crate) const ALIGNMENT: usize = 16;
 /// The file length is a multiple of this, for direct I/O.
 pub(crate) const FILE_ALIGNMENT: usize = 4096;
 
-pub const HEADER_BYTES: usize = 128;
+pub(crate) const HEADER_BYTES: usize = 128;
 
 /// The header offset of the checksum salt, from format 2 on.
 const SALT_OFFSET: usize = 76;
 
-pub const BLOCK_HEADER_BYTES: usize = 32;
+pub(crate) const BLOCK_HEADER_BYTES: usize = 32;
 pub(crate) const FOOTER_BYTES: usize = 96;
 
 /// The largest block payload: the largest record that the WAL can hold, with its key.
@@ -220,7 +220,7 @@ fn checksum(seed: u32, bytes: &[u8]) -> u32 {
 }
 
 /// The checksum of a block's payload with its padding.
-pub fn payload_crc(seed: u32, padded: &[u8]) -> u32 {
+pub(crate) fn payload_crc(seed: u32, padded: &[u8]) -> u32 {
     checksum(seed, padded)
 }
 
@@ -481,7 +481,7 @@ impl Footer {
 }
 
 /// `000000000000001a.snap`: named by the index after which replay starts.
-pub fn file_name(index: u64) -> String {
+pub(crate) fn file_name(index: u64) -> String {
     format!("{index:016x}.snap")
 }
 

@@ -1,7 +1,5 @@
 //! When to take a snapshot, how fast to write it, and which snapshots and WAL segments to retain.
 
-use std::time::Duration;
-
 use crate::limits;
 use crate::record::Revision;
 
@@ -44,11 +42,6 @@ pub struct Situation {
 }
 
 impl SnapshotPolicy {
-    /// Whether a snapshot is due, if the WAL has no padding.
-    pub fn is_due(&self, situation: &Situation) -> bool {
-        self.is_due_after(situation, situation.log_bytes)
-    }
-
     /// Whether a snapshot is due, if `payload_bytes` of the WAL are not padding.
     ///
     /// A snapshot writes all live data, so it waits for a payload in proportion to that. Padding does
@@ -82,12 +75,6 @@ impl SnapshotPolicy {
     /// joins later does not get it, so it has to halve the size at least.
     pub(crate) fn keeps_only_history(&self, revisionless_bytes: u64, other_bytes: u64) -> bool {
         revisionless_bytes >= other_bytes.max(self.quiet_log_bytes / 8).max(1)
-    }
-
-    /// How long to pause after writing `bytes` in `elapsed`.
-    pub fn pause(&self, bytes: u64, elapsed: Duration) -> Duration {
-        let planned = Duration::from_secs_f64(bytes as f64 / self.bytes_per_second as f64);
-        planned.saturating_sub(elapsed)
     }
 }
 
@@ -184,7 +171,11 @@ mod tests {
                 compacted,
                 newest_end,
             };
-            assert_eq!(policy.is_due(&situation), expected, "{situation:?}");
+            assert_eq!(
+                policy.is_due_after(&situation, situation.log_bytes),
+                expected,
+                "{situation:?}"
+            );
         }
     }
 
@@ -195,17 +186,6 @@ mod tests {
         for (situation, payload) in [(busy, 400), (Situation { compacted: 9, ..busy }, 13)] {
             assert!(!SnapshotPolicy::default().is_due_after(&situation, (payload - 1) * MIB));
             assert!(SnapshotPolicy::default().is_due_after(&situation, payload * MIB));
-        }
-    }
-
-    #[test]
-    fn pauses_keep_the_rate() {
-        let policy = SnapshotPolicy { bytes_per_second: 1000, ..SnapshotPolicy::default() };
-        let ms = Duration::from_millis;
-        for (bytes, elapsed, expected) in
-            [(0, ms(0), ms(0)), (100, ms(30), ms(70)), (100, ms(100), ms(0)), (100, ms(900), ms(0))]
-        {
-            assert_eq!(policy.pause(bytes, elapsed), expected, "{bytes} bytes in {elapsed:?}");
         }
     }
 

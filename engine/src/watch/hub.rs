@@ -174,7 +174,7 @@ impl WatchHub {
     }
 
     /// Ends a watch.
-    pub fn unsubscribe(&mut self, id: WatcherId) {
+    pub(crate) fn unsubscribe(&mut self, id: WatcherId) {
         let &Watcher { group, before, after, .. } = self.get(id);
         self.watchers.remove(id.index);
         if let Some(after) = after {
@@ -391,7 +391,7 @@ impl WatchHub {
     }
 
     /// The published revision, if the watcher has received all events up to it.
-    pub fn synced_revision(&self, id: WatcherId) -> Option<Revision> {
+    pub(crate) fn synced_revision(&self, id: WatcherId) -> Option<Revision> {
         self.get(id).cursor.span.is_none().then_some(self.head)
     }
 }

@@ -11,7 +11,6 @@ use http::{HeaderMap, HeaderValue, StatusCode};
 use http_body::{Body, Frame, SizeHint};
 use mainstay_engine::runtime::{thread, timer};
 use mainstay_json::Value;
-use mainstay_machinery::codec::yaml;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::negotiation::Shape;
@@ -258,7 +257,7 @@ impl AuditContext {
     }
 
     /// Whether the request is audited.
-    pub fn is_enabled(&self) -> bool {
+    pub(crate) fn is_enabled(&self) -> bool {
         self.0.borrow().is_some()
     }
 
@@ -360,12 +359,7 @@ impl AuditContext {
         });
     }
 
-    /// Records a body that is not an object of the resource: a patch or options.
-    pub fn sent(&self, body: &[u8]) {
-        self.sent_value(|| yaml::parse_untyped(body).ok());
-    }
-
-    /// Like [`sent`](Self::sent), for a body that `parse` returns.
+    /// Records a body that is not an object of the resource, a patch or options, which `parse` returns.
     pub(crate) fn sent_value(&self, parse: impl FnOnce() -> Option<Value>) {
         self.change(|record| {
             if record.config.level >= Level::Request {

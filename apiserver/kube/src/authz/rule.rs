@@ -134,7 +134,7 @@ impl Rule {
     }
 
     /// The rule as formatted in errors.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let mut parts = Vec::new();
         for (name, list) in [
             ("APIGroups", &self.groups),

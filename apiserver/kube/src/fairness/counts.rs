@@ -42,7 +42,7 @@ impl FlowCounts {
         self.refused.iter().sum()
     }
 
-    pub fn merge(&mut self, other: &FlowCounts) {
+    pub(crate) fn merge(&mut self, other: &FlowCounts) {
         self.dispatched += other.dispatched;
         self.refused.iter_mut().zip(other.refused).for_each(|(own, other)| *own += other);
         self.seats.merge(&other.seats);

@@ -71,7 +71,7 @@ impl Level {
     }
 
     /// Applies a new configuration.
-    pub fn configure(&self, spec: LevelSpec, uid: HeaderValue) {
+    pub(crate) fn configure(&self, spec: LevelSpec, uid: HeaderValue) {
         self.queues.borrow_mut().set_discipline(Discipline::of(&spec));
         *self.spec.borrow_mut() = spec;
         *self.uid.borrow_mut() = uid;

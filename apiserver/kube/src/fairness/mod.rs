@@ -265,7 +265,7 @@ impl Fairness {
     }
 
     /// Applies a configuration. A removed level remains until it is idle.
-    pub fn configure(
+    pub(crate) fn configure(
         &self,
         levels: Vec<Configured<LevelSpec>>,
         schemas: Vec<Configured<FlowSchemaSpec>>,

@@ -72,7 +72,7 @@ impl Shared {
     }
 
     /// The level of this name.
-    pub fn level(&self, name: &str) -> Arc<SharedLevel> {
+    pub(crate) fn level(&self, name: &str) -> Arc<SharedLevel> {
         let mut levels = self.levels.lock();
         if let Some(level) = levels.get(name).and_then(Weak::upgrade) {
             return level;

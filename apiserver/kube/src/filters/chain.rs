@@ -63,19 +63,6 @@ enum Start {
 }
 
 impl Kube {
-    /// Serves one request. An `async fn` would reserve space for the request twice.
-    pub fn handle<B>(
-        self: Rc<Self>,
-        request: Request<B>,
-        connection: Rc<ConnectionInfo>,
-    ) -> impl Future<Output = HttpResponse>
-    where
-        B: Body<Data = Bytes> + 'static,
-        B::Error: Into<BoxError>,
-    {
-        serve(self, request, connection)
-    }
-
     /// The handler for a listener. The requests' code is compiled here, and not in the caller's crate.
     pub fn handler(self: Rc<Self>) -> BoxedHandler {
         Rc::new(move |request, connection| in_a_box(|| serve(self.clone(), request, connection)))

@@ -124,7 +124,7 @@ impl SelectableFields {
         self.fields.lock()
     }
 
-    /// Whether the [`field`](SelectableFields::field) equals `expected`.
+    /// Whether the [field](SelectableFields::field_text) equals `expected`.
     pub fn has(
         &self,
         reader: &ObjectReader,

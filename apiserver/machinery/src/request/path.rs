@@ -177,7 +177,7 @@ pub fn has_valid_escapes(text: &str) -> bool {
 }
 
 /// Decodes percent escapes, leaving invalid ones unchanged.
-pub fn percent_decode(text: &str) -> String {
+pub(crate) fn percent_decode(text: &str) -> String {
     if memchr::memchr(b'%', text.as_bytes()).is_none() {
         return text.to_owned();
     }

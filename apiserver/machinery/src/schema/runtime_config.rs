@@ -52,7 +52,7 @@ impl RuntimeConfig {
     }
 
     /// The resources of a schema, marked as served or not according to the overrides.
-    pub fn resources(&self, schema: &Schema) -> Vec<Arc<Resource>> {
+    pub(crate) fn resources(&self, schema: &Schema) -> Vec<Arc<Resource>> {
         schema.resources.iter().map(|row| self.row(row)).collect()
     }
 

@@ -195,7 +195,7 @@ where
     }
 
     /// Whether the body has ended and nothing is buffered.
-    pub fn is_done(&self) -> bool {
+    pub(crate) fn is_done(&self) -> bool {
         self.partial.is_empty()
             && self.chunk.is_empty()
             && (self.ended || self.body.is_end_stream())

@@ -62,7 +62,7 @@ impl State {
 
     /// The one table of what each state serves.
     #[inline]
-    pub fn admits(self, service: Service) -> Admission {
+    pub(crate) fn admits(self, service: Service) -> Admission {
         use Admission::{Refuse, Serve, Wait};
         #[rustfmt::skip]
         let [clients, joins, background, readiness, preparation] = match self {

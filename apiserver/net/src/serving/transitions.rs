@@ -143,12 +143,12 @@ impl Transitions {
     }
 
     /// Whether the cluster has gone on without this member, which a restart must not forget.
-    pub fn is_known_to_be_behind(&self) -> bool {
+    pub(crate) fn is_known_to_be_behind(&self) -> bool {
         self.is_stale
     }
 
     /// Whether the member's data is known to be current.
-    pub fn is_current(&self) -> bool {
+    pub(crate) fn is_current(&self) -> bool {
         self.standing == Standing::Current
     }
 

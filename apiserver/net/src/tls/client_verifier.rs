@@ -44,7 +44,7 @@ impl ClientVerifier {
     }
 
     /// Whether `chain`, leaf first, is valid at `now`.
-    pub fn accepts(&self, chain: &[CertificateDer<'_>], now: UnixTime) -> bool {
+    pub(crate) fn accepts(&self, chain: &[CertificateDer<'_>], now: UnixTime) -> bool {
         chain.split_first().is_some_and(|(leaf, others)| self.check(leaf, others, now).is_ok())
     }
 

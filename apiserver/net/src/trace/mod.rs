@@ -184,7 +184,7 @@ impl Span {
     }
 
     /// Marks the operation as failed.
-    pub fn fail(&self, reason: &dyn std::fmt::Display) {
+    pub(crate) fn fail(&self, reason: &dyn std::fmt::Display) {
         self.record(|record| {
             let message = otlp::truncated(&reason.to_string());
             record.status = Some(otlp::Status { message, code: otlp::STATUS_ERROR });

@@ -188,7 +188,7 @@ pub(crate) fn lies_within(inner: &str, outer: &str) -> bool {
 }
 
 /// Refuses endpoint addresses that other hosts cannot reach.
-pub fn reachable(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn reachable(field: &FieldRef<'_>, errors: &mut Errors) {
     let Some(address) = parse_leniently(field.text()) else { return };
     if address.is_unspecified() {
         let detail = format!("may not be unspecified ({})", field.text());

@@ -16,7 +16,7 @@ const TOLERATIONS: &str = "scheduler.alpha.kubernetes.io/tolerations";
 const LOCALHOST: &str = "localhost/";
 
 /// Validates the annotations of a pod or pod template against its spec.
-pub fn pod(field: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn pod(field: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
     let entries = field.entries();
     let find = |name: &str| entries.iter().find(|(key, _)| *key == name).map(|(_, own)| own);
     if let Some(mirror) = find(MIRROR).filter(|_| spec.child("nodeName").is_empty()) {

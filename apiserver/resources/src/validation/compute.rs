@@ -134,7 +134,7 @@ fn huge_pages(name: &str, field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Whether a quantity has no fraction.
-pub fn is_whole(quantity: &Quantity) -> bool {
+pub(crate) fn is_whole(quantity: &Quantity) -> bool {
     let text = quantity.to_string();
     !text.ends_with(['m', 'u', 'n']) && !text.contains("e-") && !text.contains('.')
 }

@@ -205,7 +205,7 @@ impl<'a> FieldRef<'a> {
         FieldError::duplicate(self.path(), formatted)
     }
 
-    pub fn not_found(&self) -> FieldError {
+    pub(crate) fn not_found(&self) -> FieldError {
         FieldError::not_found(self.path(), self.text())
     }
 

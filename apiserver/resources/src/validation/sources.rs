@@ -56,7 +56,7 @@ pub enum Owner<'a> {
 }
 
 /// Validates a volume source of the given kind.
-pub fn source(kind: &str, field_ref: &FieldRef<'_>, owner: Owner<'_>, errors: &mut Errors) {
+pub(crate) fn source(kind: &str, field_ref: &FieldRef<'_>, owner: Owner<'_>, errors: &mut Errors) {
     let field_ref = match kind {
         // kube-apiserver reports this source under another name.
         "gcePersistentDisk" => {

@@ -78,14 +78,6 @@ impl Prober {
         after.map(|ack| ack.answered).min()
     }
 
-    /// Stops the prober.
-    ///
-    /// # Errors
-    /// The error that ended it early, if any.
-    pub fn stop(self) -> Result<(), String> {
-        self.finish().map(drop)
-    }
-
     /// Stops the prober, and returns what became of all its writes.
     pub fn finish(self) -> Result<ByEndpoint, String> {
         self.stop.store(true, Ordering::Relaxed);

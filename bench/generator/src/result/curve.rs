@@ -33,7 +33,7 @@ pub fn curve(latencies: &Histogram<u64>) -> Vec<Point> {
 /// The percentiles worth showing of `count` values: the last but one has at least one value
 /// beyond it, the last is the maximum.
 #[must_use]
-pub fn percentiles(count: u64) -> Vec<f64> {
+pub(crate) fn percentiles(count: u64) -> Vec<f64> {
     let mut percentiles = Vec::new();
     let smallest_distance = 1.0 / count.max(1) as f64;
     for step in 0..64 * POINTS_PER_HALVING {

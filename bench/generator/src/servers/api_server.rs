@@ -155,7 +155,7 @@ impl ApiServer {
 
     /// The last lines that its processes logged.
     #[must_use]
-    pub fn log_end(&self) -> String {
+    pub(crate) fn log_end(&self) -> String {
         let fronts = self.fronts.iter().map(|(front, ..)| front.log_end());
         [self.store.log_end()].into_iter().chain(fronts).collect::<Vec<_>>().join("\n")
     }
@@ -167,7 +167,7 @@ impl ApiServer {
     }
 
     /// Stops all processes, the API server first.
-    pub fn stop(self) {
+    pub(crate) fn stop(self) {
         self.fronts.into_iter().for_each(|(front, ..)| front.stop());
         self.store.stop();
     }

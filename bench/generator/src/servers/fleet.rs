@@ -274,7 +274,7 @@ impl Fleet {
 
     /// The time from the first start until all members had responded.
     #[must_use]
-    pub fn ready_after(&self) -> Duration {
+    pub(crate) fn ready_after(&self) -> Duration {
         self.ready_after
     }
 

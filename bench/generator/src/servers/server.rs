@@ -170,7 +170,7 @@ impl Server {
     ///
     /// # Errors
     /// It exits early or is not ready in time; includes the end of its log.
-    pub fn wait_ready(&mut self, peer: &Peer) -> Result<(), String> {
+    pub(crate) fn wait_ready(&mut self, peer: &Peer) -> Result<(), String> {
         self.wait_for_response().map_err(|error| {
             format!("{}: {error}; the end of its log:\n{}", peer.name, self.log_end())
         })?;

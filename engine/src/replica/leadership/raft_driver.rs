@@ -170,7 +170,7 @@ impl ClusterState {
 
 impl StoreController {
     /// Whether this member has, or has had since its start, other members.
-    pub fn is_clustered(&self) -> bool {
+    pub(crate) fn is_clustered(&self) -> bool {
         self.sequencer.is_clustered()
     }
 
@@ -507,7 +507,7 @@ impl Replica {
     }
 
     /// The log's writes up to this number were submitted to the kernel.
-    pub fn submitted(&mut self, number: u64, now_ms: u64, out: &mut Output) {
+    pub(crate) fn submitted(&mut self, number: u64, now_ms: u64, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 has the log");
         if !controller.is_clustered()
             && let Some(index) = controller.sequencer.index_of_write(number)

@@ -70,7 +70,7 @@ impl Replica {
     }
 
     /// Transfers leadership, if possible, because this member is stopping.
-    pub fn hand_over(&mut self, now_ms: u64, out: &mut Output) {
+    pub(crate) fn hand_over(&mut self, now_ms: u64, out: &mut Output) {
         if let Some(controller) = &mut self.controller
             && controller.is_clustered()
         {

@@ -131,7 +131,7 @@ impl<'a> AdmissionRequest<'a> {
     }
 
     /// The name used in errors: the object's name, or else its `generateName`.
-    pub fn display_name(&self, new: Option<&Object>) -> String {
+    pub(crate) fn display_name(&self, new: Option<&Object>) -> String {
         crate::admission::attempt::name_in_denial(&self.name, new).to_owned()
     }
 

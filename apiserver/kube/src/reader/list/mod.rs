@@ -243,7 +243,7 @@ impl ListReader {
     }
 
     /// The next selected objects; `None` at the end. Never an empty chunk in between.
-    pub async fn next_chunk(&mut self) -> Result<Option<Vec<Stored>>, ApiError> {
+    pub(crate) async fn next_chunk(&mut self) -> Result<Option<Vec<Stored>>, ApiError> {
         match std::mem::replace(&mut self.buffered, Buffered::Nothing) {
             Buffered::Page(page) => return Ok(Some(page)),
             other => self.buffered = other,

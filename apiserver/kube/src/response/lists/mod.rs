@@ -96,7 +96,7 @@ pub fn stored(
 }
 
 /// One object that was just written.
-pub fn saved(
+pub(crate) fn saved(
     reader: &ObjectReader,
     entry: &Entry,
     saved: Saved,

@@ -22,7 +22,7 @@ use mainstay_request::Lock;
 
 use super::error::untransformable;
 use super::keys::ROOT;
-use super::{Storage, StorageError, prefixed};
+use super::{StorageError, prefixed};
 use crate::random::Random;
 
 /// Attempts to decrypt a value. The first may have to fetch its key from the KMS plugin.

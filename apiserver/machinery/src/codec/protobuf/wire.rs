@@ -12,7 +12,7 @@ pub enum Wire<'a> {
 }
 
 impl<'a> Wire<'a> {
-    pub fn varint(self) -> Result<u64, DecodeError> {
+    pub(crate) fn varint(self) -> Result<u64, DecodeError> {
         match self {
             Wire::Varint(value) => Ok(value),
             _ => Err(wrong_wire_type()),
@@ -54,7 +54,7 @@ pub fn fields<'a>(owner: &'a str, message: &'a [u8]) -> Fields<'a> {
 
 /// Splits a message at its only field of this number: the bytes before it, its value, and the bytes
 /// after it.
-pub fn around(message: &[u8], number: u32) -> Option<[&[u8]; 3]> {
+pub(crate) fn around(message: &[u8], number: u32) -> Option<[&[u8]; 3]> {
     let mut fields = fields("", message);
     let mut found = None;
     loop {

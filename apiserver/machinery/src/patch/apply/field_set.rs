@@ -165,7 +165,7 @@ impl FieldSet {
     }
 
     /// Adds all members of another set.
-    pub fn merge(&mut self, mut other: FieldSet) {
+    pub(crate) fn merge(&mut self, mut other: FieldSet) {
         if self.is_empty() {
             *self = other;
         } else if !other.is_empty() {
@@ -222,7 +222,7 @@ impl FieldSet {
     }
 
     /// The members formatted for messages, each level before the levels below it.
-    pub fn paths(&self) -> Vec<String> {
+    pub(crate) fn paths(&self) -> Vec<String> {
         let mut paths = Vec::new();
         self.collect_paths(&mut String::new(), &mut paths);
         paths

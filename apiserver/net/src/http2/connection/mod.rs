@@ -175,12 +175,13 @@ impl Connection {
     }
 
     /// The number of open streams.
-    pub fn streams(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn streams(&self) -> usize {
         self.streams.len()
     }
 
     /// Whether the connection can be closed once its output is written.
-    pub fn is_finished(&self) -> bool {
+    pub(crate) fn is_finished(&self) -> bool {
         let draining = self.draining == Draining::Decided || self.client_sent_goaway;
         self.fault.is_some() || draining && self.streams.is_empty()
     }
@@ -197,7 +198,7 @@ impl Connection {
 
     /// Starts a graceful shutdown. Open streams continue, as do those that the client opens before
     /// it sees the GOAWAY.
-    pub fn leave(&mut self) {
+    pub(crate) fn leave(&mut self) {
         if self.draining == Draining::No {
             self.draining = Draining::Announced;
             frame::write_goaway(self.output.tail(), LARGEST_WINDOW, ErrorCode::NO_ERROR, "");

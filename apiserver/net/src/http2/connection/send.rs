@@ -119,7 +119,7 @@ impl Connection {
     }
 
     /// Ends a response with trailers, after its queued data.
-    pub fn send_trailers(&mut self, key: StreamKey, trailers: HeaderMap) {
+    pub(crate) fn send_trailers(&mut self, key: StreamKey, trailers: HeaderMap) {
         let Some(stream) = self.streams.get(key) else { return };
         debug_assert!(stream.ending.is_none(), "nothing follows the end");
         stream.ending = Some(Ending::Trailers(Box::new(trailers)));
@@ -127,7 +127,7 @@ impl Connection {
     }
 
     /// Aborts a response with RST_STREAM.
-    pub fn reset(&mut self, key: StreamKey, code: ErrorCode) {
+    pub(crate) fn reset(&mut self, key: StreamKey, code: ErrorCode) {
         if self.streams.get(key).is_some() {
             frame::write_reset(self.output.tail(), key.id, code);
             self.close(key, Closed::ResetByUs);
@@ -160,7 +160,7 @@ impl Connection {
     }
 
     /// Whether data for this stream would be sent immediately.
-    pub fn has_room(&mut self, key: StreamKey) -> bool {
+    pub(crate) fn has_room(&mut self, key: StreamKey) -> bool {
         self.has_room_for_more() && self.streams.get(key).is_some_and(|stream| stream.has_room())
     }
 

@@ -20,7 +20,7 @@ const URL_FORM: &str = "; desired format: https://host[/path]";
 const MAX_CONDITIONS: usize = 64;
 
 /// Validates a mutating or validating webhook configuration.
-pub fn validate(configuration: &Object) -> Errors {
+pub(crate) fn validate(configuration: &Object) -> Errors {
     let mut errors = Errors::new();
     let mut seen: HashSet<&str> = HashSet::new();
     for hook in FieldRef::of(configuration, "webhooks").items() {

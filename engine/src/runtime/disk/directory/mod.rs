@@ -122,7 +122,7 @@ impl DataDirectory {
     }
 
     /// Whether the directory has never held data.
-    pub fn is_fresh(&self) -> Result<bool, DiskError> {
+    pub(crate) fn is_fresh(&self) -> Result<bool, DiskError> {
         let failed = DiskError::directory(&self.path, "checking for a WAL");
         let is_empty = is_empty(&self.wal).map_err(failed)?;
         Ok(is_empty && !self.has_snapshots() && self.identity()?.is_none())

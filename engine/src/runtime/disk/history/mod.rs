@@ -108,7 +108,7 @@ impl HistoryReader {
     }
 
     /// Total size of the frames in the WAL and its history files, as they are stored.
-    pub fn log_bytes(&self) -> u64 {
+    pub(crate) fn log_bytes(&self) -> u64 {
         let index = self.lock_index();
         index.segments().map(|(segment, file)| file.packed_bytes().unwrap_or(segment.end)).sum()
     }

@@ -197,11 +197,6 @@ impl Batches {
         }
     }
 
-    /// The index before the oldest entry of the WAL; 0 until a frame has been read.
-    pub fn begins_after_index(&self) -> u64 {
-        self.replay.begins_after().map_or(0, |reached| reached.index)
-    }
-
     /// Bytes read and total bytes.
     pub fn progress(&self) -> (u64, u64) {
         self.replay.progress()

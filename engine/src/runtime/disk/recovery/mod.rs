@@ -90,11 +90,6 @@ impl Recovery {
         self.reader.next_raw()
     }
 
-    /// The newest entry read, even if a snapshot covers it.
-    pub fn reached(&self) -> LogPosition {
-        self.reader.replay.reached()
-    }
-
     /// Bytes read and total bytes.
     pub fn progress(&self) -> (u64, u64) {
         self.reader.replay.progress()

@@ -159,7 +159,7 @@ impl SnapshotFolder {
     }
 
     /// The cluster id written into new snapshots; 0 if single-node.
-    pub fn cluster_id(&self) -> u64 {
+    pub(crate) fn cluster_id(&self) -> u64 {
         self.cluster_id
     }
 

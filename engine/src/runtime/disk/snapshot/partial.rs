@@ -83,11 +83,6 @@ impl Partial {
         Ok(())
     }
 
-    /// The bytes that were received.
-    pub fn file(&self) -> Option<&std::fs::File> {
-        self.file.as_ref()?.os_file()
-    }
-
     pub(super) fn handle(&self) -> Option<Arc<dyn FileHandle>> {
         self.file.clone()
     }

@@ -251,7 +251,7 @@ impl LogWriter {
     }
 
     /// Durably writes the member identity.
-    pub fn write_identity(&self, identity: &Identity) -> Result<(), DiskError> {
+    pub(crate) fn write_identity(&self, identity: &Identity) -> Result<(), DiskError> {
         self.directory.write_identity(identity)
     }
 

@@ -19,7 +19,7 @@ const TOPOLOGY_MODE: &str = "service.kubernetes.io/topology-mode";
 const TOPOLOGY_HINTS: &str = "service.kubernetes.io/topology-aware-hints";
 const SOURCE_RANGES: &str = "service.beta.kubernetes.io/load-balancer-source-ranges";
 
-pub fn validate(object: &Object) -> Errors {
+pub(crate) fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let annotations = FieldRef::of(object, "metadata").child("annotations");
     let (mode, hints) = (annotations.child(TOPOLOGY_MODE), annotations.child(TOPOLOGY_HINTS));
