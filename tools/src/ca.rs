@@ -70,16 +70,19 @@ fn status(directory: &DataDir) -> Result<(), Failure> {
     match &report.cluster {
         None => {}
         Some(cluster) if *cluster == own => println!("These are the cluster's keys."),
-        Some(cluster) => print_difference(cluster),
+        Some(cluster) => print_difference(cluster, directory),
     }
     let repair = Repair::read(&directory.data_dir).map_err(Failure::other)?;
     if repair == Some(Repair::Adopt) || repair == Some(Repair::Publish(own)) {
         println!("A repair waits for the server. Restart it if this lasts.");
     } else if !report.missing.is_empty() {
         println!("Keys are missing: {}.", report.missing.describe());
-        println!("Put them back with: mainstayctl ca publish --from DIRECTORY");
+        println!(
+            "Put them back with: mainstayctl ca publish {} --from DIRECTORY",
+            directory.flag()
+        );
     }
-    print_next_steps(&secrets);
+    print_next_steps(&secrets, directory);
     Ok(())
 }
 
@@ -97,7 +100,7 @@ fn rotate(directory: &DataDir, step: RotationStep) -> Result<(), Failure> {
     next.write(&directory.data_dir).map_err(Failure::other)?;
     print_keys(&next);
     println!("Restart the servers one at a time, then {advice}.");
-    print_next_steps(&next);
+    print_next_steps(&next, directory);
     Ok(())
 }
 
@@ -106,8 +109,9 @@ fn adopt(directory: &DataDir) -> Result<(), Failure> {
     if !directory.data_dir.join("member/identity").exists() {
         return Err(Failure::other(format!(
             "{} belongs to no cluster, so there are no other keys to adopt. To put keys back, run \
-             `mainstayctl ca publish --from DIRECTORY`",
-            directory.data_dir.display()
+             `mainstayctl ca publish {} --from DIRECTORY`",
+            directory.data_dir.display(),
+            directory.flag()
         )));
     }
     Repair::Adopt.write(&directory.data_dir).map_err(Failure::other)?;
@@ -179,7 +183,7 @@ pub(crate) fn print_token_keys(keys: &Fingerprints) {
     }
 }
 
-fn print_difference(cluster: &Fingerprints) {
+fn print_difference(cluster: &Fingerprints, directory: &DataDir) {
     println!("These are NOT the cluster's keys, as this member last read them:");
     for fingerprint in &cluster.authorities {
         println!("  CA SHA-256 {fingerprint}");
@@ -187,15 +191,16 @@ fn print_difference(cluster: &Fingerprints) {
     println!("  service account key SHA-256 {}", cluster.service_account_key);
     println!(
         "A step of a rotation reaches the cluster by itself. Otherwise, take the cluster's keys with \
-         `mainstayctl ca adopt`, or give it these with `mainstayctl ca publish`."
+         `mainstayctl ca adopt {0}`, or give it these with `mainstayctl ca publish {0}`.",
+        directory.flag()
     );
 }
 
-pub(crate) fn print_next_steps(secrets: &Shared) {
+pub(crate) fn print_next_steps(secrets: &Shared, directory: &DataDir) {
     let next = [("ca", secrets.next_step()), ("service-account-key", secrets.next_key_step())];
     let begun = Vec::from_iter(next.into_iter().filter(|(_, step)| *step != Step::Start));
     for (command, step) in &begun {
-        println!("Next step: mainstayctl {command} rotate {}", step.name());
+        println!("Next step: mainstayctl {command} rotate {} {}", step.name(), directory.flag());
     }
     if begun.is_empty() {
         println!("No rotation is in progress.");

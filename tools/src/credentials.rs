@@ -9,6 +9,7 @@ use mainstay_machinery::codec::yaml;
 use mainstay_net::pki::kubeconfig::{self, Credential};
 use mainstay_net::pki::signing::Signer;
 use mainstay_net::pki::{PROXY_CLIENT, Shared};
+use mainstay_runtime::shell::quoted;
 use time::{Duration, OffsetDateTime};
 
 use crate::failure::Failure;
@@ -30,6 +31,11 @@ pub(crate) struct Server {
 }
 
 impl DataDir {
+    /// The flag that names this directory in a printed command.
+    pub(crate) fn flag(&self) -> String {
+        format!("--data-dir {}", quoted(&self.data_dir))
+    }
+
     pub(crate) fn secrets(&self) -> Result<Shared, Failure> {
         Shared::read(&self.data_dir).map_err(Failure::other)?.ok_or_else(|| {
             Failure::other(format!(

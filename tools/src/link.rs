@@ -5,6 +5,7 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use mainstay_runtime::shell::quoted;
 
 use crate::failure::Failure;
 
@@ -63,16 +64,7 @@ impl Link {
         {
             symlink(kubectl, &link).map_err(Failure::file("creating", &link))?;
         }
-        println!("export KUBEBUILDER_ASSETS={}", shell_word(&directory));
+        println!("export KUBEBUILDER_ASSETS={}", quoted(&directory));
         Ok(())
-    }
-}
-
-/// Quotes a path for a POSIX shell, where necessary.
-pub(crate) fn shell_word(path: &Path) -> String {
-    let text = path.to_string_lossy();
-    match text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/._-".contains(&byte)) {
-        true => text.into_owned(),
-        false => format!("'{}'", text.replace('\'', "'\\''")),
     }
 }

@@ -7,6 +7,8 @@ use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use mainstay_runtime::shell::quoted;
+
 /// The owner of a new data directory.
 pub(crate) struct Owner {
     /// The user and group id. `None` if the place cannot be inspected.
@@ -48,8 +50,8 @@ impl Owner {
 
     /// Says who owns the result, unless it is the ordinary user who ran the command.
     pub(crate) fn report(&self, data_dir: &Path, given: io::Result<()>) {
-        let mut paths = data_dir.display().to_string();
-        paths.extend(self.wal.iter().map(|wal| format!(" {}", wal.display())));
+        let mut paths = quoted(data_dir);
+        paths.extend(self.wal.iter().map(|wal| format!(" {}", quoted(wal))));
         let directory = data_dir.display();
         match (given, self.ids) {
             (Err(error), _) => eprintln!(

@@ -98,7 +98,7 @@ impl ServiceAccountKey {
                  release 0.4.0 or later. {advice}"
             );
         }
-        crate::ca::print_next_steps(&next);
+        crate::ca::print_next_steps(&next, &directory);
         Ok(())
     }
 }

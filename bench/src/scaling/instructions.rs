@@ -4,11 +4,11 @@
 use mainstay_generator::limits;
 use mainstay_generator::load::job::Job;
 use mainstay_generator::load::run::{self, End, Kind};
-use mainstay_generator::servers::machine::shell_words;
 use mainstay_generator::servers::peer::{Peer, find};
 use mainstay_generator::servers::server::{Logs, ScratchDirectory};
 use mainstay_generator::servers::subject::Subject;
 use mainstay_generator::servers::testbed::Testbed;
+use mainstay_runtime::shell::quoted;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
@@ -101,7 +101,7 @@ fn count(
         format!("--callgrind-out-file={}", counts.display()),
         peer.path.display().to_string(),
     ];
-    std::fs::write(&script, format!("#!/bin/sh\nexec {} \"$@\"\n", shell_words(words.into_iter())))
+    std::fs::write(&script, format!("#!/bin/sh\nexec {} \"$@\"\n", words.map(quoted).join(" ")))
         .and_then(|()| std::fs::set_permissions(&script, PermissionsExt::from_mode(0o700)))
         .map_err(failed)?;
     let mut peer = Peer { path: script, ..peer.clone() };

@@ -12,13 +12,13 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use mainstay_net::pki::kubeconfig::{self, Credential};
 use mainstay_net::pki::{Shared, bundle};
+use mainstay_runtime::shell::quoted;
 use serde_json::json;
 use time::format_description::well_known::Rfc3339;
 use time::{Duration, OffsetDateTime};
 
 use crate::credentials::{DataDir, Server, parse_server};
 use crate::failure::Failure;
-use crate::link::shell_word;
 pub(crate) use api::Api;
 use directory::Directory;
 use token_key::TokenKey;
@@ -214,7 +214,7 @@ impl Components {
                 std::process::Command::new(&script).exec(),
             ));
         }
-        println!("Start the components with: {}", shell_word(&script));
+        println!("Start the components with: {}", quoted(&script));
         Ok(())
     }
 }

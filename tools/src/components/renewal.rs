@@ -5,6 +5,7 @@ use std::path::Path;
 
 use mainstay_machinery::codec::yaml;
 use mainstay_net::pki::bundle::Expiry;
+use mainstay_runtime::shell::quoted;
 use time::{Duration, OffsetDateTime};
 
 use super::DAYS;
@@ -12,7 +13,6 @@ use super::directory::Directory;
 use super::token_key::TokenKey;
 use crate::credentials::{DataDir, Server};
 use crate::failure::Failure;
-use crate::link::shell_word;
 
 /// Leaves months to notice that renewals fail.
 const RENEW_BEFORE_EXPIRY: Duration = Duration::days(120);
@@ -26,8 +26,8 @@ pub(super) fn script(data_dir: &Path, node: &str) -> Result<String, Failure> {
     let program = std::env::current_exe().map_err(Failure::other)?;
     Ok(format!(
         "#!/bin/sh\nPATH={}:$PATH\nexec mainstayctl components --renew --data-dir={} --node-name={node} \"$(dirname \"$0\")\"\n",
-        shell_word(&program.with_file_name("")),
-        shell_word(&data_dir)
+        quoted(program.with_file_name("")),
+        quoted(&data_dir)
     ))
 }
 

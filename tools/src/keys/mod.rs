@@ -20,10 +20,10 @@ use mainstay_net::pki::fingerprints::overlap;
 use mainstay_net::pki::members::MemberAuthority;
 use mainstay_net::pki::missing::StoredTrust;
 use mainstay_net::pki::repair::Repair;
+use mainstay_runtime::shell::quoted;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
-use crate::link::shell_word;
 
 #[derive(Args)]
 pub(crate) struct KeySource {
@@ -71,7 +71,7 @@ impl KeySource {
         if let Some(path) = self.keys.as_deref().filter(|path| !has_none(path)) {
             let keys =
                 Shared::load(path).map_err(|why| Failure::other(format!("--keys: {why}")))?;
-            offers.keys.push((Source::Flag, shell_word(path), keys));
+            offers.keys.push((Source::Flag, quoted(path), keys));
             offers.replaced_by_flag = Shared::replaced_in(path);
             let is_servers = ["pki", "admin.crt", "ca-rotation.json", "sa-rotation.json"];
             offers.is_flag_bare = !is_servers.iter().any(|name| path.join(name).exists());
@@ -162,7 +162,7 @@ impl KeyOffers {
             (_, name, _) => format!("of {name}"),
         };
         let publish =
-            format!("mainstayctl ca publish --data-dir {} --force --from", shell_word(data_dir));
+            format!("mainstayctl ca publish --data-dir {} --force --from", quoted(data_dir));
         let warning = |at: &usize| match &self.keys[*at] {
             (Source::Data, ..) => {
                 "the keys that came with the data do not fit it, and were left out".to_owned()
@@ -278,6 +278,6 @@ fn warn_about_missing_keys(trust: &StoredTrust, data_dir: &Path) {
          --from DIRECTORY` (or --keys, next time), or give the server --client-ca-file, \
          --tls-cert-file, --tls-private-key-file and --service-account-signing-key-file. A \
          kube-apiserver on `mainstay store` has its own files and needs nothing",
-        data_dir.display()
+        quoted(data_dir)
     );
 }

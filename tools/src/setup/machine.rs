@@ -10,6 +10,7 @@ use std::process::{Command, Stdio};
 use mainstay_join::recorded::{BACKUP, Flags};
 use mainstay_join::token::Token;
 use mainstay_net::atomic_file;
+use mainstay_runtime::shell::quoted;
 use tempfile::NamedTempFile;
 
 use super::config::Config;
@@ -195,7 +196,7 @@ impl Machine {
         systemctl(&["restart", NODE])?;
         println!(
             "This member is ready. To use the cluster:\n  export KUBECONFIG={}",
-            crate::link::shell_word(&self.data_dir.join("admin.kubeconfig"))
+            quoted(self.data_dir.join("admin.kubeconfig"))
         );
         Ok(host.to_owned())
     }

@@ -19,6 +19,7 @@ use mainstay_join::restored::Restored;
 use mainstay_join::returning::check_member;
 use mainstay_join::token::Token;
 use mainstay_net::pki::members::MemberAuthority;
+use mainstay_runtime::shell::quoted;
 pub(crate) use rebuild::RecordedSettings;
 
 use crate::components::{node_name, parse_node_name, parse_ranges};
@@ -144,7 +145,7 @@ impl Init {
         println!(
             "To add a member, run this on its machine within {} hours:\n  mainstayctl join {} --token {}",
             TOKEN_TTL.as_secs() / 3600,
-            crate::link::shell_word(address.as_ref()),
+            quoted(&address),
             member_token::issue(&machine.data_dir, TOKEN_TTL)?
         );
         Ok(())

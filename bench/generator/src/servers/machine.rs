@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use mainstay_runtime::shell::quoted;
 use serde::{Deserialize, Serialize};
 
 /// Timeout of `--version`.
@@ -35,6 +36,7 @@ impl MachineInfo {
     pub fn collect(directory: &Path) -> Self {
         let read = |path: &str| std::fs::read_to_string(path).unwrap_or_default();
         let directory = directory.canonicalize().unwrap_or_else(|_| directory.to_owned());
+        let words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
         Self {
             processor: labelled(&read("/proc/cpuinfo"), "model name").unwrap_or_default(),
             cores: std::thread::available_parallelism().map_or(0, usize::from),
@@ -42,9 +44,7 @@ impl MachineInfo {
             kernel: format!("Linux {}", read("/proc/sys/kernel/osrelease").trim()),
             filesystem: mount_of(&read("/proc/self/mounts"), &directory).unwrap_or_default(),
             tool_version: mainstay_version::VERSION.to_owned(),
-            command: shell_words(without_passwords(
-                std::env::args_os().map(|word| word.to_string_lossy().into_owned()),
-            )),
+            command: without_passwords(words).map(quoted).collect::<Vec<_>>().join(" "),
         }
     }
 }
@@ -90,19 +90,6 @@ fn without_passwords(words: impl Iterator<Item = String>) -> impl Iterator<Item 
     })
 }
 
-/// Joins words into a shell command, quoting where needed.
-pub fn shell_words(words: impl Iterator<Item = String>) -> String {
-    let plain = |word: &str| {
-        !word.is_empty()
-            && word.chars().all(|c| c.is_ascii_alphanumeric() || "-_=./:,@%+".contains(c))
-    };
-    let quoted = |word: String| match plain(&word) {
-        true => word,
-        false => format!("'{}'", word.replace('\'', r"'\''")),
-    };
-    words.map(quoted).collect::<Vec<_>>().join(" ")
-}
-
 /// The first line of `binary --version`, or "unknown version".
 #[must_use]
 pub fn version(binary: &Path) -> String {
@@ -143,12 +130,6 @@ mod tests {
         ] {
             assert_eq!(mount_of(mounts, Path::new(path)).as_deref(), Some(expected), "{path}");
         }
-    }
-
-    #[test]
-    fn commands_can_be_typed_again() {
-        let words = ["bench", "--peer", "a=etcd:/x --y", "it's", ""].map(str::to_owned);
-        assert_eq!(shell_words(words.into_iter()), r"bench --peer 'a=etcd:/x --y' 'it'\''s' ''");
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use futures_util::io::AsyncWriteExt;
+use mainstay_runtime::shell::quoted;
 
 use super::PeerNetwork;
 use super::connection::{ConnectionError, handshake, receive};
@@ -19,7 +20,8 @@ use crate::runtime::{run_standalone, simulated};
 pub enum JoinError {
     #[error(
         "no member with the peer URLs {own} is in the cluster: add it first, as in \
-         etcdctl member add NAME --peer-urls={own}"
+         etcdctl member add NAME --peer-urls={}",
+        quoted(own)
     )]
     Unknown { own: String },
     #[error("no member of the cluster responds: {0}")]

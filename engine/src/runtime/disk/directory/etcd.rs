@@ -13,6 +13,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use mainstay_runtime::shell::quoted;
+
 use crate::runtime::disk::error::DiskError;
 use crate::runtime::disk::fs::{self, Access};
 
@@ -80,20 +82,11 @@ pub(super) fn set_database_aside(data_dir: &Path) -> Result<(), DiskError> {
 pub(in crate::runtime::disk) fn import_advice(path: &Path) -> String {
     let from = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let from: PathBuf = from.components().collect();
-    let (from, to) = (quoted(&from), quoted(&from.with_added_extension("mainstay")));
+    let (from, to) = (quoted(&from), quoted(from.with_added_extension("mainstay")));
     format!(
         "run `mainstayctl import --from {from} --data-dir {to}`, which leaves etcd's files as they \
          are, and start with --data-dir {to}"
     )
-}
-
-/// A path as one word of a shell command.
-fn quoted(path: &Path) -> String {
-    let text = path.to_string_lossy();
-    match text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/._-".contains(&byte)) {
-        true => text.into_owned(),
-        false => format!("'{}'", text.replace('\'', r"'\''")),
-    }
 }
 
 fn wal(data_dir: &Path) -> PathBuf {
