@@ -30,6 +30,7 @@ mod remote;
 mod restore;
 mod salvage;
 mod schema;
+mod secret;
 mod service_account_key;
 mod setup;
 mod snapshot;

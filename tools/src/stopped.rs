@@ -6,10 +6,12 @@ use clap::Args;
 use mainstay_bbolt::etcd::Member;
 use mainstay_engine::cluster::MemberInfo;
 use mainstay_engine::log::replay::LogPosition;
+use mainstay_engine::runtime::disk::DiskError;
 use mainstay_engine::runtime::disk::catching_up;
 use mainstay_engine::runtime::disk::offline::{IdleDirectory, StoredState};
 use mainstay_etcd::membership;
 use mainstay_join::restored::Restored;
+use mainstay_runtime::shell::quoted;
 
 use crate::failure::Failure;
 use crate::state::State;
@@ -24,7 +26,15 @@ pub(crate) struct Stopped {
 
 impl Stopped {
     pub(crate) fn read(&self, path: &Path) -> Result<State, Failure> {
-        let mut stored = IdleDirectory::open(path)?.state()?;
+        let directory = IdleDirectory::open(path).map_err(|error| match error {
+            DiskError::Locked { .. } => Failure::other(format!(
+                "{error}. To ask the running server instead, run `. {}`, and give \
+                 --endpoints \"$ETCDCTL_ENDPOINTS\"",
+                quoted(path.join("admin.env"))
+            )),
+            other => other.into(),
+        });
+        let mut stored = directory?.state()?;
         if let Some(index) = stored.damaged {
             return Err(Failure::other(format!(
                 "entry {index} in the WAL of {} is damaged. Use another member, or `mainstayctl salvage`",

@@ -4,13 +4,16 @@ use super::Given;
 use clap::Args;
 use http::HeaderMap;
 use mainstay_generator::limits;
-use mainstay_generator::load::etcd_client::log_in;
+use mainstay_generator::load::etcd_client::{check_responds, log_in};
 use mainstay_generator::load::grpc::Endpoint;
 use mainstay_generator::load::tls::TlsSettings;
 use mainstay_generator::proc;
 use mainstay_generator::result::cost::CostSource;
 use mainstay_generator::result::identity::Settings;
 use std::path::PathBuf;
+
+/// The default of etcdctl, and of `mainstay store`. `mainstay serve` has TLS on that port.
+pub(super) const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:2379";
 
 // The flags and environment variables of etcdctl.
 #[derive(Args, Clone, Debug, Default)]
@@ -75,11 +78,20 @@ impl EtcdConnection {
                 false => endpoint,
             });
         }
-        let Some(user) = &self.user else { return Ok(endpoints) };
-        let (name, password) = match &self.password {
-            Some(password) => (user.as_str(), password.as_str()),
-            None => user.split_once(':').ok_or("--user needs NAME:PASSWORD, or --password")?,
-        };
+        let login = self.user.as_deref().map(|user| match &self.password {
+            Some(password) => Ok((user, password.as_str())),
+            None => user.split_once(':').ok_or("--user needs NAME:PASSWORD, or --password"),
+        });
+        let login = login.transpose()?;
+        if urls == [DEFAULT_ENDPOINT] {
+            check_responds(&endpoints[0]).map_err(|error| {
+                format!(
+                    "{DEFAULT_ENDPOINT}: {error}. `mainstay serve` requires TLS and a client \
+                     certificate: run `. DATA_DIR/admin.env` first. For another server, give --endpoints"
+                )
+            })?;
+        }
+        let Some((name, password)) = login else { return Ok(endpoints) };
         let credential = log_in(&endpoints, name, password, limits::CONNECT_TIMEOUT)?;
         let with_token = |at: Endpoint| at.with_headers(HeaderMap::new(), Some(credential.clone()));
         Ok(endpoints.into_iter().map(with_token).collect())

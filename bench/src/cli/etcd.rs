@@ -1,6 +1,6 @@
 //! The options of `mainstay-bench etcd`.
 
-use super::connection::EtcdConnection;
+use super::connection::{DEFAULT_ENDPOINT, EtcdConnection};
 use super::loads::Ignored;
 use super::run::RunArgs;
 use super::{check_prefix, check_times, within};
@@ -42,7 +42,7 @@ pub(crate) struct EtcdArgs {
         long,
         env = "ETCDCTL_ENDPOINTS",
         value_delimiter = ',',
-        default_value = "http://127.0.0.1:2379"
+        default_value = DEFAULT_ENDPOINT
     )]
     pub(crate) endpoints: Vec<String>,
     /// Send all requests to the member that is the leader when the run begins.

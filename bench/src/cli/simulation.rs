@@ -1,7 +1,7 @@
 //! The options of `mainstay-bench cluster`.
 
 use super::Given;
-use super::connection::EtcdConnection;
+use super::connection::{DEFAULT_ENDPOINT, EtcdConnection};
 use clap::Args;
 use mainstay_generator::cluster::options::{Api, Identity, Scenario, Shard};
 use mainstay_generator::cluster::phases::LoadPhase;
@@ -135,7 +135,7 @@ pub(crate) struct RunningServer {
         long,
         env = "ETCDCTL_ENDPOINTS",
         value_delimiter = ',',
-        default_value = "http://127.0.0.1:2379"
+        default_value = DEFAULT_ENDPOINT
     )]
     pub(crate) endpoints: Vec<String>,
     /// With --api etcd: the prefix of all keys.

@@ -1,4 +1,4 @@
-//! mainstayctl takes etcdctl's lists of endpoints and its variables.
+//! mainstayctl takes etcdctl's lists of endpoints and its variables, which `admin.env` sets.
 
 use std::path::Path;
 use std::process::Command;
@@ -6,7 +6,11 @@ use std::process::Command;
 use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::http;
-use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
+use mainstay_tests::migration::text;
+use mainstay_tests::process::{Directory, Mainstay, mainstay_bench, mainstayctl};
+
+use crate::runbook;
+use crate::support::wait_for;
 
 /// Runs a command in `directory`, and returns its standard error.
 fn run(directory: &Path, variables: &[(&str, &str)], command: &str) -> Result<String, String> {
@@ -110,4 +114,75 @@ fn certificates_in_variables_select_tls() {
     ];
     run(&pki, &variables, "backup a").unwrap();
     run(&pki, &variables[..2], "backup b").expect_err("no client certificate");
+}
+
+#[test]
+fn admin_env_and_printed_commands_work_in_a_folder_with_a_space_and_a_quote() {
+    let work = Directory::new();
+    let data = work.path().join("it's my data");
+    let variables =
+        [("WORK", text(work.path())), ("DATA", text(&data)), ("BENCH", text(mainstay_bench()))];
+    let serve = r#"exec mainstay serve --data-dir "$DATA" --secure-port=0 --listen-client-urls=https://127.0.0.1:0"#;
+    let server = Mainstay::spawn(runbook::shell(serve, &variables));
+    let run = |script: &str| runbook::run(&format!(r#"cd "$WORK"; {script}"#), &variables);
+    let sourced = |command: &str| run(&format!(r#". "$DATA/admin.env"; {command}"#));
+
+    wait_for("KUBECONFIG alone is enough", || {
+        sourced("unset ETCDCTL_ENDPOINTS; mainstayctl top --total").is_ok()
+    });
+    wait_for("it has a history", || {
+        sourced("mainstayctl history /registry/namespaces/default").is_ok()
+    });
+    for command in [
+        "mainstayctl backup a",
+        "mainstayctl export --to b",
+        "mainstayctl top --total",
+        r#""$BENCH" etcd --clients 1 --total 5 --warmup 0s"#,
+        r#""$BENCH" kube --clients 1 --objects 2 --rate 20 --duration 1s --warmup 0s"#,
+    ] {
+        sourced(command).expect(command);
+    }
+    for flags in [
+        format!("--endpoints {}", server.etcd),
+        format!("--endpoints https://{}", server.etcd),
+        format!(r#"--endpoints https://{} --cacert "$DATA/etcd-pki/ca.crt""#, server.etcd),
+    ] {
+        let said = run(&format!("mainstayctl backup c {flags}")).expect_err(&flags);
+        assert!(said.contains("`. DATA_DIR/admin.env`"), "{flags}: {said}");
+    }
+    let said = run(r#"mainstayctl backup c --data-dir "$DATA""#).unwrap_err();
+    let advice = said.split('`').nth(1).expect(&said);
+    run(&format!("{advice}; mainstayctl backup c")).unwrap();
+
+    assert!(server.stop().success());
+    let said = run(r#"mainstayctl ca rotate start --data-dir "$DATA""#).unwrap();
+    let next = said.lines().find_map(|line| line.strip_prefix("Next step: ")).expect(&said);
+    assert!(run(next).unwrap().contains("rotate finish"));
+    run(r#"eval "$(mainstayctl link "$DATA links")"; test -x "$KUBEBUILDER_ASSETS/etcd""#).unwrap();
+}
+
+#[test]
+fn a_password_leaves_the_process_list() {
+    // It never responds, so the command keeps running.
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    for flags in ["--user=root:s3cret", "--user root --password s3cret"] {
+        let mut command = Command::new(mainstayctl());
+        command.env("ETCDCTL_ENDPOINTS", listener.local_addr().unwrap().to_string());
+        let mut child = command.arg("top").args(flags.split(' ')).spawn().unwrap();
+        let _connection = listener.accept().unwrap();
+        let listed = std::fs::read_to_string(format!("/proc/{}/cmdline", child.id())).unwrap();
+        child.kill().unwrap();
+        child.wait().unwrap();
+        assert!(listed.contains("--user") && !listed.contains("s3cret"), "{listed:?}");
+    }
+}
+
+#[test]
+fn join_takes_its_token_from_a_flag_or_else_the_variable() {
+    let join = |script: &str| runbook::run(script, &[]).expect_err(script);
+    assert!(join("mainstayctl join 127.0.0.1").contains("set ETCD_JOIN_TOKEN"));
+    let said = join("ETCD_JOIN_TOKEN=mainstay1.cut mainstayctl join 127.0.0.1");
+    assert!(said.contains("the token is incomplete"), "{said}");
+    let said = join("ETCD_JOIN_TOKEN=mainstay1.cut mainstayctl join 127.0.0.1 --token-file absent");
+    assert!(said.contains("absent: cannot read a token"), "{said}");
 }

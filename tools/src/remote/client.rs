@@ -1,5 +1,6 @@
 //! An authenticated connection to a server, for gRPC calls and plain requests.
 
+use std::cell::Cell;
 use std::marker::PhantomData;
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use tokio::net::{TcpStream, UnixStream};
 use tokio::time::timeout;
 use tokio_util::compat::{FuturesAsyncReadCompatExt, TokioAsyncReadCompatExt};
 
-use super::{Access, INVALID_ARGUMENT, PERMISSION_DENIED, UNIMPLEMENTED, tls};
+use super::{Access, CERTIFICATE_ADVICE, INVALID_ARGUMENT, PERMISSION_DENIED, UNIMPLEMENTED, tls};
 use crate::failure::Failure;
 
 /// How long a server may be silent.
@@ -84,6 +85,8 @@ pub(crate) struct Client {
     base: String,
     /// The header that authenticates a request, and its value.
     token: Option<(&'static str, String)>,
+    /// This client of an etcd API has no certificate, and has not made a request yet.
+    may_need_certificate: Cell<bool>,
 }
 
 impl Client {
@@ -112,7 +115,8 @@ impl Client {
         } else {
             (handshake(socket).await?, format!("http://{address}"))
         };
-        let mut client = Client { sender, base, token: None };
+        let may_need_certificate = Cell::new(!secure || access.cert.is_none());
+        let mut client = Client { sender, base, token: None, may_need_certificate };
         if let Some(user) = &access.user {
             let token = client.sign_in(user, access.password.as_deref()).await?;
             client.token = token.map(|token| ("token", token));
@@ -135,7 +139,8 @@ impl Client {
         let sender = handshake(socket.map_err(tls_failure)?.compat()).await?;
         let token = Some(("authorization", endpoint.authorization.clone()));
         let base = endpoint.url.trim_end_matches('/').to_owned();
-        Ok(Client { sender, base, token: token.filter(|(_, value)| !value.is_empty()) })
+        let token = token.filter(|(_, value)| !value.is_empty());
+        Ok(Client { sender, base, token, may_need_certificate: Cell::new(false) })
     }
 
     /// Connects to a plugin's Unix socket. A name that begins with `@` is abstract.
@@ -146,6 +151,7 @@ impl Client {
             sender: handshake(socket).await?,
             base: "http://localhost".to_owned(),
             token: None,
+            may_need_certificate: Cell::new(false),
         })
     }
 
@@ -159,12 +165,30 @@ impl Client {
         head.body(()).map_err(|error| CallError::Failed(error.to_string()))
     }
 
+    /// Waits for the start of a response. A listener that wants a certificate ends the connection
+    /// only at the first request, and without saying why.
+    async fn response<T>(
+        &self,
+        start: impl Future<Output = Result<T, CallError>>,
+    ) -> Result<T, CallError> {
+        let may_need_certificate = self.may_need_certificate.replace(false);
+        start.await.map_err(|error| match error {
+            CallError::Broken(_) | CallError::Failed(_) if may_need_certificate => {
+                CallError::Failed(format!("{error}. {CERTIFICATE_ADVICE}"))
+            }
+            other => other,
+        })
+    }
+
     /// The status and body of a plain request.
     pub(crate) async fn get(&self, path: &str) -> Result<(StatusCode, Vec<u8>), CallError> {
         let head = self.head(path)?;
-        let mut sender = with_timeout(self.sender.clone().ready()).await??;
-        let (response, _) = sender.send_request(head, true)?;
-        let (parts, mut stream) = with_timeout(response).await??.into_parts();
+        let start = async {
+            let mut sender = with_timeout(self.sender.clone().ready()).await??;
+            let (response, _) = sender.send_request(head, true)?;
+            Ok(with_timeout(response).await??)
+        };
+        let (parts, mut stream) = self.response(start).await?.into_parts();
         let mut body = Vec::new();
         while let Some(chunk) = with_timeout(stream.data()).await?.transpose()? {
             stream.flow_control().release_capacity(chunk.len())?;
@@ -220,11 +244,14 @@ impl Client {
         request: &Q,
     ) -> Result<ResponseStream<A>, CallError> {
         let head = self.head(path)?;
-        let sender = with_timeout(self.sender.clone().ready()).await??;
-        let (response, _) =
-            mainstay_grpc::start(sender, head, frame(&request.encode_to_vec()), true)?;
-        let limits = Limits::new(MESSAGE_BYTES_MAX, Some(IDLE_TIMEOUT));
-        Ok(ResponseStream(Responses::receive(response, limits).await?, PhantomData))
+        let start = async {
+            let sender = with_timeout(self.sender.clone().ready()).await??;
+            let (response, _) =
+                mainstay_grpc::start(sender, head, frame(&request.encode_to_vec()), true)?;
+            let limits = Limits::new(MESSAGE_BYTES_MAX, Some(IDLE_TIMEOUT));
+            Ok(Responses::receive(response, limits).await?)
+        };
+        Ok(ResponseStream(self.response(start).await?, PhantomData))
     }
 }
 

@@ -20,6 +20,7 @@ use mainstay_location::Location;
 pub(crate) use reader::{FIRST_KEY, Grants};
 
 use crate::failure::Failure;
+use crate::secret;
 
 /// gRPC's status codes. A revision that is compacted is out of range.
 const INVALID_ARGUMENT: u32 = 3;
@@ -27,6 +28,10 @@ const PERMISSION_DENIED: u32 = 7;
 pub(crate) const OUT_OF_RANGE: u32 = 11;
 const UNIMPLEMENTED: u32 = 12;
 const UNAVAILABLE: u32 = 14;
+
+/// Follows an error that a client without a certificate gets from a default server.
+const CERTIFICATE_ADVICE: &str = "If the server requires a client certificate, as `mainstay serve` \
+    does, run `. DATA_DIR/admin.env` first, and use the URL that it sets as ETCDCTL_ENDPOINTS";
 
 /// How to reach a server. The flags are etcdctl's.
 #[derive(Args, Clone)]
@@ -41,10 +46,10 @@ pub(crate) struct Access {
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     /// User and password, separated by a colon. The user must have the root role [env: ETCDCTL_USER]
-    #[arg(long, value_name = "NAME:PASSWORD")]
+    #[arg(long, value_name = "NAME:PASSWORD", value_parser = secret::parse_user)]
     user: Option<String>,
     /// Password, if --user has only the name [env: ETCDCTL_PASSWORD]
-    #[arg(long, value_name = "PASSWORD")]
+    #[arg(long, value_name = "PASSWORD", value_parser = secret::parse)]
     password: Option<String>,
 }
 

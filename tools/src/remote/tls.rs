@@ -9,7 +9,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, RootCertStore};
 
-use super::Access;
+use super::{Access, CERTIFICATE_ADVICE};
 use crate::failure::Failure;
 
 /// The ALPN name of HTTP/2.
@@ -18,9 +18,9 @@ const HTTP2: &[u8] = b"h2";
 /// A connector that trusts `--cacert` and presents `--cert`.
 pub(super) fn connector(access: &Access) -> Result<TlsConnector, Failure> {
     let Some(authority) = &access.cacert else {
-        return Err(Failure::other(
-            "https needs --cacert, the CA that signed the server's certificate",
-        ));
+        return Err(Failure::other(format!(
+            "https needs --cacert, the CA that signed the server's certificate. {CERTIFICATE_ADVICE}"
+        )));
     };
     let mut roots = RootCertStore::empty();
     for certificate in certificates(authority)? {

@@ -1,4 +1,4 @@
-//! etcdctl's environment variables. They only fill in what a command line leaves open.
+//! Environment variables, mostly etcdctl's. They only fill in what a command line leaves open.
 
 use std::ffi::OsString;
 
@@ -8,11 +8,11 @@ use clap::error::ErrorKind;
 use super::Access;
 
 /// An empty variable counts as unset, as in etcdctl.
-fn variable(name: &str) -> Option<OsString> {
+pub(crate) fn variable(name: &str) -> Option<OsString> {
     std::env::var_os(name).filter(|value| !value.is_empty())
 }
 
-fn text(name: &str) -> Option<String> {
+pub(crate) fn text(name: &str) -> Option<String> {
     variable(name).map(|value| value.to_string_lossy().into_owned())
 }
 
@@ -23,16 +23,18 @@ pub(crate) fn endpoints() -> Option<String> {
 /// Parses the command line. `ETCDCTL_ENDPOINTS` completes one that names no source, and so never
 /// redirects a command that was given a directory or a file.
 pub(crate) fn parse_arguments<T: Parser>() -> T {
+    // Parsing overwrites the secrets among the process's own arguments.
+    let given: Vec<_> = std::env::args_os().collect();
     let completed = |error: clap::Error| {
         let is_incomplete = error.kind() == ErrorKind::MissingRequiredArgument;
         let Some(list) = endpoints().filter(|_| is_incomplete) else { return Err(error) };
-        let mut arguments: Vec<_> = std::env::args_os().collect();
+        let mut arguments = given.clone();
         let end = arguments.iter().position(|one| one == "--").unwrap_or(arguments.len());
         arguments.insert(end, format!("--endpoints={list}").into());
         T::try_parse_from(arguments)
             .map_err(|second| if second.kind() == error.kind() { second } else { error })
     };
-    T::try_parse().or_else(completed).unwrap_or_else(|error| error.exit())
+    T::try_parse_from(&given).or_else(completed).unwrap_or_else(|error| error.exit())
 }
 
 impl Access {

@@ -13,6 +13,7 @@ use mainstay_net::atomic_file;
 use mainstay_runtime::shell::quoted;
 use tempfile::NamedTempFile;
 
+use super::TOKEN_VARIABLE;
 use super::config::Config;
 use crate::components::{self, Api};
 use crate::credentials::DataDir;
@@ -133,6 +134,7 @@ impl Machine {
         let output = Command::new(&server)
             .args(["check-join", "--config-file"])
             .arg(file.path())
+            .env_remove(TOKEN_VARIABLE)
             .stderr(Stdio::inherit())
             .output();
         let output = output.map_err(Failure::file("running", &server))?;
@@ -195,15 +197,19 @@ impl Machine {
         systemctl(&["enable", NODE])?;
         systemctl(&["restart", NODE])?;
         println!(
-            "This member is ready. To use the cluster:\n  export KUBECONFIG={}",
-            quoted(self.data_dir.join("admin.kubeconfig"))
+            "This member is ready. To use the cluster:\n  . {}",
+            quoted(self.data_dir.join("admin.env"))
         );
         Ok(host.to_owned())
     }
 }
 
 fn systemctl(arguments: &[&str]) -> Result<(), Failure> {
-    let status = Command::new("systemctl").arg("--quiet").args(arguments).status();
+    let status = Command::new("systemctl")
+        .env_remove(TOKEN_VARIABLE)
+        .arg("--quiet")
+        .args(arguments)
+        .status();
     match status.map_err(Failure::file("running", "systemctl".as_ref()))?.success() {
         true => Ok(()),
         false => Err(Failure::other(format!(

@@ -24,11 +24,14 @@ pub(crate) use rebuild::RecordedSettings;
 
 use crate::components::{node_name, parse_node_name, parse_ranges};
 use crate::failure::Failure;
-use crate::member_token;
+use crate::remote::variables;
+use crate::{member_token, secret};
 
 /// The server's own default has 254 addresses, which many networks use for machines.
 const SERVICE_RANGE: &str = "10.96.0.0/16";
 const SERVICE_RANGE_V6: &str = "fd00:10:96::/112";
+/// The server's variable for `--join-token`, which `join` reads too.
+const TOKEN_VARIABLE: &str = "ETCD_JOIN_TOKEN";
 /// Workers need this setting to join.
 const BOOTSTRAP_TOKENS: &str = "enable-bootstrap-token-auth";
 
@@ -62,10 +65,11 @@ pub(crate) struct Join {
     /// A running member
     #[arg(value_name = "HOST[:PORT]", value_parser = parse_address)]
     address: String,
-    /// Token from `mainstayctl init` or `mainstayctl member-token`
-    #[arg(long, required_unless_present = "token_file", conflicts_with = "token_file")]
+    /// Token from `mainstayctl init` or `mainstayctl member-token`. Other users can read it here until
+    /// the command has started, so prefer the variable or a file [env: ETCD_JOIN_TOKEN]
+    #[arg(long, conflicts_with = "token_file", value_parser = secret::parse)]
     token: Option<String>,
-    /// File with that token, which keeps it out of the list of processes
+    /// File with that token
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
     #[command(flatten)]
@@ -143,10 +147,10 @@ impl Init {
         set_origin(&mut machine, Some(&address))?;
         machine.save()?;
         println!(
-            "To add a member, run this on its machine within {} hours:\n  mainstayctl join {} --token {}",
+            "To add a member, run this on its machine within {} hours:\n  {TOKEN_VARIABLE}={} mainstayctl join {}",
             TOKEN_TTL.as_secs() / 3600,
-            quoted(&address),
-            member_token::issue(&machine.data_dir, TOKEN_TTL)?
+            member_token::issue(&machine.data_dir, TOKEN_TTL)?,
+            quoted(&address)
         );
         Ok(())
     }
@@ -154,9 +158,14 @@ impl Init {
 
 impl Join {
     pub(crate) fn run(self) -> Result<(), Failure> {
-        let token = match &self.token_file {
-            Some(file) => Token::read(file),
-            None => self.token.unwrap_or_default().parse(),
+        let text = self.token.or_else(|| variables::text(TOKEN_VARIABLE));
+        let token = match (&self.token_file, text) {
+            (Some(file), _) => Token::read(file),
+            (None, Some(text)) => text.parse(),
+            (None, None) => Err(format!(
+                "a token is needed: set {TOKEN_VARIABLE}, or give --token-file. Get one with \
+                 `mainstayctl member-token` on a member"
+            )),
         };
         let (token, mut machine) = (token.map_err(Failure::Other)?, Machine::inspect()?);
         let name = self.identity.configure(&mut machine)?;

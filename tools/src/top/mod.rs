@@ -14,9 +14,9 @@ use mainstay_machinery::codec::yaml;
 use mainstay_net::usage::PATH;
 use serde_json::Value;
 
-use crate::credentials::{DEFAULT_DATA_DIR, DataDir};
+use crate::credentials::DEFAULT_DATA_DIR;
 use crate::failure::Failure;
-use crate::remote::{self, Access, Client};
+use crate::remote::{self, Access, Client, variables};
 
 /// Moves the cursor to the top of the terminal and erases it.
 const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
@@ -47,9 +47,11 @@ pub(crate) struct Top {
     /// Output format
     #[arg(long, short = 'o', value_name = "FORMAT", default_value = "text")]
     output: Output,
-    #[command(flatten)]
-    directory: DataDir,
-    /// Kubeconfig with a client certificate or a token [default: DIR/admin.kubeconfig]
+    /// The server's data directory [default: ./mainstay-data, unless ETCDCTL_ENDPOINTS or else
+    /// KUBECONFIG names a server]
+    #[arg(long, value_name = "DIR")]
+    data_dir: Option<PathBuf>,
+    /// Kubeconfig with a client certificate or a token [default: DIR/admin.kubeconfig] [env: KUBECONFIG]
     #[arg(long, value_name = "FILE", conflicts_with_all = ["data_dir", "endpoints"])]
     kubeconfig: Option<PathBuf>,
     /// URL of a member's etcd API, to ask instead of the Kubernetes API. Of a list, the first that
@@ -85,7 +87,7 @@ fn parse_seconds(text: &str) -> Result<u64, String> {
 fn read_kubeconfig(path: &Path) -> Result<kubeconfig::Endpoint, Failure> {
     let text = std::fs::read(path).map_err(|error| {
         Failure::other(format!(
-            "reading {}: {error}; name the server with --data-dir, --kubeconfig or --endpoints",
+            "reading {}: {error}; run `. DATA_DIR/admin.env` first, or name the server with --data-dir, --kubeconfig or --endpoints",
             path.display()
         ))
     })?;
@@ -101,11 +103,9 @@ fn read_kubeconfig(path: &Path) -> Result<kubeconfig::Endpoint, Failure> {
 
 impl Top {
     pub(crate) fn run(mut self) -> Result<(), Failure> {
-        let own = self.directory.data_dir.join("admin.kubeconfig");
-        let is_named =
-            self.kubeconfig.is_some() || self.directory.data_dir != Path::new(DEFAULT_DATA_DIR);
-        if !is_named && (self.access.is_given() || !own.exists()) {
-            self.endpoints = self.endpoints.or_else(remote::variables::endpoints);
+        if self.data_dir.is_none() && self.kubeconfig.is_none() {
+            self.endpoints = self.endpoints.or_else(variables::endpoints);
+            self.kubeconfig = variables::variable("KUBECONFIG").map(PathBuf::from);
         }
         if let Some(url) = &self.endpoints {
             return remote::run(url, async {
@@ -118,6 +118,8 @@ impl Top {
                  --endpoints, or use --kubeconfig",
             ));
         }
+        let data_dir = self.data_dir.as_deref().unwrap_or(DEFAULT_DATA_DIR.as_ref());
+        let own = data_dir.join("admin.kubeconfig");
         let endpoint = read_kubeconfig(self.kubeconfig.as_deref().unwrap_or(&own))?;
         remote::run(&endpoint.url, async {
             self.show(&Client::connect_to_kubernetes(&endpoint).await?).await

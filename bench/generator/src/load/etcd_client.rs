@@ -121,6 +121,17 @@ pub fn check_key_count(member: &Endpoint, prefix: &str, written: u64) -> Result<
     }
 }
 
+/// Fails unless `endpoint` responds to a call. A refusal is a response too.
+pub fn check_responds(endpoint: &Endpoint) -> Result<(), String> {
+    let client = EtcdClient::new(std::slice::from_ref(endpoint), limits::SETUP_REQUEST_TIMEOUT);
+    block_on(async {
+        match client.call(STATUS, &[]).await {
+            Ok(_) | Err(CallError::Status { .. }) => Ok(()),
+            Err(error) => Err(error.to_string()),
+        }
+    })
+}
+
 /// The first of `endpoints` that is the leader, and its term.
 pub fn find_leader(endpoints: &[Endpoint]) -> Result<(Endpoint, u64), String> {
     let mut others = Vec::new();
