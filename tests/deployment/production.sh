@@ -76,7 +76,7 @@ are_ready() { [ "$(admin get nodes -o wide | grep -w Ready | grep -cF " $network
 # grow HEADING: runs that section's `init`, and joins the others with the token that it prints.
 grow() {
     follow "${members[0]}" "$1" | tee init.log
-    TOKEN=$(sed -n "s/^  mainstayctl join $network.${tens}1 --token //p" init.log)
+    TOKEN=$(sed -n "s/^  ETCD_JOIN_TOKEN=\(.*\) mainstayctl join $network.${tens}1$/\1/p" init.log)
     export TOKEN
     cp "${members[1]}"/machine/upper/etc/mainstay/mainstay.yaml before.yaml
     ! TOKEN=${TOKEN%.*}0.${TOKEN##*.} follow "${members[1]}" "Start the cluster" 2 2>refusal || fail "a wrong token was accepted"
@@ -110,7 +110,8 @@ for name in "${machines[@]}"; do
     [ "$name" = one ] || connect one "$name" "$name" "10.200.0.${#beds[@]}"
 done
 set_addresses 10.200.0
-variables=$(block "Start the cluster" 3 | grep ^export)
+# A machine has the file once its server has run.
+variables="[ ! -e /var/lib/mainstay/admin.env ] || $(block "Start the cluster" 3 | grep admin.env)"
 for name in "${machines[@]}"; do
     boot "$name"
     follow "$name" "Prepare the machines" >/dev/null

@@ -22,7 +22,7 @@ set_values() { on one helm upgrade tenant "$chart" --reuse-values "$@" >/dev/nul
 follow() { block | sed -E "s/\bstore\b/tenant/g; s/restored-1/$directory/" | on one env DIRECTORY="$directory" "$@" bash -eux >/dev/null; }
 
 back_up_by_hand() {
-    follow_at_client 1 ENDPOINT="$(endpoint 0)" BACKUP=manual.db ETCDCTL_CACERT="$work/ca.crt" ETCDCTL_CERT="$work/tls.crt" ETCDCTL_KEY="$work/tls.key"
+    follow_at_client 1 ETCDCTL_ENDPOINTS="$(endpoint 0)" BACKUP=manual.db ETCDCTL_CACERT="$work/ca.crt" ETCDCTL_CERT="$work/tls.crt" ETCDCTL_KEY="$work/tls.key"
     first_backup=$backups/$(basename "$(printf '%s\n' objects/backups/tenant/mainstay-*.db* | tail -n 1)") first_value=$value
 }
 one_member_is_lost() { follow; }

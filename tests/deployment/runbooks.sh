@@ -41,13 +41,13 @@ ip address add 192.168.1.254/24 dev switch
 
 # at N COMMAND...
 at() {
-    local pki=$DATA_DIR/etcd-pki variables=("NAME=m$1" "PEER_URL=http://192.168.1.$1:2380" "ENDPOINT=$scheme://192.168.1.$1:2379")
+    local pki=$DATA_DIR/etcd-pki variables=("NAME=m$1" "PEER_URL=http://192.168.1.$1:2380" "ETCDCTL_ENDPOINTS=$scheme://192.168.1.$1:2379")
     [ $scheme = http ] || variables+=("ETCDCTL_CACERT=$pki/ca.crt" "ETCDCTL_CERT=$pki/client.crt" "ETCDCTL_KEY=$pki/client.key")
     nsenter --net --mount --uts --target "$(<"m$1/pid")" env -C "$work" "${variables[@]}" "${@:2}"
 }
 client() { "$@"; }
 server() { echo "https://192.168.1.$1:6443"; }
-etcd() { at "$1" etcdctl --endpoints "$scheme://192.168.1.$1:2379" "${@:2}"; }
+etcd() { at "$1" etcdctl "${@:2}"; }
 new_kubeconfig() { at 1 mainstayctl kubeconfig --data-dir $DATA_DIR --user admin --group system:masters; }
 # follow N [BLOCK [VARIABLE=VALUE...]]
 follow() { block "${2:-1}" | at "$1" env "${@:3}" bash -eux; }
@@ -105,7 +105,7 @@ start_all() {
 join() {
     local address=192.168.1.${3:-1}
     if [ "$column" = Package ]; then
-        at "$1" mainstayctl join "$address" --token "$2"
+        ETCD_JOIN_TOKEN=$2 at "$1" mainstayctl join "$address"
     else
         configure "$1" cluster-init "join: $address" "join-token: $2"
         service start "$1" && configure "$1" join-token
@@ -120,6 +120,7 @@ start_first() {
     fi
 }
 member_token() { at 1 mainstayctl member-token --data-dir $DATA_DIR; }
+printed_token() { sed -n 's/^  ETCD_JOIN_TOKEN=\(.*\) mainstayctl join .*/\1/p'; }
 join_others() { for member in "${others[@]}"; do join "$member" "$1"; done; }
 id_of() { etcd "$2" member list | grep ", m$1, " | cut -d, -f1; }
 move_aside() { rm -rf "m$1/lib/aside"; mv "m$1/lib/mainstay" "m$1/lib/aside"; }
@@ -145,7 +146,7 @@ one_member_is_lost() {
     sleep 5
     case $column in
     "etcd's flags")
-        follow 1 1 ID="$id" ENDPOINT=http://192.168.1.2:2379
+        follow 1 1 ID="$id" ETCDCTL_ENDPOINTS=http://192.168.1.2:2379
         configure 1 "initial-cluster-state: existing"
         service start 1
         ;;
@@ -156,7 +157,7 @@ one_member_is_lost() {
         join 1 "$(<token)" 2
         ;;
     Package)
-        follow 2 1 ID="$id" ETCDCTL_ENDPOINTS=https://127.0.0.1:2379
+        follow 2 1 ID="$id"
         refuses 1 "mainstayctl join" rejoin_removed
         follow 1 2
         join 1 "$(follow 2 3)" 2
@@ -207,7 +208,7 @@ restore() {
     Package)
         each move_aside
         follow 1 1 "$@" | tee init.log
-        join_others "$(sed -n 's/^  mainstayctl join .* --token //p' init.log)"
+        join_others "$(printed_token <init.log)"
         ;;
     esac
 }
@@ -311,7 +312,7 @@ all_machines_are_lost() {
     "etcd's flags") each follow; start_all ;;
     Standalone) follow 1; service start 1 ;;
     Tokens) follow 1; start_first; join_others "$(member_token)" ;;
-    Package) join_others "$(follow 1 | sed -n 's/^  mainstayctl join .* --token //p')" ;;
+    Package) join_others "$(follow 1 | printed_token)" ;;
     esac
 }
 

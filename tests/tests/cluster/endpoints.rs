@@ -137,7 +137,7 @@ fn admin_env_and_printed_commands_work_in_a_folder_with_a_space_and_a_quote() {
         "mainstayctl backup a",
         "mainstayctl export --to b",
         "mainstayctl top --total",
-        r#""$BENCH" etcd --clients 1 --total 5 --warmup 0s"#,
+        r#""$BENCH" etcd --clients 1 --total 5"#,
         r#""$BENCH" kube --clients 1 --objects 2 --rate 20 --duration 1s --warmup 0s"#,
     ] {
         sourced(command).expect(command);

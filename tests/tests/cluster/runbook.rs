@@ -83,7 +83,7 @@ impl Runbook {
             ("DATA_DIR", text(cluster.data(member))),
             ("PEER_URL", &cluster.peer_url(member)),
             ("CLUSTER", &cluster.initial_cluster()),
-            ("ENDPOINT", cluster.client(via)),
+            ("ETCDCTL_ENDPOINTS", cluster.client(via)),
             ("ID", id),
         ];
         self.run(heading, &variables);
@@ -94,7 +94,7 @@ fn single_node(runbook: &mut Runbook, data: &Path) {
     let server = Mainstay::serve(data, &[]);
     put(&server.etcd, "lost", &marked(1));
     put(&server.etcd, "kept", "1");
-    let variables = [("DATA_DIR", text(data)), ("ENDPOINT", &server.etcd.clone())];
+    let variables = [("DATA_DIR", text(data)), ("ETCDCTL_ENDPOINTS", &server.etcd.clone())];
     runbook.run("Back up the keys too", &variables);
     assert!(server.stop().success());
     let authority = || std::fs::read(data.join("pki/ca.key")).unwrap();
@@ -121,7 +121,7 @@ fn single_node(runbook: &mut Runbook, data: &Path) {
     std::fs::remove_file(&runbook.backup).unwrap();
 
     // The keys also survive the restore of a backup that has none.
-    runbook.run("Take a backup", &[("ENDPOINT", &server.etcd)]);
+    runbook.run("Take a backup", &[("ETCDCTL_ENDPOINTS", &server.etcd)]);
     assert!(server.stop().success());
     std::fs::remove_dir_all(data.with_extension("before-restore")).unwrap();
     runbook.run("Restore a single node", &variables);

@@ -55,11 +55,14 @@ impl Terminal {
         Terminal { server: None, directory: Directory::new() }
     }
 
+    /// A shell that has sourced the `admin.env` of the running server.
     fn shell(&self, script: &str) -> Command {
         let home = self.directory.path();
-        let kubeconfig = home.join("mainstay-data/admin.kubeconfig");
-        let mut shell = shell(script, &[("HOME", text(home)), ("KUBECONFIG", text(&kubeconfig))]);
-        shell.envs(self.server.iter().map(|server| ("ETCDCTL_ENDPOINTS", &server.etcd)));
+        let mut banner = self.server.iter().flat_map(|server| server.banner.lines());
+        let data = banner.find_map(|line| line.trim().strip_prefix("data directory:"));
+        let source = data.map_or("", |_| r#". "$SERVED/admin.env"; "#);
+        let variables = [("HOME", text(home)), ("SERVED", data.unwrap_or_default().trim())];
+        let mut shell = shell(&format!("{source}{script}"), &variables);
         shell.current_dir(home);
         shell
     }
@@ -67,14 +70,12 @@ impl Terminal {
     /// Replaces the server with one on free ports, and returns its banner.
     fn serve(&mut self, command: &str) -> String {
         assert!(self.server.take().is_none_or(|server| server.stop().success()));
-        let ports = "--secure-port=0 --listen-client-urls=http://127.0.0.1:0";
+        let ports = "--secure-port=0 --listen-client-urls=https://127.0.0.1:0";
         let server = Mainstay::spawn(self.shell(&format!("exec {} {ports}", command.trim())));
-        let mut lines = server.banner.lines();
-        let kubeconfig = lines.find_map(|line| line.trim().strip_prefix("kubeconfig:")).unwrap();
+        let banner = self.server.insert(server).banner.clone();
         let mut probe = self.shell("kubectl get --raw /readyz");
-        probe.env("KUBECONFIG", kubeconfig.trim());
         wait_for("the server is ready", || probe.output().unwrap().status.success());
-        self.server.insert(server).banner.clone()
+        banner
     }
 
     fn run(&self, script: &str) -> String {
