@@ -1,11 +1,19 @@
 //! Attribute-based access control: the `--authorization-policy-file`, with one JSON policy per
 //! line.
 
-use mainstay_json::Value;
+use mainstay_json::node::Node;
+use mainstay_json::{Value, parser};
+use mainstay_machinery::schema::spelling;
 
 use crate::{User, names};
 
 const ALL: &str = "*";
+
+const KEYS: &[&str] = &["apiVersion", "kind", "spec"];
+const SPEC_KEYS: &[&str] =
+    &["user", "group", "readonly", "apiGroup", "resource", "namespace", "nonResourcePath"];
+const UNVERSIONED_KEYS: &[&str] =
+    &["apiVersion", "kind", "user", "group", "readonly", "resource", "namespace"];
 
 /// All policies of a file.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
@@ -43,8 +51,8 @@ impl Policies {
             if content.is_empty() || content.starts_with('#') {
                 continue;
             }
-            let policy = serde_json::from_str(content).map_err(|error| error.to_string());
-            let policy = policy.and_then(|value| Policy::read(&value));
+            let policy = parser::parse(content.as_bytes()).map_err(|error| error.to_string());
+            let policy = policy.and_then(|line| Policy::read(&line));
             policies.push(
                 policy.map_err(|reason| format!("line {}: {content}: {reason}", number + 1))?,
             );
@@ -69,19 +77,24 @@ impl Policies {
 }
 
 impl Policy {
-    fn read(value: &Value) -> Result<Policy, String> {
-        let object = value.as_object().ok_or("the line must be a JSON object")?;
+    fn read(line: &Node<'_>) -> Result<Policy, String> {
+        let value = line.to_value();
         let kind = value["kind"].as_str().unwrap_or("");
-        match value["apiVersion"].as_str().unwrap_or("") {
+        let policy = match value["apiVersion"].as_str().unwrap_or("") {
             "abac.authorization.kubernetes.io/v1beta1" if kind == "Policy" => {
-                let spec = object.get("spec").cloned().unwrap_or_default();
-                Policy::read_fields(&spec)
+                check_keys("the line", line, KEYS)?;
+                check_keys("spec", line.member("spec").unwrap_or(&Node::Null), SPEC_KEYS)?;
+                Policy::read_fields(&value["spec"])?
             }
             "" if kind.is_empty() => {
-                Policy::read_fields(value).map(Policy::with_unversioned_defaults)
+                check_keys("a line without apiVersion and kind", line, UNVERSIONED_KEYS)?;
+                Policy::read_fields(&value)?.with_unversioned_defaults()
             }
-            version => Err(format!("there is no {kind} in {version:?}")),
-        }
+            version => return Err(format!("there is no {kind} in {version:?}")),
+        };
+        let resource = if policy.resource.is_empty() { ALL } else { &policy.resource };
+        spelling::check(&[&policy.api_group], resource)?;
+        Ok(policy)
     }
 
     fn read_fields(fields: &Value) -> Result<Policy, String> {
@@ -157,6 +170,20 @@ impl Policy {
     }
 }
 
+/// A key that is passed over could be the one that limits a policy, such as `readonly`.
+fn check_keys(name: &str, object: &Node<'_>, known: &[&str]) -> Result<(), String> {
+    let Node::Object(members) = object else { return Err(format!("{name} must be a JSON object")) };
+    for (index, (key, _)) in members.iter().enumerate() {
+        if !known.contains(&key.as_ref()) {
+            return Err(format!("unknown field {key:?}; {name} may have {}", known.join(", ")));
+        }
+        if members[..index].iter().any(|(earlier, _)| earlier == key) {
+            return Err(format!("the field {key:?} appears twice; keep one"));
+        }
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -223,6 +250,13 @@ mod tests {
             (r#"{"apiVersion":"v7","kind":"Policy"}"#, "v7"),
             (r#"{"user":7}"#, "user must be a string"),
             (r#"{"readonly":"yes"}"#, "readonly"),
+            (r#"{"spec":{"user":"a"}}"#, "unknown field \"spec\""),
+            (r#"{"user":"a","apiGroup":"apps"}"#, "unknown field \"apiGroup\""),
+            (r#"{"user":"a","resource":"secret"}"#, "mean \"secrets\""),
+            (line(r#"{"user":"a","readOnly":true}"#).as_str(), "unknown field \"readOnly\""),
+            (line(r#"{"user":"a"},"readonly":true"#).as_str(), "unknown field \"readonly\""),
+            (line(r#"{"user":"a","user":"*"}"#).as_str(), "appears twice"),
+            (line(r#"{"user":"a","resource":"jobs"}"#).as_str(), "the group \"batch\""),
         ] {
             let error = Policies::read(text).expect_err(text);
             assert!(error.contains(expected), "{error}");

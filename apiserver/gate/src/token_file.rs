@@ -10,7 +10,6 @@ use crate::User;
 #[derive(Default)]
 pub struct TokenFile {
     users: HashMap<Vec<u8>, User>,
-    warnings: Vec<String>,
 }
 
 impl std::fmt::Debug for TokenFile {
@@ -26,7 +25,7 @@ fn hash(token: &str) -> Vec<u8> {
 impl TokenFile {
     /// Parses the file. Errors never include its content.
     pub fn read(text: &str) -> Result<TokenFile, String> {
-        let (mut users, mut warnings) = (HashMap::new(), Vec::new());
+        let mut users = HashMap::new();
         // Spreadsheets and Windows editors begin a file with a byte order mark.
         for (line, record) in records(text.strip_prefix('\u{feff}').unwrap_or(text))? {
             let [token, name, uid, rest @ ..] = record.as_slice() else {
@@ -36,27 +35,25 @@ impl TokenFile {
                     record.len()
                 ));
             };
+            let refuse = |reason: &str| Err(format!("line {line}: {reason}"));
             if token.is_empty() {
-                warnings.push(format!("line {line} is ignored: its token is empty"));
-                continue;
+                return refuse("its token is empty; give one, or delete the line");
             }
-            // As in kube-apiserver, they are part of the value, which is rarely what was meant.
+            // It would be part of the value.
             if record.iter().flat_map(|field| field.split(',')).any(|value| value != value.trim()) {
-                warnings.push(format!("line {line}: a value begins or ends with a space"));
+                return refuse("a value begins or ends with a space; delete the space");
+            }
+            if rest.iter().skip(1).any(|field| !field.is_empty()) {
+                return refuse("it has more than 4 columns; quote several groups, as in \"a,b\"");
             }
             let groups = rest.first().map(|groups| groups.split(',').map(str::to_owned).collect());
             let (name, uid) = (name.clone(), uid.clone());
             let user = User { name, uid, groups: groups.unwrap_or_default(), ..User::default() };
             if users.insert(hash(token), user).is_some() {
-                warnings.push(format!("line {line} replaces an earlier one with the same token"));
+                return refuse("an earlier line has the same token; delete one of them");
             }
         }
-        Ok(TokenFile { users, warnings })
-    }
-
-    /// Likely mistakes in the file. They never include its content.
-    pub fn warnings(&self) -> &[String] {
-        &self.warnings
+        Ok(TokenFile { users })
     }
 
     pub fn user(&self, token: &str) -> Option<&User> {
@@ -118,7 +115,7 @@ mod tests {
     #[test]
     fn tokens_have_users() {
         let text =
-            "\u{feff}t1,alice,u1\nt2,bob,u2,\"dev,ops\"\r\n\n\"t,3\",\"a \"\"b\"\"\",u3,one\n,x,y";
+            "\u{feff}t1,alice,u1\nt2,bob,u2,\"dev,ops\"\r\n\n\"t,3\",\"a \"\"b\"\"\",u3,one,\n ";
         let file = TokenFile::read(text).expect("good lines");
         let user = |token: &str| file.user(token).cloned().unwrap_or_default();
         assert_eq!(user("t1").name, "alice");
@@ -131,16 +128,18 @@ mod tests {
     }
 
     #[test]
-    fn likely_mistakes_are_reported_by_line() {
-        let file =
-            TokenFile::read("t1,a,1,\"x,y\"\r  \rt2, b,2\r\n,c,3\nt1,d,4\n ").expect("good lines");
-        assert_eq!(file.user("t2").expect("a user").name, " b");
-        let expected = [
-            "line 3: a value begins or ends with a space",
-            "line 4 is ignored: its token is empty",
-            "line 5 replaces an earlier one with the same token",
-        ];
-        assert_eq!(file.warnings(), expected);
+    fn mistakes_are_refused_by_line() {
+        for (last, expected) in [
+            ("t2, b,2", "line 3: a value begins or ends with a space"),
+            ("t2,b,2,\"x, y\"", "line 3: a value begins or ends with a space"),
+            (",c,3", "line 3: its token is empty"),
+            ("t1,d,4", "line 3: an earlier line has the same token"),
+            ("t2,e,5,x,y", "line 3: it has more than 4 columns"),
+        ] {
+            let error =
+                TokenFile::read(&format!("t1,a,1,\"x,y\"\r  \r{last}\r\n")).expect_err(last);
+            assert!(error.starts_with(expected), "{error}");
+        }
         let error = TokenFile::read("t,a,1\nt;b;2").expect_err("semicolons");
         assert!(error.starts_with("line 2: ") && error.ends_with("by commas"), "{error}");
     }

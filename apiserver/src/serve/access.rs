@@ -57,9 +57,6 @@ pub(super) fn authentication(
         .token_auth_file
         .as_ref()
         .map(|path| read("token-auth-file", path, |content| TokenFile::read(text(content)?)));
-    for warning in token_file.iter().flatten().flat_map(TokenFile::warnings) {
-        tracing::warn!("--token-auth-file: {warning}");
-    }
     let (providers, anonymous, selections) = providers(own, egress, authorization)?;
     let keys_url = format!("https://{address}{KEYS_PATH}");
     let longest = own.service_account_max_token_expiration.as_secs();

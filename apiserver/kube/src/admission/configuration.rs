@@ -78,20 +78,62 @@ const RESOURCE_QUOTA: Shape = Shape::Struct(&[
     ),
 ]);
 
-/// Plugins that also accept a file with nothing but their own document, and its top-level key.
-const UNVERSIONED: [(Plugin, &str); 2] = [
-    (Plugin::ImagePolicyWebhook, "imagePolicy"),
-    (Plugin::PodNodeSelector, "podNodeSelectorPluginConfig"),
-];
+const EVENT_RATES: Shape = Shape::Struct(&[
+    API_VERSION,
+    KIND,
+    (
+        "limits",
+        Shape::List(&Shape::Struct(&[
+            ("type", Shape::String),
+            ("qps", Shape::Number),
+            ("burst", Shape::Number),
+            ("cacheSize", Shape::Number),
+        ])),
+    ),
+]);
 
-/// The structure of a plugin's document. kube-apiserver reads the others leniently.
+const TOLERATIONS: Shape = Shape::List(&Shape::Struct(&[
+    ("key", Shape::String),
+    ("operator", Shape::String),
+    ("value", Shape::String),
+    ("effect", Shape::String),
+    ("tolerationSeconds", Shape::Number),
+]));
+
+const IMAGE_POLICY: (&str, Shape) = (
+    "imagePolicy",
+    Shape::Struct(&[
+        ("kubeConfigFile", Shape::String),
+        ("allowTTL", Shape::Number),
+        ("denyTTL", Shape::Number),
+        ("retryBackoff", Shape::Number),
+        ("defaultAllow", Shape::Bool),
+    ]),
+);
+
+const NODE_SELECTORS: (&str, Shape) = ("podNodeSelectorPluginConfig", Shape::Map(&Shape::String));
+
+/// Plugins that also accept a file with nothing but their own documents, and their top-level keys.
+const UNVERSIONED: [(Plugin, &str); 2] =
+    [(Plugin::ImagePolicyWebhook, IMAGE_POLICY.0), (Plugin::PodNodeSelector, NODE_SELECTORS.0)];
+
+/// The structure of a plugin's document.
 fn shape(plugin: Plugin) -> Shape {
     match plugin {
         Plugin::PodSecurity => POD_SECURITY,
         Plugin::MutatingAdmissionWebhook | Plugin::ValidatingAdmissionWebhook => WEBHOOK,
         Plugin::MutatingAdmissionPolicy | Plugin::ValidatingAdmissionPolicy => POLICY,
         Plugin::ResourceQuota => RESOURCE_QUOTA,
-        _ => Shape::Map(&Shape::Any),
+        Plugin::EventRateLimit => EVENT_RATES,
+        Plugin::PodTolerationRestriction => Shape::Struct(&[
+            API_VERSION,
+            KIND,
+            ("default", TOLERATIONS),
+            ("whitelist", TOLERATIONS),
+        ]),
+        Plugin::ImagePolicyWebhook => Shape::Struct(&[API_VERSION, KIND, IMAGE_POLICY]),
+        Plugin::PodNodeSelector => Shape::Struct(&[API_VERSION, KIND, NODE_SELECTORS]),
+        _ => Shape::Struct(&[API_VERSION, KIND]),
     }
 }
 
@@ -104,11 +146,25 @@ impl Configurations {
     pub(super) fn read(file: &Path, enabled: Enabled) -> Result<Configurations, String> {
         let document = config_file::read(file, Shape::Map(&Shape::Any))?;
         let in_file = |reason: String| format!("{}: {reason}", file.display());
-        if document["kind"].is_null()
-            && UNVERSIONED.iter().any(|(_, key)| document[*key].is_object())
-        {
-            let documents = UNVERSIONED.map(|(plugin, _)| (plugin, into_object(document.clone())));
-            return Ok(Configurations(documents.into()));
+        let check_enabled = |plugin: Plugin| match enabled.has(plugin) {
+            true => Ok(()),
+            false => Err(in_file(format!(
+                "it configures {plugin:?}, which is disabled; add that to \
+                 --enable-admission-plugins, or delete its configuration"
+            ))),
+        };
+        let mut documents = Vec::new();
+        if document["kind"].is_null() {
+            for (plugin, key) in UNVERSIONED {
+                if document[key].is_object() {
+                    check_enabled(plugin)?;
+                    documents.push((plugin, into_object(document.clone())));
+                }
+            }
+        }
+        if !documents.is_empty() {
+            Shape::Struct(&[IMAGE_POLICY, NODE_SELECTORS]).check(&document).map_err(in_file)?;
+            return Ok(Configurations(documents));
         }
         let versions = ["apiserver.config.k8s.io/v1", "apiserver.k8s.io/v1alpha1"];
         if !versions.iter().any(|version| document["apiVersion"] == *version)
@@ -120,16 +176,17 @@ impl Configurations {
             ));
         }
         FILE.check(&document).map_err(in_file)?;
-        let mut documents = Vec::new();
+        let mut named = Vec::new();
         for (index, entry) in document["plugins"].as_array().into_iter().flatten().enumerate() {
             let name = entry["name"].as_str().unwrap_or("");
             let plugin = Plugin::named(name).ok_or_else(|| {
                 in_file(format!("plugins[{index}].name: there is no admission plugin {name:?}"))
             })?;
-            if !enabled.has(plugin) {
-                tracing::warn!("ignoring the configuration of {name}, which is disabled");
-                continue;
+            check_enabled(plugin)?;
+            if named.contains(&plugin) {
+                return Err(in_file(format!("plugins[{index}]: {name} appears twice; keep one")));
             }
+            named.push(plugin);
             let content = match (&entry["configuration"], entry["path"].as_str().unwrap_or("")) {
                 (Value::Null, "") => continue,
                 // A relative path starts at the directory of the file that contains it.
@@ -137,12 +194,20 @@ impl Configurations {
                     let path = file.parent().unwrap_or(Path::new("")).join(path);
                     config_file::read(&path, Shape::Map(&Shape::Any))?
                 }
-                (content, _) => content.clone(),
+                (content, "") => content.clone(),
+                _ => {
+                    let reason = "it has both a path and a configuration; keep one";
+                    return Err(in_file(format!("plugins[{index}]: {reason}")));
+                }
             };
             shape(plugin).check(&content).map_err(|reason| of_plugin(plugin, &reason))?;
             documents.push((plugin, into_object(content)));
         }
         Ok(Configurations(documents))
+    }
+
+    pub(super) fn has(&self, plugin: Plugin) -> bool {
+        self.0.iter().any(|(configured, _)| *configured == plugin)
     }
 
     /// Parses a plugin's document, or returns the default if it has none.
@@ -160,4 +225,73 @@ impl Configurations {
 
 fn of_plugin(plugin: Plugin, reason: &str) -> String {
     format!("configuration of admission plugin {plugin:?}: {reason}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::flags::AdmissionFlags;
+    use super::super::settings::Settings;
+
+    fn read(enable: &str, text: &str) -> Result<(), String> {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, text).unwrap();
+        let flags = AdmissionFlags {
+            enable_admission_plugins: vec![enable.to_owned()],
+            disable_admission_plugins: Vec::new(),
+            admission_control_config_file: Some(file.path().to_owned()),
+            default_not_ready_toleration_seconds: 300,
+            default_unreachable_toleration_seconds: 300,
+        };
+        Settings::read(&flags, Default::default()).map(drop)
+    }
+
+    fn file(plugins: &str) -> String {
+        format!(
+            "{{apiVersion: apiserver.config.k8s.io/v1, kind: AdmissionConfiguration, plugins: [{plugins}]}}"
+        )
+    }
+
+    fn configure(plugin: &str, fields: &str) -> Result<(), String> {
+        read(plugin, &file(&format!("{{name: {plugin}, path: '', configuration: {{{fields}}}}}")))
+    }
+
+    #[test]
+    fn every_plugin_knows_its_keys() {
+        for (plugin, fields, right, wrong) in [
+            (
+                "EventRateLimit",
+                "limits: [{type: User, qps: 1, burst: 1, KEY: 5}]",
+                "cacheSize",
+                "size",
+            ),
+            ("PodTolerationRestriction", "KEY: [{key: a, operator: Exists}]", "whitelist", "allow"),
+            ("PodTolerationRestriction", "default: [{KEY: NoSchedule}]", "effect", "efect"),
+            ("PodNodeSelector", "KEY: {a: b=c}", "podNodeSelectorPluginConfig", "podNodeSelector"),
+            ("NodeRestriction", "KEY: Configuration", "kind", "mode"),
+            ("ResourceQuota", "limitedResources: [{resource: KEY}]", "pods", "pod"),
+        ] {
+            assert_eq!(configure(plugin, &fields.replace("KEY", right)), Ok(()));
+            let error = configure(plugin, &fields.replace("KEY", wrong)).unwrap_err();
+            assert!(error.contains(&format!("{wrong}\"")), "{error}");
+        }
+        let error = configure("ImagePolicyWebhook", "imagePolicy: {denyTtl: 1}").unwrap_err();
+        assert!(error.contains("unknown field \"imagePolicy.denyTtl\""), "{error}");
+    }
+
+    #[test]
+    fn no_entry_is_passed_over() {
+        let unversioned = "podNodeSelectorPluginConfig: {a: b=c}\n";
+        assert_eq!(read("PodNodeSelector", unversioned), Ok(()));
+        for (enable, text, expected) in [
+            ("", file("{name: EventRateLimit, path: a}"), "--enable-admission-plugins"),
+            ("", file("{name: PodSecurity}, {name: PodSecurity}"), "appears twice"),
+            ("", file("{name: PodSecurity, path: a, configuration: {}}"), "both a path and"),
+            ("EventRateLimit", file(""), "no config specified"),
+            ("", unversioned.to_owned(), "--enable-admission-plugins"),
+            ("PodNodeSelector", format!("{unversioned}plugins: []"), "unknown field \"plugins\""),
+        ] {
+            let error = read(enable, &text).unwrap_err();
+            assert!(error.contains(expected), "{error}, not {expected}");
+        }
+    }
 }

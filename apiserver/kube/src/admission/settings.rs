@@ -67,15 +67,14 @@ impl Settings {
             Some(file) => Configurations::read(file, enabled)?,
             None => Configurations::default(),
         };
-        // Only this plugin requires a configuration.
-        let image_policy = match enabled.has(Plugin::ImagePolicyWebhook) {
-            true => of_plugins.parse(Plugin::ImagePolicyWebhook, ImagePolicy::read)?,
-            false => None,
-        };
-        if enabled.has(Plugin::ImagePolicyWebhook) && image_policy.is_none() {
-            return Err("admission plugin ImagePolicyWebhook: no config specified: \
-                        --admission-control-config-file must have one for it"
-                .to_owned());
+        // These plugins can do nothing without a configuration.
+        for plugin in [Plugin::ImagePolicyWebhook, Plugin::EventRateLimit] {
+            if enabled.has(plugin) && !of_plugins.has(plugin) {
+                return Err(format!(
+                    "admission plugin {plugin:?}: no config specified: \
+                     --admission-control-config-file must have one for it"
+                ));
+            }
         }
         Ok(Settings {
             enabled,
@@ -85,7 +84,7 @@ impl Settings {
             tolerations: of_plugins.parse(Plugin::PodTolerationRestriction, Tolerations::read)?,
             node_selectors: of_plugins.parse(Plugin::PodNodeSelector, NodeSelectors::read)?,
             event_rates: of_plugins.parse(Plugin::EventRateLimit, EventRates::read)?,
-            image_policy,
+            image_policy: of_plugins.parse(Plugin::ImagePolicyWebhook, ImagePolicy::read)?,
             manifests: Manifests::read_all(&of_plugins, features)?,
             limited_resources: of_plugins.parse(Plugin::ResourceQuota, LimitedResources::read)?,
             mutating_credentials: of_plugins

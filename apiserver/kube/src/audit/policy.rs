@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
+use mainstay_json::Value;
 use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::schema::spelling;
 use serde::Deserialize;
 
 use crate::authn::User;
@@ -35,6 +37,13 @@ const RULE: Shape = Shape::Struct(&[
         ])),
     ),
 ]);
+
+const LEVELS: [&str; 4] = ["None", "Metadata", "Request", "RequestResponse"];
+const STAGES: [&str; 4] = ["RequestReceived", "ResponseStarted", "ResponseComplete", "Panic"];
+
+/// Those of requests for resources, and of other requests.
+const VERBS: &str =
+    "get list watch create update patch delete deletecollection proxy head post put options trace";
 
 /// How much of a request is recorded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Deserialize)]
@@ -132,13 +141,12 @@ impl Policy {
     }
 
     fn parse(content: impl AsRef<[u8]>) -> Result<Policy, String> {
-        let (document, problems) = config_file::parse_leniently(content.as_ref(), SHAPE)?;
-        for problem in problems {
-            tracing::warn!("audit policy: ignoring {problem}");
-        }
-        let rules = document["rules"].as_array().into_iter().flatten();
-        if let Some((index, _)) = rules.enumerate().find(|(_, rule)| rule["level"].is_null()) {
-            return Err(format!("rules[{index}].level: Required value"));
+        let document = config_file::parse(content.as_ref(), SHAPE)?;
+        check_stages(&document)?;
+        for (index, rule) in document["rules"].as_array().into_iter().flatten().enumerate() {
+            check_word("level", &rule["level"], LEVELS)
+                .and_then(|()| check_stages(rule))
+                .map_err(|reason| format!("rules[{index}].{reason}"))?;
         }
         let policy: Policy =
             mainstay_json::from_value(document).map_err(|error| error.to_string())?;
@@ -152,6 +160,7 @@ impl Policy {
             return Err("loaded illegal policy with 0 rules".to_owned());
         }
         for (index, rule) in policy.rules.iter().enumerate() {
+            rule.check_names().map_err(|reason| format!("rules[{index}].{reason}"))?;
             let of_resources = !rule.resources.is_empty() || !rule.namespaces.is_empty();
             if of_resources && !rule.paths.is_empty() {
                 return Err(format!(
@@ -197,11 +206,48 @@ impl Policy {
     }
 }
 
+fn check_stages(owner: &Value) -> Result<(), String> {
+    let mut stages = owner["omitStages"].as_array().into_iter().flatten();
+    stages.try_for_each(|stage| check_word("omitStages", stage, STAGES))
+}
+
+fn check_word(field: &str, value: &Value, known: [&str; 4]) -> Result<(), String> {
+    let word = value.as_str().ok_or_else(|| format!("{field}: Required value"))?;
+    match spelling::nearest(word, known, 1) {
+        Some(meant) if meant == word => Ok(()),
+        Some(meant) => Err(format!("{field}: there is no {word:?}; did you mean {meant:?}?")),
+        None => Err(format!("{field}: {word:?} is not one of {}", known.join(", "))),
+    }
+}
+
 fn fits(list: &[String], value: &str) -> bool {
     list.is_empty() || list.iter().any(|one| one == value)
 }
 
 impl Rule {
+    /// Fails on a name that no request can have. The requests that were meant would get a later rule's level.
+    fn check_names(&self) -> Result<(), String> {
+        for (field, names) in [("verbs", &self.verbs), ("namespaces", &self.namespaces)] {
+            if names.iter().any(|name| name == "*") {
+                return Err(format!("{field}: \"*\" matches nothing; to match all, omit {field}"));
+            }
+        }
+        // Policies also list verbs that are only authorized, such as `impersonate`, which does no harm.
+        for verb in &self.verbs {
+            let meant = spelling::nearest(verb, VERBS.split(' '), 1);
+            if let Some(meant) = meant.filter(|meant| meant != verb) {
+                return Err(format!("verbs: there is no {verb:?}; did you mean {meant:?}?"));
+            }
+        }
+        for (index, Resources { group, resources, .. }) in self.resources.iter().enumerate() {
+            let mut names = resources.iter().map(String::as_str).chain(["*"]);
+            names
+                .try_for_each(|name| spelling::check_with_subresource(&[group], name))
+                .map_err(|reason| format!("resources[{index}]: {reason}"))?;
+        }
+        Ok(())
+    }
+
     fn matches(&self, user: &User, info: &RequestInfo) -> bool {
         let groups = &self.user_groups;
         if !fits(&self.users, &user.name)
@@ -323,5 +369,38 @@ rules:
             let error = Policy::parse(text).expect_err("a mistake");
             assert!(error.contains(expected), "{error}, not {expected}");
         }
+    }
+
+    fn with_rule(rule: &str) -> Result<Policy, String> {
+        Policy::parse(format!(
+            "{{apiVersion: audit.k8s.io/v1, kind: Policy, metadata: {{name: p}}, rules: [{{{rule}}}]}}"
+        ))
+    }
+
+    #[test]
+    fn slips_are_refused() {
+        for (rule, expected) in [
+            ("level: Request, resource: []", "unknown field \"rules[0].resource\""),
+            ("level: Request, level: None", "already set"),
+            ("users: [a]", "rules[0].level: Required value"),
+            ("level: metadata", "mean \"Metadata\""),
+            ("level: None, omitStages: [RequestRecieved]", "mean \"RequestReceived\""),
+            ("level: None, verbs: [GET]", "mean \"get\""),
+            ("level: None, verbs: ['*']", "omit verbs"),
+            ("level: None, namespaces: ['*']", "omit namespaces"),
+            ("level: None, resources: [{resources: [secret]}]", "mean \"secrets\""),
+            ("level: None, resources: [{resources: [pods/logs]}]", "mean \"pods/log\""),
+            ("level: None, resources: [{}, {group: app}]", "rules[0].resources[1]: "),
+        ] {
+            let error = with_rule(rule).expect_err(rule);
+            assert!(error.contains(expected), "{error}, not {expected}");
+        }
+    }
+
+    #[test]
+    fn names_of_older_policies_are_accepted() {
+        let rule = "level: None, verbs: [get, impersonate], resources: [{group: extensions}, \
+                    {group: settings.k8s.io}, {group: metrics.k8s.io}, {resources: [componentstatuses]}]";
+        with_rule(rule).unwrap();
     }
 }

@@ -9,6 +9,7 @@ use mainstay_gate::configuration::authentication::Configuration;
 
 use super::Authentication;
 use super::oidc::Provider;
+use super::settings::Anonymous;
 use crate::config_file;
 use crate::config_file::Shape;
 use crate::config_file::file_reload::{self, Refusal};
@@ -44,7 +45,8 @@ pub fn read(
     Ok((authentication::read(&document, issuers)?, selections))
 }
 
-/// Reloads the JWT authenticators when the file changes. Anonymous access is fixed at startup.
+/// Reloads the JWT authenticators when the file changes. Anonymous access is fixed at startup, so a
+/// file that asks for another is refused.
 pub(crate) async fn reload(
     authentication: &Authentication,
     egress: &Egress,
@@ -56,6 +58,7 @@ pub(crate) async fn reload(
     let apply = async |content: &[u8]| {
         let (read, selections) =
             read(content, settings.issuer.names(), egress).map_err(Refusal::Invalid)?;
+        check_anonymous(&read, &settings.anonymous).map_err(Refusal::Invalid)?;
         let authenticators: Vec<_> = read.authenticators.into_iter().map(Arc::new).collect();
         let providers = authentication.providers_of(&authenticators, &selections);
         // A mistyped URL or CA must not lock users out. The outage of an unchanged issuer blocks nothing.
@@ -66,4 +69,31 @@ pub(crate) async fn reload(
         Ok(())
     };
     file_reload::follow(path, Some(Subject::Authentication), shutdown, logs_changes, apply).await;
+}
+
+fn check_anonymous(read: &Configuration, current: &Anonymous) -> Result<(), String> {
+    let Some((enabled, paths)) = &read.anonymous else { return Ok(()) };
+    match *current == (Anonymous { enabled: *enabled, paths: paths.iter().cloned().collect() }) {
+        true => Ok(()),
+        false => Err("anonymous: it changes only with a restart of the server".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reload_cannot_change_anonymous_access() {
+        let current = Anonymous { enabled: true, paths: ["/livez".to_owned()].into() };
+        for (anonymous, is_allowed) in [
+            (None, true),
+            (Some((true, vec!["/livez".to_owned()])), true),
+            (Some((true, Vec::new())), false),
+            (Some((false, Vec::new())), false),
+        ] {
+            let read = Configuration { anonymous, ..Configuration::default() };
+            assert_eq!(check_anonymous(&read, &current).is_ok(), is_allowed, "{read:?}");
+        }
+    }
 }

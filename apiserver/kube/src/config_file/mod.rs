@@ -1,8 +1,8 @@
-//! The reader of all configuration files: the first YAML or JSON document, checked against the
-//! fields that its kind has.
+//! The reader of all configuration files: one YAML or JSON document, checked against the fields
+//! that its kind has.
 //!
-//! As in kube-apiserver, an unknown or repeated field is an error, because a misspelt key would
-//! otherwise turn a protection off. Only the audit policy and kubeconfigs are read leniently.
+//! An unknown or repeated field and a second document are errors, because ignoring them could turn
+//! a protection off. Only kubeconfigs are read leniently.
 
 pub(crate) mod file_reload;
 pub(crate) mod reload_metrics;
@@ -82,6 +82,9 @@ fn strict(problems: &[String]) -> Result<(), String> {
 /// Parses a document. Members that are null are dropped.
 pub fn parse(content: &[u8], shape: Shape) -> Result<Value, String> {
     let (value, problems) = parse_leniently(content, shape)?;
+    if yaml::has_later_content(content) {
+        return Err("something follows the first document; merge it into that, or delete it".into());
+    }
     strict(&problems).map(|()| value)
 }
 
@@ -140,6 +143,7 @@ mod tests {
             "rules:\n- users: [a]\n",
             "\u{feff}rules:\r\n- users: [a]\r\n",
             "# comment\n---\nrules:\n- users: [a]\n---\n",
+            "rules:\n- users: [a]\n...\n# comment\n---\n# comment\n---\n",
             r#"{"rules": [{"users": ["a"]}]}"#,
         ] {
             let expected = json!({"rules": [{"users": ["a"]}]});
@@ -156,6 +160,11 @@ mod tests {
             ("rules: []\nrules: []", "key \"rules\" already set in map"),
             ("rules:\u{a0}[]", "no-break space"),
             ("// a\n{\"rules\":[]}", "not with //"),
+            ("rules: []\n---\nrules: []", "follows the first document"),
+            ("rules: []\n---\n---\n- users: [a]", "follows the first document"),
+            ("rules: []\n---\ntext", "follows the first document"),
+            ("---\n---\nrules: []", "follows the first document"),
+            ("{\"rules\": []}\n{\"rules\": []}", "follows the first document"),
             ("- a", "the document: must be an object"),
         ] {
             let error = parse(text.as_bytes(), SHAPE).unwrap_err();

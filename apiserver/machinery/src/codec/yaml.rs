@@ -75,6 +75,21 @@ pub fn has_later_mapping(bytes: &[u8]) -> bool {
     later.any(|event| matches!(event, Event::MappingStart { .. }))
 }
 
+/// Whether anything but comments and empty documents follows the first document. [`parse`] ignores it.
+pub fn has_later_content(bytes: &[u8]) -> bool {
+    let Ok(text) = decode_text(bytes) else { return false };
+    let events = Parser::new_from_str(&text).map(|next| next.map(|(event, _)| event));
+    let mut later =
+        events.skip_while(|event| !matches!(event, Ok(Event::DocumentEnd { .. }) | Err(_)));
+    later.any(|event| match event {
+        Ok(Event::Scalar { value, style, tag, .. }) => {
+            !matches!(scalar(value, style, tag.as_deref()), Ok(Node::Null))
+        }
+        Ok(Event::MappingStart { .. } | Event::SequenceStart { .. }) | Err(_) => true,
+        Ok(_) => false,
+    })
+}
+
 /// Whether any node has an explicit tag, such as `!!binary`.
 pub fn has_tag(bytes: &[u8]) -> bool {
     let Ok(text) = decode_text(bytes) else { return false };

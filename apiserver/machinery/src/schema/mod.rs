@@ -18,6 +18,7 @@ mod runtime_config;
 pub use mainstay_cel::quantity;
 pub mod published;
 mod resources;
+pub mod spelling;
 #[cfg(test)]
 mod tests;
 mod text;

@@ -1,4 +1,4 @@
-//! Configuration files are read as strictly and as leniently as kube-apiserver reads them.
+//! A mistake in a configuration file stops the server.
 
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -19,6 +19,7 @@ fn startup_error(name: &str, content: &str) -> String {
         .args(["serve", "--secure-port=0", "--listen-client-urls=http://127.0.0.1:0", "--data-dir"])
         .arg(directory.path().join("data"))
         .arg(flag(&directory, name, content))
+        .args((name == "audit-policy-file").then(|| flag(&directory, "audit-log-path", "")))
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
@@ -54,16 +55,23 @@ fn a_mistake_in_the_admission_configuration_stops_the_server() {
 }
 
 #[test]
-fn an_audit_rule_needs_a_level() {
-    let policy = "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{levle: Metadata}]}";
-    let error = startup_error("audit-policy-file", policy);
-    assert!(error.contains("rules[0].level: Required value"), "{error}");
+fn a_mistake_in_the_audit_policy_stops_the_server() {
+    for (rules, expected) in [
+        ("[{users: [a]}]", "rules[0].level: Required value"),
+        ("[{level: Request, resource: []}]", "unknown field \"rules[0].resource\""),
+        ("[{level: None, resources: [{resources: [secret]}]}]", "did you mean \"secrets\""),
+        ("[{level: None}]\n---\nrules: []", "follows the first document"),
+    ] {
+        let policy = format!("apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: {rules}\n");
+        let error = startup_error("audit-policy-file", &policy);
+        assert!(error.contains(expected), "{error}");
+    }
 }
 
 #[test]
 fn files_from_templates_and_editors_are_accepted() {
     let directory = Directory::new();
-    let policy = "\u{feff}apiVersion: audit.k8s.io/v1\r\nkind: Policy\r\nkind: Policy\r\nrules:\r\n\
+    let policy = "\u{feff}apiVersion: audit.k8s.io/v1\r\nkind: Policy\r\nrules:\r\n\
                   - level: Metadata\r\n  resources:\r\n  - group:\r\n---\r\n";
     let encryption = "apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration

@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use mainstay_json::Value;
 use mainstay_machinery::object::{self, Object, into_object};
+use mainstay_machinery::schema::spelling;
 use mainstay_resources::kinds::admissionregistration::STATIC_SUFFIX;
 
 use super::files::Files;
@@ -73,6 +74,7 @@ fn validated(entry: &Entry, document: &Value) -> Result<Object, String> {
     if !object::name(&object).ends_with(STATIC_SUFFIX) {
         problems.push(format!("metadata.name must end with {STATIC_SUFFIX}"));
     }
+    problems.extend(misspelt_resources(document));
     for field in ["paramKind", "paramRef"] {
         if document["spec"][field].is_object() {
             problems.push(format!("spec.{field} cannot be used in a file"));
@@ -92,5 +94,45 @@ fn validated(entry: &Entry, document: &Value) -> Result<Object, String> {
             object::name(&object),
             problems.join("; ")
         )),
+    }
+}
+
+/// What is misspelt in the rules of a webhook configuration, a policy or a binding.
+fn misspelt_resources(document: &Value) -> Vec<String> {
+    fn list(value: &Value) -> impl Iterator<Item = &Value> {
+        value.as_array().into_iter().flatten()
+    }
+    let matchers = ["matchConstraints", "matchResources"].map(|field| &document["spec"][field]);
+    let lists =
+        matchers.into_iter().flat_map(|it| [&it["resourceRules"], &it["excludeResourceRules"]]);
+    let lists = lists.chain(list(&document["webhooks"]).map(|webhook| &webhook["rules"]));
+    let mut problems = Vec::new();
+    for rule in lists.flat_map(list) {
+        let groups: Vec<&str> = list(&rule["apiGroups"]).filter_map(Value::as_str).collect();
+        let mut names = list(&rule["resources"]).filter_map(Value::as_str);
+        problems
+            .extend(names.find_map(|name| spelling::check_with_subresource(&groups, name).err()));
+    }
+    problems
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_rules_of_each_kind_are_checked() {
+        for (name, problems) in [("deployments/scale", 0), ("deployment", 1)] {
+            let rules = json!([{"apiGroups": ["", "apps"], "resources": ["pods", name]}]);
+            for document in [
+                json!({"webhooks": [{"rules": rules.clone()}]}),
+                json!({"spec": {"matchConstraints": {"resourceRules": rules.clone()}}}),
+                json!({"spec": {"matchResources": {"excludeResourceRules": rules}}}),
+            ] {
+                assert_eq!(misspelt_resources(&document).len(), problems, "{document}");
+            }
+        }
     }
 }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use mainstay_json::Value;
 use mainstay_machinery::object::{self, Object};
-use mainstay_machinery::schema::Resource;
+use mainstay_machinery::schema::{Resource, spelling};
 
 use super::scopes;
 use super::usage::usage;
@@ -16,10 +16,15 @@ pub(crate) struct LimitedResources(Vec<Value>);
 impl LimitedResources {
     pub(crate) fn read(document: &Object) -> Result<LimitedResources, String> {
         let limited = object::list(document, "limitedResources");
-        match limited.iter().position(|one| one["resource"].as_str().is_none_or(str::is_empty)) {
-            Some(index) => Err(format!("limitedResources[{index}].resource: Required value")),
-            None => Ok(LimitedResources(limited.to_vec())),
+        for (index, one) in limited.iter().enumerate() {
+            let group = one["apiGroup"].as_str().unwrap_or("");
+            let checked = match one["resource"].as_str().unwrap_or("") {
+                "" => Err("Required value".to_owned()),
+                resource => spelling::check(&[group], resource),
+            };
+            checked.map_err(|reason| format!("limitedResources[{index}].resource: {reason}"))?;
         }
+        Ok(LimitedResources(limited.to_vec()))
     }
 
     pub(super) fn is_empty(&self) -> bool {
