@@ -103,6 +103,14 @@ impl Plan {
         let known = |name: &str| self.resources.get(name);
         known(&own).or_else(|| known(&format!("*.{group}"))).or_else(|| known("*.*"))
     }
+
+    /// Whether this plan has providers for every resource that `other` has some for.
+    pub fn covers(&self, other: &Plan) -> bool {
+        other.resources.keys().all(|name| {
+            let (resource, group) = name.split_once('.').unwrap_or((name, ""));
+            self.providers(group, resource).is_some()
+        })
+    }
 }
 
 const KIND: &str = "EncryptionConfiguration";

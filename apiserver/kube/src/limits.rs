@@ -521,6 +521,17 @@ pub(crate) const AUDIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
 /// healthy cluster responds in milliseconds, and only a token that would otherwise fail waits at all.
 pub(crate) const TOKEN_QUORUM_WAIT: Duration = Duration::from_millis(RULES_LAG_MS);
 
+/// The objects of one resource, and the Secrets, that are searched for encrypted ones in an external etcd. It
+/// sends whole values, so reading all would take as long as a backup.
+pub(crate) const COVERAGE_OBJECTS: usize = 500;
+pub(crate) const COVERAGE_SECRETS: usize = 20_000;
+
+/// The records of the embedded store that this search holds at a time. Each page also counts the rest.
+pub(crate) const COVERAGE_PAGE_RECORDS: usize = 8192;
+
+/// The pause before that search is repeated, if the storage has failed.
+pub(crate) const COVERAGE_RETRY: Duration = Duration::from_secs(1);
+
 // Controllers
 
 /// The capacity of the controllers' work queue. An overflow triggers a full resync, so no item is

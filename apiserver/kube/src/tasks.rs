@@ -136,7 +136,12 @@ impl Kube {
         let kube = self.clone();
         spawn_local(async move {
             if let Some(configured) = &kube.options.encryption {
-                encryption::reload::run(configured, &kube.shutdown).await;
+                encryption::reload::run(
+                    configured,
+                    kube.reader.storage.undecoded(),
+                    &kube.shutdown,
+                )
+                .await;
             }
         });
         let kube = self.clone();

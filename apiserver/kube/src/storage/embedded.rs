@@ -9,7 +9,7 @@ use futures_util::FutureExt as _;
 use futures_util::future::join_all;
 use mainstay_engine::request::{
     Compare, CompareTarget, Comparison, DeleteRange, Event, KeyRange, Operation, OperationResponse,
-    Put, RangeRequest, Transaction, TransactionResponse, WatchRequest,
+    Put, RangeRequest, RangeResponse, Transaction, TransactionResponse, WatchRequest,
 };
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Record, Store, StoreError, Watcher};
@@ -41,6 +41,18 @@ impl Embedded {
             shared_lease: RefCell::default(),
             has_caught_up: Cell::new(false),
         }
+    }
+
+    /// A page of what this member holds, even if it has never had a quorum. Nothing is copied.
+    pub(super) async fn local_records(
+        &self,
+        prefix: &[u8],
+        start: &[u8],
+        limit: usize,
+    ) -> Result<RangeResponse, StorageError> {
+        let request = RangeRequest::new(key_range(prefix, start));
+        let reading = self.store.range(RangeRequest { limit, serializable: true, ..request });
+        reading.await.map_err(to_storage_error)
     }
 
     /// Whether a read is served without the quorum. A request asks the quorum only once.
@@ -127,6 +139,17 @@ impl Embedded {
     }
 }
 
+/// The keys with a prefix, from `start` on.
+fn key_range(prefix: &[u8], start: &[u8]) -> KeyRange {
+    let mut range = KeyRange::prefix(prefix);
+    if let KeyRange::Interval { start: first, .. } = &mut range
+        && start > &first[..]
+    {
+        *first = Bytes::copy_from_slice(start);
+    }
+    range
+}
+
 /// A condition on a range that always holds. It sends a transaction through the store's coordinator,
 /// which one whose keys happen to have a single owner would bypass, overtaking those before it.
 fn on_every_core() -> Compare {
@@ -169,12 +192,7 @@ impl Backend for Embedded {
     fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
         let Range { prefix, start, limit, revision, is_recent, .. } = range;
         Box::pin(async move {
-            let mut range = KeyRange::prefix(prefix);
-            if let KeyRange::Interval { start: first, .. } = &mut range
-                && start > &first[..]
-            {
-                *first = Bytes::copy_from_slice(start);
-            }
+            let range = key_range(prefix, start);
             let serializable = self.is_local(is_recent);
             let request =
                 RangeRequest { limit, revision, serializable, ..RangeRequest::new(range) };

@@ -168,6 +168,10 @@ fn keys_rotate_while_the_server_runs() {
     wait_for("it is told", || {
         fixture.server().stderr().contains("keeping the previous configuration")
     });
+    // So is one that would store new Secrets in the clear.
+    let uncovering = with_keys(&steps[2]).replace(r#""secrets""#, r#""configmaps""#);
+    std::fs::write(&fixture.config, uncovering).expect("a file");
+    wait_for("it is told", || fixture.server().stderr().contains("stored secrets are encrypted"));
     create(&mut administrator, "last");
     fixture.is_stored_by("last", "k8s:enc:secretbox:v1:two:");
 }

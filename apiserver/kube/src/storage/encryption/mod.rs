@@ -3,6 +3,7 @@
 //! The ciphers are in the `mainstay-encryption` crate. This module selects them by storage key and
 //! calls KMS plugins.
 
+mod coverage;
 mod kms;
 pub mod reload;
 
@@ -20,6 +21,7 @@ use mainstay_engine::runtime::timer;
 use mainstay_machinery::schema::Schema;
 use mainstay_request::Lock;
 
+pub use self::coverage::check_coverage;
 use super::error::untransformable;
 use super::keys::ROOT;
 use super::{StorageError, prefixed};

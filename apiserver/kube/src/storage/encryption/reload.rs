@@ -5,14 +5,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use mainstay_duration as duration;
 use mainstay_encryption::config::{EncryptionConfiguration, Plan};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, timer};
+use mainstay_machinery::schema::spelling;
 
-use super::{Encryption, kms};
+use super::{Encryption, coverage, kms};
 use crate::config_file::reload_metrics::Subject;
 use crate::config_file::{self, Shape};
 use crate::random::Random;
+use crate::storage::Storage;
 
 /// Probe intervals for healthy and unhealthy plugins.
 const HEALTHY_INTERVAL_MS: u64 = 60_000;
@@ -28,7 +31,7 @@ const ALL_PLUGINS: &str = "kms-providers";
 pub struct Configured {
     pub encryption: Arc<Encryption>,
     path: PathBuf,
-    text: String,
+    text: Vec<u8>,
     reloads: bool,
 }
 
@@ -85,20 +88,35 @@ fn summary<'a>(
     }
 }
 
-fn read(path: &Path) -> Result<(Plan, String), String> {
-    let display = path.display();
-    let text = std::fs::read_to_string(path)
-        .map_err(|error| format!("--encryption-provider-config: {display}: {error}"))?;
-    parse(&text)
-        .map(|plan| (plan, text))
-        .map_err(|reason| format!("--encryption-provider-config: {display}: {reason}"))
+fn read(path: &Path) -> Result<(Plan, Vec<u8>), String> {
+    let text = std::fs::read(path).map_err(|error| error.to_string());
+    let read = text.and_then(|text| Ok((parse(&text)?, text)));
+    read.map_err(|reason| format!("--encryption-provider-config: {}: {reason}", path.display()))
 }
 
-fn parse(text: &str) -> Result<Plan, String> {
-    let document = config_file::parse(text.as_bytes(), Shape::Any)?;
+fn parse(text: &[u8]) -> Result<Plan, String> {
+    let document = config_file::parse(text, Shape::Any)?;
     let configuration: EncryptionConfiguration =
         mainstay_json::from_value(document).map_err(|error| error.to_string())?;
-    configuration.plan()
+    for (index, entry) in configuration.resources.iter().enumerate() {
+        for name in &entry.resources {
+            // Only the wildcard of the core group ends with a dot.
+            let parts = name.split_once('.').filter(|parts| parts.0 == "*" || !parts.1.is_empty());
+            let (resource, group) = parts.unwrap_or((name, ""));
+            spelling::check(&[group], resource)
+                .map_err(|reason| format!("resources[{index}].resources: {name:?}: {reason}"))?;
+        }
+    }
+    let plan = configuration.plan()?;
+    for service in &plan.services {
+        if let Some(text) = &service.timeout
+            && !duration::parse(text).is_ok_and(|timeout| !timeout.is_zero())
+        {
+            let name = &service.kms.name;
+            return Err(format!("KMS provider {name}: timeout: {text:?} is no duration like 3s"));
+        }
+    }
+    Ok(plan)
 }
 
 /// Probes all plugins, which also prepares their keys for writing.
@@ -114,10 +132,11 @@ async fn probe_all(plan: &Plan, random: &Random) -> bool {
 }
 
 /// Probes the plugins and, if enabled, reloads the file until shutdown. Runs on one core.
-pub(crate) async fn run(configured: &Configured, shutdown: &Shutdown) {
+/// `storage` returns values as they are stored.
+pub(crate) async fn run(configured: &Configured, storage: &dyn Storage, shutdown: &Shutdown) {
     let Configured { encryption, path, text, reloads } = configured;
     let mut known = text.clone();
-    Subject::Encryption.loaded(known.as_bytes());
+    Subject::Encryption.loaded(&known);
     let random = Random::default();
     let (mut probe_at_ms, mut replace_at_ms) = (0, 0);
     // The last error logged, so that it is logged once.
@@ -126,14 +145,21 @@ pub(crate) async fn run(configured: &Configured, shutdown: &Shutdown) {
         let now_ms = timer::monotonic_ms();
         if *reloads && now_ms >= replace_at_ms {
             let file = path.clone();
-            match blocking(move || read(&file)).await {
+            let mut found = blocking(move || read(&file)).await;
+            if let Ok((plan, _)) = &found
+                && let Err(reason) = coverage::check_change(storage, &encryption.plan(), plan).await
+            {
+                found = Err(format!("{}: {reason}", path.display()));
+                replace_at_ms = now_ms + UNHEALTHY_INTERVAL_MS;
+            }
+            match found {
                 Ok((plan, text)) if text != known => {
                     // New plugins must be healthy first, or writes would fail.
                     if probe_all(&plan, &random).await {
                         known = text;
                         reported.clear();
                         encryption.replace(plan);
-                        Subject::Encryption.reloaded(known.as_bytes());
+                        Subject::Encryption.reloaded(&known);
                         let path = path.display();
                         tracing::info!("{path}: encryption configuration reloaded");
                     } else {
@@ -172,5 +198,49 @@ mod tests {
         assert_eq!(summary(checks[..2].iter()).unwrap_err(), "b: sealed");
         let both = "[b: no status, error: sealed, c: no status, error: sealed]";
         assert_eq!(summary(checks.iter()).unwrap_err(), both);
+    }
+
+    fn file(name: &str, provider: &str) -> String {
+        format!(
+            "{{apiVersion: apiserver.config.k8s.io/v1, kind: EncryptionConfiguration, \
+             resources: [{{resources: ['{name}'], providers: [{{{provider}}}]}}]}}"
+        )
+    }
+
+    #[test]
+    fn a_name_that_would_encrypt_nothing_is_refused() {
+        let named = |name: &str| parse(file(name, "identity: {}").as_bytes()).map(drop);
+        for name in [
+            "secrets",
+            "*.",
+            "*.*",
+            "*.apps",
+            "things.example.com",
+            "customresourcedefinitions.apiextensions.k8s.io",
+        ] {
+            assert_eq!(named(name), Ok(()));
+        }
+        for (name, expected) in [
+            ("secret", "mean \"secrets\""),
+            ("Secrets", "mean \"secrets\""),
+            ("secrets.", "mean \"secrets\""),
+            ("secrets.v1", "mean the core group"),
+            ("deployments", "in the group \"apps\""),
+            ("deployment.apps", "mean \"deployments\""),
+            ("*.app", "mean the group \"apps\""),
+        ] {
+            let error = named(name).unwrap_err();
+            assert!(error.contains(expected), "{error}, not {expected}");
+        }
+    }
+
+    #[test]
+    fn a_plugins_timeout_must_be_a_duration() {
+        for (timeout, is_valid) in [("3s", true), ("3sec", false), ("0s", false)] {
+            let kms = format!(
+                "kms: {{apiVersion: v2, name: a, endpoint: 'unix:///a', timeout: {timeout}}}"
+            );
+            assert_eq!(parse(file("secrets", &kms).as_bytes()).is_ok(), is_valid, "{timeout}");
+        }
     }
 }
