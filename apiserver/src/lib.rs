@@ -5,5 +5,4 @@ mod limits;
 pub mod serve;
 pub mod testing;
 
-#[doc(inline)]
-pub use mainstay_flags as cli;
+pub use mainstay_flags::full_command;

@@ -2,9 +2,6 @@
 
 use std::time::Duration;
 
-/// Audit events buffered for the webhook: a few minutes of a busy cluster.
-pub(crate) const AUDIT_WAITING_BYTES: usize = 128 << 20;
-
 /// The pause before a starting API server asks its external etcd again.
 pub(crate) const ETCD_STARTUP_RETRY: Duration = Duration::from_millis(500);
 

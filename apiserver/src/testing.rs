@@ -11,7 +11,6 @@ use mainstay_engine::runtime::context::Context;
 use mainstay_engine::runtime::signal::Shutdown;
 use tempfile::TempDir;
 
-use crate::cli::{self, ServeConfig};
 use crate::serve::{self, ServeError, Started};
 
 /// The etcd and Kubernetes APIs on free loopback ports, with data in a temporary directory.
@@ -49,17 +48,17 @@ impl TestServer {
     ) -> Result<TestServer, ServeError> {
         let failed = |error: std::io::Error| ServeError::Flag(format!("test server: {error}"));
         let directory = create_directory().map_err(failed)?;
-        let flags = parse(directory.path(), flags.into_iter().map(Into::into))?;
-        let kubeconfig = flags.store.data_dir.join("admin.kubeconfig");
+        let arguments = arguments(directory.path(), flags.into_iter().map(Into::into));
         let (sender, receiver) = mpsc::channel::<Started>();
         let thread = thread::Builder::new().name("mainstay".to_owned());
         let serving = move || {
             Context::default().enter();
-            serve::serve_with(&flags, Some(sender))
+            let config = mainstay_flags::read(&arguments, &[]);
+            serve::run(config.map_err(|error| ServeError::Flag(error.to_string()))?, Some(sender))
         };
         let thread = thread.spawn(serving).map_err(failed)?;
         // A server that ends drops the sender.
-        let Ok(Started { etcd_url, kubernetes_url, shutdown }) = receiver.recv() else {
+        let Ok(Started { kubeconfig, etcd_url, kubernetes_url, shutdown }) = receiver.recv() else {
             thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
             return Err(ServeError::Flag("test server: it stopped while starting".to_owned()));
         };
@@ -72,7 +71,7 @@ impl TestServer {
         &self.kubeconfig
     }
 
-    /// The etcd API, such as `http://127.0.0.1:40123`.
+    /// The etcd API, such as `http://127.0.0.1:40123`. It admits only this process's user and root.
     pub fn etcd_url(&self) -> &str {
         &self.etcd_url
     }
@@ -88,10 +87,7 @@ impl TestServer {
     }
 }
 
-fn parse(
-    data_dir: &Path,
-    flags: impl Iterator<Item = OsString>,
-) -> Result<ServeConfig, ServeError> {
+fn arguments(data_dir: &Path, flags: impl Iterator<Item = OsString>) -> Vec<OsString> {
     let defaults = [
         "mainstay",
         "serve",
@@ -101,9 +97,7 @@ fn parse(
         "--listen-client-urls=http://127.0.0.1:0",
         "--data-dir",
     ];
-    let arguments = defaults.into_iter().map(OsString::from).chain([data_dir.into()]).chain(flags);
-    cli::parse_serve(&arguments.collect::<Vec<_>>())
-        .map_err(|error| ServeError::Flag(error.to_string()))
+    defaults.into_iter().map(OsString::from).chain([data_dir.into()]).chain(flags).collect()
 }
 
 impl Drop for TestServer {

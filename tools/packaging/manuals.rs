@@ -9,7 +9,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         return Err("usage: manuals PROGRAM man|bash|zsh|fish".into());
     };
     let mut command = match program.as_str() {
-        "mainstay" => mainstay_apiserver::cli::full_command(),
+        "mainstay" => mainstay_apiserver::full_command(),
         "mainstayctl" => mainstay_tools::command(),
         "mainstay-bench" => mainstay_bench::cli::definition(),
         _ => return Err(format!("unknown program {program}").into()),

@@ -7,13 +7,14 @@ use std::net::{IpAddr, SocketAddr};
 
 use http::header::{self, HeaderName};
 use http::{HeaderValue, Method, Request, Response, StatusCode, Version};
-use mainstay_net::{BoxedBody, ConnectionInfo, grpc, local_user, tls};
+use mainstay_net::grpc::{Code, Status};
+use mainstay_net::local_user::{LocalUsers, is_loopback};
+use mainstay_net::{BoxedBody, ConnectionInfo, grpc, tls};
 
 use crate::endpoints::plain_text;
 
 /// The access rules of one listener.
 #[derive(Debug, Clone, Default)]
-#[non_exhaustive]
 pub struct AccessPolicy {
     /// `--host-whitelist`, if given.
     pub host_whitelist: Option<Vec<String>>,
@@ -25,24 +26,21 @@ pub struct AccessPolicy {
     pub without_gateway: bool,
     /// `--enable-pprof`.
     pub serves_profiles: bool,
-    pub exposure: Exposure,
-    /// Client certificates are verified with the Kubernetes CA, because the operator has named none.
-    #[doc(hidden)]
-    pub falls_back_to_kubernetes_ca: bool,
+    pub admits: Admits,
+    /// Where it listens; `None` for a Unix socket.
+    pub address: Option<SocketAddr>,
 }
 
-/// Where a listener is, and who chose that.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Exposure {
-    /// The default listener at this address. Nobody asked for it, so it accepts only its own names,
-    /// and reserves Kubernetes's keys for the server's user and root.
-    Default(SocketAddr),
-    /// A loopback address that the operator chose. Browsers must use its own names.
-    Loopback,
-    /// Any other address, which clients may know by any name.
+/// Who may use a listener at all, once the TLS handshake has passed.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub enum Admits {
+    /// A certificate or a file mode has decided already, or the operator has opened the listener.
     #[default]
-    Network,
+    Everyone,
+    /// It is on loopback, and needs no certificate.
+    LocalUsers(LocalUsers),
+    /// It trusts the Kubernetes CA, which also signs the certificates of users and kubelets.
+    KubernetesAdministrators,
 }
 
 /// What to do with a request.
@@ -52,18 +50,23 @@ pub(crate) enum Verdict {
     Respond(Box<Response<BoxedBody>>),
 }
 
-/// Why a connection's client may neither touch Kubernetes's keys nor administer the store.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Restriction {
-    /// It is another local user on the default listener.
-    LocalUser,
-    /// It has a Kubernetes certificate without the group `system:masters`.
-    KubernetesUser,
-}
+/// Why a connection's client is refused, if it is.
+struct Refused(Option<String>);
 
 impl AccessPolicy {
     pub(crate) fn check<B>(&self, request: &Request<B>, connection: &ConnectionInfo) -> Verdict {
         let headers = request.headers();
+        if self.admits != Admits::Everyone
+            && let Refused(Some(reason)) =
+                &*connection.remembered(|| Refused(self.admit(connection).err()))
+        {
+            let text = format!("permission denied: {reason}");
+            return Verdict::Respond(Box::new(if grpc::is_grpc(headers) {
+                grpc::refuse(&Status::new(Code::PermissionDenied, text))
+            } else {
+                plain_text(StatusCode::FORBIDDEN, text + "\n")
+            }));
+        }
         let origin =
             headers.keys().find(|name| **name == header::ORIGIN).map(|name| &headers[name]);
         // Browsers do not speak HTTP/2 without TLS, and gRPC clients send any text as the authority.
@@ -76,11 +79,12 @@ impl AccessPolicy {
         // A certificate proves the name, and no page can reach a Unix socket.
         let is_proven = connection.tls || connection.peer_address.is_none();
         let is_known = is_proven || self.knows(host);
-        let must_be_known = match self.exposure {
+        let is_browser = text(header::USER_AGENT).starts_with("Mozilla/");
+        let must_be_known = match self.admits {
             _ if self.host_whitelist.is_some() => true,
-            Exposure::Default(_) => !authority.is_empty(),
-            Exposure::Loopback => text(header::USER_AGENT).starts_with("Mozilla/"),
-            Exposure::Network => false,
+            // A page can change its agent, but its own name has a dot.
+            Admits::LocalUsers(_) => is_browser || host.contains('.'),
+            _ => is_browser && self.address.is_some_and(is_loopback),
         };
         let refuse = |status, text| Verdict::Respond(Box::new(plain_text(status, text)));
         if must_be_known && !is_known {
@@ -131,26 +135,25 @@ impl AccessPolicy {
         }
     }
 
-    /// The restriction of a connection's client, which is decided once. A client that cannot be
-    /// identified is restricted.
-    pub(crate) fn restriction(&self, connection: &ConnectionInfo) -> Option<Restriction> {
-        if self.falls_back_to_kubernetes_ca {
-            return *connection.remembered(|| {
+    /// A client that cannot be identified is refused.
+    fn admit(&self, connection: &ConnectionInfo) -> Result<(), String> {
+        match &self.admits {
+            Admits::Everyone => Ok(()),
+            Admits::LocalUsers(users) => {
+                let ends = connection.peer_address.zip(self.address);
+                let (client, listener) = ends.ok_or("the client has closed its connection")?;
+                users.admit(client, listener).map_err(|refusal| refusal.to_string())
+            }
+            Admits::KubernetesAdministrators => {
                 let groups = connection.peer_certificates.first().and_then(tls::organizations);
-                let is_trusted = groups.iter().flatten().any(|group| group == "system:masters");
-                (!is_trusted).then_some(Restriction::KubernetesUser)
-            });
+                if groups.iter().flatten().any(|group| group == "system:masters") {
+                    return Ok(());
+                }
+                Err("a certificate of the Kubernetes CA needs the group system:masters; use one with \
+                     that group, such as pki/admin.crt, or give etcd's clients a CA with --trusted-ca-file"
+                    .to_owned())
+            }
         }
-        let Exposure::Default(listener) = self.exposure else { return None };
-        *connection.remembered(|| {
-            let is_trusted = connection.peer_address.is_some_and(|client| {
-                local_user::is_own_or_root(client, listener).unwrap_or_else(|error| {
-                    tracing::warn!(%client, %error, "cannot identify a local client: denying it /registry/");
-                    false
-                })
-            });
-            (!is_trusted).then_some(Restriction::LocalUser)
-        })
     }
 }
 
@@ -188,6 +191,8 @@ mod tests {
         }
         let peer_address = "127.0.0.1:9".parse().ok();
         let connection = ConnectionInfo { peer_address, ..ConnectionInfo::default() };
+        // The client is admitted.
+        connection.remembered(|| Refused(None));
         match policy.check(&request.body(()).unwrap(), &connection) {
             Verdict::Serve(_) => 200,
             Verdict::Respond(response) => response.status().as_u16(),
@@ -196,19 +201,20 @@ mod tests {
 
     #[test]
     fn web_pages_are_refused_and_programs_are_not() {
-        let of = |exposure| AccessPolicy {
-            exposure,
+        let of = |admits, address: &str| AccessPolicy {
+            admits,
+            address: address.parse().ok(),
             own_names: vec!["etcd-1".to_owned()],
             cors: vec!["https://console.test".to_owned()],
             ..AccessPolicy::default()
         };
         let policies = [
-            of(Exposure::Default("127.0.0.1:2379".parse().unwrap())),
-            of(Exposure::Loopback),
-            of(Exposure::Network),
+            of(Admits::LocalUsers(LocalUsers::default()), "127.0.0.1:2379"),
+            of(Admits::Everyone, "127.0.0.1:2379"),
+            of(Admits::Everyone, "0.0.0.0:2379"),
             AccessPolicy {
                 host_whitelist: Some(vec!["a.test".to_owned()]),
-                ..of(Exposure::Network)
+                ..of(Admits::Everyone, "0.0.0.0:2379")
             },
         ];
         let (local, foreign) = (("host", "127.0.0.1:2379"), ("host", "a.test:2379"));

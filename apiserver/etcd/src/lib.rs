@@ -247,9 +247,7 @@ impl EtcdServer {
         if at_gateway {
             gateway::adopt_token(request.headers_mut());
         }
-        let restriction = self.access.restriction(&connection);
-        let caller = Caller::new(request.headers(), connection, at_gateway);
-        let caller = Rc::new(caller.restricted(restriction));
+        let caller = Rc::new(Caller::new(request.headers(), connection, at_gateway));
         if at_gateway {
             return Box::pin(gateway::handle(self, caller, *request));
         }

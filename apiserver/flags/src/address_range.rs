@@ -4,15 +4,15 @@ use std::net::IpAddr;
 
 /// A CIDR range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct AddressRange {
+pub(crate) struct AddressRange {
     /// The network address, with host bits cleared.
-    pub network: IpAddr,
-    pub prefix: u8,
+    pub(crate) network: IpAddr,
+    pub(crate) prefix: u8,
 }
 
 impl AddressRange {
     /// The first usable address, which belongs to the `kubernetes` Service.
-    pub fn first(&self) -> IpAddr {
+    pub(crate) fn first(&self) -> IpAddr {
         match self.network {
             IpAddr::V4(network) => IpAddr::V4((u32::from(network) + 1).into()),
             IpAddr::V6(network) => IpAddr::V6((u128::from(network) + 1).into()),

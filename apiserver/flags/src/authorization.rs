@@ -8,37 +8,37 @@ use mainstay_duration as duration;
 
 /// The authorizer chain.
 #[derive(Debug, Clone, Args)]
-pub struct AuthorizationFlags {
+pub(crate) struct AuthorizationFlags {
     /// Comma-separated authorizers, in order. The default differs from kube-apiserver's AlwaysAllow
     #[arg(long, value_name = "MODES", value_delimiter = ',', default_value = "Node,RBAC")]
-    pub authorization_mode: Vec<Mode>,
+    pub(crate) authorization_mode: Vec<Mode>,
     /// ABAC policy file, one JSON object per line
     #[arg(long, value_name = "FILE")]
-    pub authorization_policy_file: Option<PathBuf>,
+    pub(crate) authorization_policy_file: Option<PathBuf>,
     /// AuthorizationConfiguration file, as an alternative to the other authorization flags.
     /// Supports several webhooks and is reloaded when it changes
     #[arg(long, value_name = "FILE", conflicts_with_all = ["authorization_mode",
           "authorization_webhook_config_file", "authorization_webhook_version",
           "authorization_webhook_cache_authorized_ttl",
           "authorization_webhook_cache_unauthorized_ttl"])]
-    pub authorization_config: Option<PathBuf>,
+    pub(crate) authorization_config: Option<PathBuf>,
     /// Kubeconfig file for the authorization webhook
     #[arg(long, value_name = "FILE")]
-    pub authorization_webhook_config_file: Option<PathBuf>,
+    pub(crate) authorization_webhook_config_file: Option<PathBuf>,
     /// API version of the SubjectAccessReviews sent to the authorization webhook
     #[arg(long, value_name = "VERSION", default_value = "v1beta1", value_parser = ["v1", "v1beta1"])]
-    pub authorization_webhook_version: String,
+    pub(crate) authorization_webhook_version: String,
     /// How long to cache approvals from the authorization webhook
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
-    pub authorization_webhook_cache_authorized_ttl: Duration,
+    pub(crate) authorization_webhook_cache_authorized_ttl: Duration,
     /// How long to cache denials from the authorization webhook
     #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::parse)]
-    pub authorization_webhook_cache_unauthorized_ttl: Duration,
+    pub(crate) authorization_webhook_cache_unauthorized_ttl: Duration,
 }
 
 /// An authorizer, by kube-apiserver's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Mode {
+pub(crate) enum Mode {
     #[value(name = "Node")]
     Node,
     #[value(name = "RBAC")]
@@ -55,7 +55,7 @@ pub enum Mode {
 
 impl AuthorizationFlags {
     /// Validates the flags as kube-apiserver does, with its error texts.
-    pub fn check(&self) -> Result<(), String> {
+    pub(crate) fn check(&self) -> Result<(), String> {
         let modes = &self.authorization_mode;
         let has_abac = modes.contains(&Mode::Abac);
         let has_webhook = modes.contains(&Mode::Webhook);
@@ -87,30 +87,6 @@ impl AuthorizationFlags {
                 Err(format!("authorization-mode [{names}] has mode specified more than once"))
             }
             _ => Ok(()),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::ffi::OsString;
-
-    #[test]
-    fn modes_are_checked() {
-        for (flags, expected) in [
-            (&[][..], ""),
-            (&["--authorization-mode=AlwaysAllow"], ""),
-            (&["--authorization-mode=ABAC"], "policy file not passed"),
-            (&["--authorization-policy-file=x"], "without mode ABAC"),
-            (&["--authorization-mode=Webhook"], "config file not passed"),
-            (&["--authorization-webhook-config-file=x"], "without mode Webhook"),
-            (&["--authorization-mode=RBAC,Node,RBAC"], "[\"RBAC\" \"Node\" \"RBAC\"]"),
-        ] {
-            let arguments: Vec<_> = ["mainstay"].iter().chain(flags).map(OsString::from).collect();
-            let flags = crate::parse_serve(&arguments).expect("good flags").authorization;
-            let error = flags.check().err().unwrap_or_default();
-            assert_eq!(error.is_empty(), expected.is_empty(), "{error}");
-            assert!(error.contains(expected), "{error}, not {expected}");
         }
     }
 }

@@ -7,47 +7,51 @@ use clap::Args;
 use mainstay_etcd::backup::Backups;
 use mainstay_location::{Codec, Location};
 
-/// Backups that the server takes by itself.
+/// Backups that the server takes by itself, and the WAL archive that continues them.
 #[derive(Debug, Clone, Args)]
-pub struct BackupFlags {
+pub(crate) struct BackupFlags {
     /// Directory or s3://BUCKET/PREFIX for scheduled backups; see docs/how-to/backup.md [default:
     /// no scheduled backups]
     #[arg(long, value_name = "DIR")]
-    pub backup_dir: Option<PathBuf>,
+    pub(crate) backup_dir: Option<PathBuf>,
     /// Time between scheduled backups
     #[arg(long, value_name = "DURATION", default_value = "1h", value_parser = parse_interval)]
-    pub backup_interval: Duration,
+    pub(crate) backup_interval: Duration,
     /// Number of scheduled backups to keep
     #[arg(long, value_name = "N", default_value_t = 24,
           value_parser = clap::value_parser!(u16).range(1..))]
-    pub backup_retention: u16,
+    pub(crate) backup_retention: u16,
     /// Include the certificate authority and the service account key in scheduled backups
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
-    pub backup_include_keys: bool,
+    pub(crate) backup_include_keys: bool,
+    /// Archive the WAL continuously in --backup-dir, back to the oldest backup that is kept, for
+    /// point-in-time restore; see docs/how-to/point-in-time.md
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
+          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
+          value_name = "BOOL")]
+    pub(crate) backup_archive: bool,
+    /// Compress scheduled backups and the WAL archive with zstd
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
+          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
+          value_name = "BOOL")]
+    backup_compress: bool,
+    /// Encrypt scheduled backups and the WAL archive to these public age keys, separated by commas
+    #[arg(long, value_name = "KEYS", value_delimiter = ',')]
+    backup_encrypt_to: Vec<String>,
+    /// Let --backup-include-keys send the keys to a bucket without --backup-encrypt-to
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
+          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
+          value_name = "BOOL")]
+    backup_allow_unencrypted_keys: bool,
 }
 
 impl BackupFlags {
     /// The schedule of a server with this data directory, if there is one.
-    #[doc(hidden)]
-    pub fn schedule(
-        &self,
-        more: &ArchiveFlags,
-        data_dir: &Path,
-    ) -> Result<Option<Backups>, String> {
-        let Some(text) = &self.backup_dir else {
-            let given = [
-                ("archive", more.backup_archive),
-                ("compress", more.backup_compress),
-                ("encrypt-to", !more.backup_encrypt_to.is_empty()),
-            ];
-            return given
-                .iter()
-                .find(|(_, is_given)| *is_given)
-                .map_or(Ok(None), |(name, _)| Err(format!("--backup-{name} needs --backup-dir")));
-        };
-        let codec = Codec::for_writing(more.backup_compress, &more.backup_encrypt_to);
+    pub(crate) fn schedule(&self, data_dir: &Path) -> Result<Option<Backups>, String> {
+        let Some(text) = &self.backup_dir else { return Ok(None) };
+        let codec = Codec::for_writing(self.backup_compress, &self.backup_encrypt_to);
         let codec = codec.map_err(|reason| format!("--backup-encrypt-to: {reason}"))?;
         let location = Location::parse(text)
             .map_err(|reason| format!("--backup-dir: {reason}"))?
@@ -57,7 +61,7 @@ impl BackupFlags {
                 "--backup-dir: a pipe holds only one backup; use `mainstayctl backup -`".to_owned()
             );
         }
-        if self.backup_include_keys && location.is_exposed() && !more.backup_allow_unencrypted_keys
+        if self.backup_include_keys && location.is_exposed() && !self.backup_allow_unencrypted_keys
         {
             return Err(
                 "--backup-include-keys would send the cluster's private keys to the bucket \
@@ -73,30 +77,6 @@ impl BackupFlags {
             settings: String::new(),
         }))
     }
-}
-
-/// The WAL archive, which continues scheduled backups, and the encoding of both.
-#[derive(Debug, Clone, Args)]
-pub struct ArchiveFlags {
-    /// Archive the WAL continuously in --backup-dir, back to the oldest backup that is kept, for
-    /// point-in-time restore; see docs/how-to/point-in-time.md
-    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
-          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
-          value_name = "BOOL")]
-    pub backup_archive: bool,
-    /// Compress scheduled backups and the WAL archive with zstd
-    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
-          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
-          value_name = "BOOL")]
-    backup_compress: bool,
-    /// Encrypt scheduled backups and the WAL archive to these public age keys, separated by commas
-    #[arg(long, value_name = "KEYS", value_delimiter = ',')]
-    backup_encrypt_to: Vec<String>,
-    /// Let --backup-include-keys send the keys to a bucket without --backup-encrypt-to
-    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
-          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
-          value_name = "BOOL")]
-    backup_allow_unencrypted_keys: bool,
 }
 
 fn parse_interval(text: &str) -> Result<Duration, String> {

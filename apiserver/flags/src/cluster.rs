@@ -4,7 +4,8 @@ use clap::{Args, ValueEnum};
 use mainstay_engine::cluster::{ClusterOptions, Initial};
 use mainstay_etcd::membership;
 use mainstay_net::listen_url::{ListenUrl, parse_url};
-use mainstay_net::peers::flags::PeerTlsFlags;
+
+use crate::peer_tls::PeerTlsFlags;
 
 /// etcd's upper bound. A longer timeout would leave a cluster leaderless for too long.
 const ELECTION_MS_MAX: u64 = 50_000;
@@ -14,66 +15,66 @@ const PEER_URL: &str = "http://localhost:2380";
 
 /// Whether the member bootstraps a new cluster or joins an existing one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum ClusterState {
+pub(crate) enum ClusterState {
     New,
     Existing,
 }
 
 /// Cluster membership and Raft timing.
 #[derive(Debug, Clone, Args)]
-pub struct ClusterFlags {
+pub(crate) struct ClusterFlags {
     /// Comma-separated http or https URLs to listen on for peers [default: http://localhost:2380 if
     /// another flag enables clustering, otherwise none]
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_peer_listen_url)]
-    pub listen_peer_urls: Vec<ListenUrl>,
+    pub(crate) listen_peer_urls: Vec<ListenUrl>,
     /// Comma-separated peer URLs to advertise to the other members
     #[arg(long, value_name = "URLS", value_delimiter = ',', default_value = PEER_URL,
           value_parser = membership::peer_url)]
-    pub initial_advertise_peer_urls: Vec<String>,
+    pub(crate) initial_advertise_peer_urls: Vec<String>,
     /// All members of a new cluster, including this one, such as
     /// one=http://10.0.0.1:2380,two=http://10.0.0.2:2380. Ignored once the member has data
     /// [default: this member only]
     #[arg(long, value_name = "MEMBERS", value_parser = check_initial_cluster)]
-    pub initial_cluster: Option<String>,
+    pub(crate) initial_cluster: Option<String>,
     /// 'new', or 'existing' for a member that was added to a running cluster. Ignored once the
     /// member has data
     #[arg(long, value_name = "STATE", default_value = "new")]
-    pub initial_cluster_state: ClusterState,
+    pub(crate) initial_cluster_state: ClusterState,
     /// Token that distinguishes clusters bootstrapped with the same members
     #[arg(long, value_name = "TOKEN", default_value = "etcd-cluster")]
-    pub initial_cluster_token: String,
+    pub(crate) initial_cluster_token: String,
     /// Start a new one-member cluster from this member's data, after permanent loss of quorum; see
     /// docs/how-to/backup.md
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
-    pub force_new_cluster: bool,
+    pub(crate) force_new_cluster: bool,
     /// Interval between leader heartbeats, in milliseconds
     #[arg(long, value_name = "MS", default_value_t = 100)]
-    pub heartbeat_interval: u64,
+    pub(crate) heartbeat_interval: u64,
     /// Time without a heartbeat before an election starts, in milliseconds
     #[arg(long, value_name = "MS", default_value_t = 1_000)]
-    pub election_timeout: u64,
+    pub(crate) election_timeout: u64,
     /// Run Raft's pre-vote phase before an election
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = true, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
-    pub pre_vote: bool,
+    pub(crate) pre_vote: bool,
     /// Reject membership changes that could lose quorum
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = true, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
-    pub strict_reconfig_check: bool,
+    pub(crate) strict_reconfig_check: bool,
     /// Maximum number of learners
     #[arg(long, alias = "experimental-max-learners", value_name = "N", default_value_t = 1)]
-    pub max_learners: usize,
+    pub(crate) max_learners: usize,
     #[command(flatten)]
-    pub peer_tls: PeerTlsFlags,
+    pub(crate) peer_tls: PeerTlsFlags,
 }
 
 impl ClusterFlags {
     /// Whether these flags enable clustering.
-    pub fn is_clustered(&self) -> bool {
+    pub(crate) fn is_clustered(&self) -> bool {
         !self.listen_peer_urls.is_empty()
             || self.initial_cluster.is_some()
             || self.initial_cluster_state == ClusterState::Existing
@@ -81,15 +82,15 @@ impl ClusterFlags {
     }
 
     /// The URLs to listen on for peers.
-    pub fn peer_listeners(&self) -> Result<Vec<ListenUrl>, String> {
-        match self.listen_peer_urls.is_empty() {
-            true => Ok(vec![parse_url(PEER_URL)?]),
-            false => Ok(self.listen_peer_urls.clone()),
+    pub(crate) fn peer_listeners(&self) -> Vec<ListenUrl> {
+        if self.listen_peer_urls.is_empty() {
+            return vec![parse_url(PEER_URL).expect("the default is a URL")];
         }
+        self.listen_peer_urls.clone()
     }
 
     /// Validates the flags as etcd does at every start.
-    pub fn check(&self) -> Result<(), String> {
+    pub(crate) fn check(&self) -> Result<(), String> {
         let (heartbeat, election) = (self.heartbeat_interval, self.election_timeout);
         if heartbeat == 0 {
             return Err(format!("--heartbeat-interval must be >0 (set to {heartbeat}ms)"));
@@ -112,29 +113,24 @@ impl ClusterFlags {
         Ok(())
     }
 
-    /// The store's cluster options. `client_urls` are the advertised ones.
-    pub fn options(
-        &self,
-        name: &str,
-        client_urls: Vec<String>,
-        initial: Initial,
-    ) -> ClusterOptions {
+    /// The store's cluster options, without what only the start finds out.
+    pub(crate) fn options(&self, name: &str) -> ClusterOptions {
         ClusterOptions {
             name: name.to_owned(),
             peer_urls: self.initial_advertise_peer_urls.clone(),
-            client_urls,
+            client_urls: Vec::new(),
             heartbeat_ms: self.heartbeat_interval,
             election_ms: self.election_timeout,
             pre_vote: self.pre_vote,
             strict_reconfig: self.strict_reconfig_check,
             max_learners: self.max_learners,
             force_new_cluster: self.force_new_cluster,
-            initial,
+            initial: Initial::Alone,
         }
     }
 
     /// The initial state of a member that has no data yet.
-    pub fn initial(&self, name: &str) -> Result<Initial, String> {
+    pub(crate) fn initial(&self, name: &str) -> Result<Initial, String> {
         let advertised = membership::peer_urls(&self.initial_advertise_peer_urls)
             .map_err(|reason| format!("--initial-advertise-peer-urls: {reason}"))?;
         let cluster = match &self.initial_cluster {
@@ -166,9 +162,9 @@ fn check_initial_cluster(text: &str) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Invocation, StoreConfig};
+    use crate::{Invocation, StoreFlags};
 
-    fn store(flags: &[&str]) -> Result<StoreConfig, String> {
+    fn store(flags: &[&str]) -> Result<StoreFlags, String> {
         let arguments = ["mainstay", "store"].iter().chain(flags);
         match crate::parse(arguments).map_err(|error| error.to_string())? {
             Invocation::Store(flags) => Ok(*flags),
@@ -195,8 +191,7 @@ mod tests {
         ] {
             let flags = store(flags).expect("good flags");
             assert_eq!(flags.cluster.is_clustered(), expected);
-            let listeners = flags.cluster.peer_listeners().expect("a good default");
-            assert_eq!(listeners.len(), 1);
+            assert_eq!(flags.cluster.peer_listeners().len(), 1);
         }
     }
 

@@ -6,13 +6,15 @@ use clap::builder::BoolishValueParser;
 use clap::{ArgAction, Args};
 use mainstay_etcd::corruption::Schedule;
 
+use crate::config::CorruptionChecks;
+
 /// etcd's feature gates for the checks.
-const INITIAL_GATE: &str = "InitialCorruptCheck";
-const COMPACT_GATE: &str = "CompactHashCheck";
+pub(crate) const INITIAL_GATE: &str = "InitialCorruptCheck";
+pub(crate) const COMPACT_GATE: &str = "CompactHashCheck";
 
 /// When the members of a cluster compare the hashes of their keys.
 #[derive(Debug, Clone, Args)]
-pub struct CorruptionFlags {
+pub(crate) struct CorruptionFlags {
     /// Compare this member's keys with its peers' before serving, and exit if they differ. The same
     /// as --feature-gates=InitialCorruptCheck=true
     #[arg(long, alias = "experimental-initial-corrupt-check", num_args = 0..=1,
@@ -34,31 +36,20 @@ pub struct CorruptionFlags {
     compact_hash_check_enabled: bool,
     /// Interval at which the leader looks for a new compaction to do that
     #[arg(long, alias = "experimental-compact-hash-check-time", value_name = "DURATION",
-          default_value = "1m", value_parser = mainstay_duration::parse)]
+          default_value = "1m", value_parser = parse_interval)]
     compact_hash_check_time: Duration,
-}
-
-/// The checks that are enabled.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CorruptionChecks {
-    pub at_start: bool,
-    pub schedules: Vec<Schedule>,
 }
 
 impl CorruptionFlags {
     /// `gates` are the entries of `--feature-gates`, of which the last for each name counts.
-    pub fn checks(&self, gates: &[String]) -> CorruptionChecks {
+    pub(crate) fn checks(&self, gates: &[String]) -> CorruptionChecks {
         let is_on = |name: &str| {
             let mut entries = gates.iter().filter_map(|entry| entry.split_once('='));
             entries.rfind(|(gate, _)| gate.trim() == name).is_some_and(|(_, value)| value == "true")
         };
         let every = Some(self.corrupt_check_time).filter(|interval| !interval.is_zero());
-        // As in etcd, 0 stands for the default here.
-        let after_compaction = match self.compact_hash_check_time {
-            _ if !self.compact_hash_check_enabled && !is_on(COMPACT_GATE) => None,
-            Duration::ZERO => Some(Duration::from_secs(60)),
-            interval => Some(interval),
-        };
+        let checks_compactions = self.compact_hash_check_enabled || is_on(COMPACT_GATE);
+        let after_compaction = checks_compactions.then_some(self.compact_hash_check_time);
         let schedules =
             [every.map(Schedule::Every), after_compaction.map(Schedule::AfterCompaction)];
         CorruptionChecks {
@@ -68,9 +59,9 @@ impl CorruptionFlags {
     }
 }
 
-/// Whether this feature gate is for the store and not for Kubernetes.
-pub fn is_store_gate(name: &str) -> bool {
-    [INITIAL_GATE, COMPACT_GATE].contains(&name)
+fn parse_interval(text: &str) -> Result<Duration, String> {
+    let interval = Some(mainstay_duration::parse(text)?).filter(|interval| !interval.is_zero());
+    interval.ok_or_else(|| "must be more than 0".to_owned())
 }
 
 #[cfg(test)]

@@ -6,17 +6,17 @@ use mainstay_machinery::release::Release;
 const BEFORE_OLDEST: [&str; 3] = ["1.31", "1.32", "1.33"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct EmulatedVersion {
+pub(crate) struct EmulatedVersion {
     /// Without the flag it is the default, until startup has read the cluster's.
-    pub release: Release,
+    pub(crate) release: Release,
     is_given: bool,
     /// An older release was asked for.
-    pub is_approximate: bool,
+    pub(crate) is_approximate: bool,
 }
 
 impl EmulatedVersion {
     /// Parses `1.34` or `kube=1.34`. The errors are worded as by kube-apiserver.
-    pub fn parse(text: &str) -> Result<EmulatedVersion, String> {
+    pub(crate) fn parse(text: &str) -> Result<EmulatedVersion, String> {
         let mut versions = Vec::new();
         for entry in text.split(',').filter(|entry| !entry.is_empty()) {
             match entry.split_once('=').unwrap_or(("kube", entry)) {
@@ -45,12 +45,12 @@ impl EmulatedVersion {
     }
 
     /// The release that the operator has named.
-    pub fn given(self) -> Option<Release> {
+    pub(crate) fn given(self) -> Option<Release> {
         self.is_given.then_some(self.release)
     }
 
     /// What an operator should know about this choice.
-    pub fn warning(self) -> Option<String> {
+    pub(crate) fn warning(self) -> Option<String> {
         let release = self.release;
         if self.is_approximate {
             return Some(format!("that release is not available; serving {release}, the oldest"));

@@ -6,63 +6,75 @@ use clap::{ArgAction, Args, Command};
 use mainstay_net::listen_url::{ListenUrl, parse_mode, parse_url};
 
 use super::ClientAccessFlags;
-use super::without_effect::Kind::{Switch, Value};
+use super::without_effect::Kind::{Number, OneOf, Switch, Time, Value};
 use super::without_effect::{Flag, Table};
 use crate::limits::TRANSACTION_OPERATIONS;
 
 /// The listeners, limits and tokens of the etcd API.
 #[derive(Debug, Clone, Args)]
-pub struct EtcdApiFlags {
-    // First, because it looks at --listen-client-urls, which parsing that field consumes.
+pub(crate) struct EtcdApiFlags {
     #[command(flatten)]
-    pub access: ClientAccessFlags,
-    /// Comma-separated URLs to listen on for etcd clients: http, https, unix or unixs. The default
-    /// listener reserves /registry/ for root and this process's user
+    pub(crate) access: ClientAccessFlags,
+    /// Comma-separated URLs to listen on for etcd clients: http, https, unix or unixs; see
+    /// docs/reference/etcd.md for whom each admits [default: https://127.0.0.1:2379 with `serve`,
+    /// otherwise http://127.0.0.1:2379]
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url,
-          default_value = "http://127.0.0.1:2379")]
-    pub listen_client_urls: Vec<ListenUrl>,
+          default_value = "http://127.0.0.1:2379", hide_default_value = true)]
+    pub(crate) listen_client_urls: Vec<ListenUrl>,
     /// Comma-separated client URLs to advertise [default: --listen-client-urls]
-    #[arg(long, value_name = "URLS", value_delimiter = ',')]
-    pub advertise_client_urls: Vec<String>,
+    #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_advertised)]
+    pub(crate) advertise_client_urls: Vec<String>,
     /// Comma-separated URLs for HTTP traffic (JSON gateway, /health, /metrics, /version). If set,
     /// --listen-client-urls serves only gRPC
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url)]
-    pub listen_client_http_urls: Vec<ListenUrl>,
+    pub(crate) listen_client_http_urls: Vec<ListenUrl>,
     /// Comma-separated additional URLs that serve only /metrics and /health
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url)]
-    pub listen_metrics_urls: Vec<ListenUrl>,
+    pub(crate) listen_metrics_urls: Vec<ListenUrl>,
     /// Octal file mode of unix:// and unixs:// sockets. Connecting requires write permission
     #[arg(long, value_name = "MODE", default_value = "0600", value_parser = parse_mode)]
-    pub unix_socket_mode: u32,
+    pub(crate) unix_socket_mode: u32,
     /// Interval between progress notifications to idle watchers that request them
     #[arg(long, value_name = "DURATION", default_value = "10m", alias = PROGRESS_ALIAS,
           value_parser = parse_interval)]
-    pub watch_progress_notify_interval: Duration,
+    pub(crate) watch_progress_notify_interval: Duration,
     /// Maximum number of operations in a transaction
     #[arg(long, value_name = "N", default_value_t = 128, value_parser = parse_operations)]
-    pub max_txn_ops: usize,
+    pub(crate) max_txn_ops: usize,
     /// Type of etcd auth token: 'simple', or 'jwt,sign-method=RS256,priv-key=FILE' with optional
     /// pub-key=FILE and ttl=10m
     #[arg(long, value_name = "KIND", default_value = "simple")]
-    pub auth_token: String,
+    pub(crate) auth_token: String,
     /// Lifetime of a simple token after its last use, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 300,
           value_parser = clap::value_parser!(u64).range(1..=31_536_000))]
-    pub auth_token_ttl: u64,
+    pub(crate) auth_token_ttl: u64,
     /// bcrypt cost for hashing etcd passwords, from 4 to 31
     #[arg(long, value_name = "COST", default_value_t = 10,
           value_parser = clap::value_parser!(u32).range(4..=31))]
-    pub bcrypt_cost: u32,
+    pub(crate) bcrypt_cost: u32,
     /// Serve CPU profiles at /debug/pprof/profile on the client URLs, to etcd's root user
     #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true,
           value_parser = clap::builder::BoolishValueParser::new())]
-    pub enable_pprof: bool,
+    pub(crate) enable_pprof: bool,
 }
 
 pub(crate) fn parse_operations(text: &str) -> Result<usize, String> {
     let number = text.parse().ok().filter(|number| (1..=TRANSACTION_OPERATIONS).contains(number));
     number.ok_or_else(|| format!("must be a number from 1 to {TRANSACTION_OPERATIONS}"))
+}
+
+fn parse_advertised(text: &str) -> Result<String, String> {
+    let is_socket = text.starts_with("unix:") || text.starts_with("unixs:");
+    let is_tcp = text.parse::<http::Uri>().is_ok_and(|url| {
+        matches!(url.scheme_str(), Some("http" | "https"))
+            && url.host().is_some_and(|host| !host.is_empty())
+            && url.port().is_some()
+            && url.path() == "/"
+    });
+    let form = "must be a URL with a host and a port, as in https://10.0.0.1:2379, or unix://PATH";
+    (is_socket || is_tcp).then(|| text.to_owned()).ok_or_else(|| form.to_owned())
 }
 
 /// The older name of `--watch-progress-notify-interval`.
@@ -79,19 +91,19 @@ const NO_ROTATION: &str = "log files are not rotated; use logrotate with copytru
 
 /// etcd flags that are accepted without effect, each with the reason.
 const WITHOUT_EFFECT: &[Flag] = &[
-    ("self-signed-cert-validity", Value, "generated certificates are renewed automatically"),
+    ("self-signed-cert-validity", Number, "generated certificates are renewed automatically"),
     ("client-cert-file", Value, NO_SELF),
     ("client-key-file", Value, NO_SELF),
     ("discovery-cacert", Value, NO_DISCOVERY),
     ("discovery-cert", Value, NO_DISCOVERY),
-    ("discovery-dial-timeout", Value, NO_DISCOVERY),
+    ("discovery-dial-timeout", Time, NO_DISCOVERY),
     ("discovery-fallback", Value, NO_DISCOVERY),
-    ("discovery-keepalive-time", Value, NO_DISCOVERY),
-    ("discovery-keepalive-timeout", Value, NO_DISCOVERY),
+    ("discovery-keepalive-time", Time, NO_DISCOVERY),
+    ("discovery-keepalive-timeout", Time, NO_DISCOVERY),
     ("discovery-key", Value, NO_DISCOVERY),
     ("discovery-password", Value, NO_DISCOVERY),
     ("discovery-proxy", Value, NO_DISCOVERY),
-    ("discovery-request-timeout", Value, NO_DISCOVERY),
+    ("discovery-request-timeout", Time, NO_DISCOVERY),
     ("discovery-srv-name", Value, NO_DISCOVERY),
     ("discovery-user", Value, NO_DISCOVERY),
     ("discovery-insecure-skip-tls-verify", Switch, NO_DISCOVERY),
@@ -105,19 +117,19 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("debug", Switch, "use --log-level"),
     ("log-package-levels", Value, "use --log-level"),
     ("initial-election-tick-advance", Switch, "a member that starts campaigns as soon as it may"),
-    ("raft-read-timeout", Value, OWN_PACE),
-    ("raft-write-timeout", Value, OWN_PACE),
-    ("snapshot-catchup-entries", Value, OWN_PACE),
-    ("downgrade-check-time", Value, "downgrades are not supported"),
-    ("snapshot-count", Value, OWN_PACE),
-    ("max-snapshots", Value, OWN_PACE),
-    ("max-wals", Value, OWN_PACE),
-    ("compaction-batch-limit", Value, OWN_PACE),
-    ("compaction-sleep-interval", Value, OWN_PACE),
-    ("backend-batch-interval", Value, NO_BBOLT),
-    ("backend-batch-limit", Value, NO_BBOLT),
+    ("raft-read-timeout", Time, OWN_PACE),
+    ("raft-write-timeout", Time, OWN_PACE),
+    ("snapshot-catchup-entries", Number, OWN_PACE),
+    ("downgrade-check-time", Time, "downgrades are not supported"),
+    ("snapshot-count", Number, OWN_PACE),
+    ("max-snapshots", Number, OWN_PACE),
+    ("max-wals", Number, OWN_PACE),
+    ("compaction-batch-limit", Number, OWN_PACE),
+    ("compaction-sleep-interval", Time, OWN_PACE),
+    ("backend-batch-interval", Time, NO_BBOLT),
+    ("backend-batch-limit", Number, NO_BBOLT),
     ("backend-bbolt-freelist-type", Value, NO_BBOLT),
-    ("bootstrap-defrag-threshold-megabytes", Value, NO_BBOLT),
+    ("bootstrap-defrag-threshold-megabytes", Number, NO_BBOLT),
     ("memory-mlock", Switch, "pages of the log are not mapped"),
     ("txn-mode-write-with-shared-buffer", Switch, NO_BBOLT),
     ("stop-grpc-service-on-defrag", Switch, NO_BBOLT),
@@ -127,8 +139,12 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("socket-reuse-port", Switch, "every core listens on the same port already"),
     ("socket-reuse-address", Switch, "it is always set"),
     ("enable-v2", Switch, NO_V2),
-    ("v2-deprecation", Value, NO_V2),
-    ("metrics", Value, "all metrics are always served"),
+    (
+        "v2-deprecation",
+        OneOf(&["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"]),
+        NO_V2,
+    ),
+    ("metrics", OneOf(&["basic", "extensive"]), "all metrics are always served"),
     ("logger", Value, "there is one logger; see --log-format"),
     ("enable-log-rotation", Switch, NO_ROTATION),
     ("log-rotation-config-json", Value, NO_ROTATION),
@@ -153,7 +169,7 @@ const WAS_EXPERIMENTAL: &[&str] = &[
 
 /// The table of etcd flags that are accepted without effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct OfEtcd;
+pub(crate) struct OfEtcd;
 
 impl Table for OfEtcd {
     const PEER: &'static str = "etcd";
@@ -185,9 +201,9 @@ mod tests {
     use mainstay_etcd::auto_compaction::Retention;
 
     use super::*;
-    use crate::{Invocation, StoreConfig};
+    use crate::{Invocation, StoreFlags};
 
-    fn store(flags: &[&str]) -> Result<StoreConfig, clap::Error> {
+    fn store(flags: &[&str]) -> Result<StoreFlags, clap::Error> {
         let arguments = ["mainstay", "store"].iter().chain(flags);
         match crate::parse(arguments)? {
             Invocation::Store(flags) => Ok(*flags),

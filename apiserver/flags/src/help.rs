@@ -16,6 +16,7 @@ const TOPICS: [(&str, &[&str]); 14] = [
         "etcd API",
         &[
             "advertise-client",
+            "allow-local",
             "auth-token",
             "bcrypt",
             "cors",
@@ -98,10 +99,10 @@ const TOPICS: [(&str, &[&str]); 14] = [
 ];
 
 const STORE_SUMMARY: &str = "\
-  --listen-client-urls URLS  Where to serve etcd [http://127.0.0.1:2379]
+  --listen-client-urls URLS  Where to serve etcd [127.0.0.1:2379]
   --name NAME                Name of this member [default]
   --cluster-init             Start a cluster that others join with a token
-  --join HOST                Join that member's cluster, with --join-token
+  --join HOST                Join that member's cluster, with a token
   --initial-cluster MEMBERS  All members of a new cluster, as NAME=URL,...
 ";
 
@@ -161,7 +162,7 @@ pub(crate) fn long(command: Command, program: Program, role: Role) -> Command {
         ),
         Program::KubeApiserver => Some(
             "This is Mainstay under the name kube-apiserver. These defaults replace the ones below: \
-             --allow-privileged=false --authorization-mode=AlwaysAllow --bind-address=0.0.0.0 \
+             --allow-privileged=false --bind-address=0.0.0.0 \
              --cert-dir=/var/run/kubernetes --controllers=-* --generate-ca=false \
              --disable-admission-plugins=NodeRestriction",
         ),

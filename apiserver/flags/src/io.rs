@@ -1,28 +1,23 @@
 //! Flags that select the I/O back end.
 
 use clap::Args;
-use mainstay_engine::runtime::io_backend::{self, IoOptions, IoRequest};
+use mainstay_engine::runtime::io_backend::{IoOptions, IoRequest};
 
 /// How the server performs disk and socket I/O.
 #[derive(Debug, Clone, Args)]
-pub struct IoFlags {
+pub(crate) struct IoFlags {
     /// I/O back end: io_uring, threads (which needs no io_uring at all), or auto, which uses
     /// io_uring if the kernel allows it and threads otherwise
     #[arg(long, value_name = "BACKEND", default_value = "auto")]
-    pub io_backend: IoRequest,
+    pub(crate) io_backend: IoRequest,
     /// Let a kernel thread poll for WAL writes (SQPOLL). Saves a system call per write and keeps a
     /// CPU busy while there are writes
     #[arg(long)]
-    pub io_uring_sqpoll: bool,
+    pub(crate) io_uring_sqpoll: bool,
     /// Poll the device for completed WAL writes (IOPOLL). Needs a device with poll queues, and
     /// keeps core 0 busy while a write is in flight
     #[arg(long)]
-    pub io_uring_iopoll: bool,
-}
-
-/// The flag of the polling mode.
-#[derive(Debug, Clone, Args)]
-pub struct PollingFlags {
+    pub(crate) io_uring_iopoll: bool,
     /// Trade CPU time for latency: executors spin for half a millisecond before they sleep, and the
     /// kernel polls the network and the disk where it can. See docs/reference/durability.md
     #[arg(long)]
@@ -30,15 +25,12 @@ pub struct PollingFlags {
 }
 
 impl IoFlags {
-    /// Selects the back end of this process.
-    #[doc(hidden)]
-    pub fn select(&self, polling: &PollingFlags) -> Result<(), String> {
-        let options = IoOptions {
+    pub(crate) fn options(&self) -> IoOptions {
+        IoOptions {
             backend: self.io_backend,
             sqpoll: self.io_uring_sqpoll,
             iopoll: self.io_uring_iopoll,
-            polling: polling.io_polling,
-        };
-        io_backend::select(options).map(drop).map_err(|error| error.to_string())
+            polling: self.io_polling,
+        }
     }
 }

@@ -6,28 +6,27 @@ use clap::Args;
 
 /// How kubelets are reached for logs, exec, attach and port-forward.
 #[derive(Debug, Clone, Args)]
-pub struct KubeletFlags {
+pub(crate) struct KubeletFlags {
     /// PEM client certificate presented to kubelets [default: one signed by the generated CA]
     #[arg(long, value_name = "FILE", requires = "kubelet_client_key")]
-    pub kubelet_client_certificate: Option<PathBuf>,
+    pub(crate) kubelet_client_certificate: Option<PathBuf>,
     /// PEM private key for --kubelet-client-certificate
     #[arg(long, value_name = "FILE", requires = "kubelet_client_certificate")]
-    pub kubelet_client_key: Option<PathBuf>,
+    pub(crate) kubelet_client_key: Option<PathBuf>,
     /// PEM CA bundle for verifying kubelets. Without it, kubelet certificates are not verified
     #[arg(long, value_name = "FILE")]
-    pub kubelet_certificate_authority: Option<PathBuf>,
+    pub(crate) kubelet_certificate_authority: Option<PathBuf>,
     /// Comma-separated node address types, in order of preference
     #[arg(
         long,
         value_name = "TYPES",
         value_delimiter = ',',
-        default_value = "Hostname,InternalDNS,InternalIP,ExternalDNS,ExternalIP"
+        default_value = "Hostname,InternalDNS,InternalIP,ExternalDNS,ExternalIP",
+        value_parser = ["Hostname", "InternalDNS", "InternalIP", "ExternalDNS", "ExternalIP"],
+        hide_possible_values = true
     )]
-    pub kubelet_preferred_address_types: Vec<String>,
+    pub(crate) kubelet_preferred_address_types: Vec<String>,
     /// Kubelet port for nodes that do not report one
     #[arg(long, value_name = "PORT", default_value_t = 10250, hide = true)]
-    pub kubelet_port: u16,
-    /// Accepted for compatibility; kube-apiserver does not use it either
-    #[arg(long, value_name = "DURATION", default_value = "5s", hide = true)]
-    pub kubelet_timeout: String,
+    pub(crate) kubelet_port: u16,
 }

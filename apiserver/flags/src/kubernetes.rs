@@ -9,73 +9,74 @@ use mainstay_kube::allocator::PortRange;
 
 use super::address_range::{AddressRange, parse_range};
 use super::emulated_version::EmulatedVersion;
-use super::without_effect::Kind::{Switch, Value};
+use super::without_effect::Kind::{Count, Number, OneOf, Switch, Time, Value};
 use super::without_effect::{Flag, Table};
 
 /// What the Kubernetes API offers, and how it stores objects.
 #[derive(Debug, Clone, Args)]
-pub struct KubernetesApiFlags {
+pub(crate) struct KubernetesApiFlags {
     /// The release of Kubernetes to behave as: 1.34, 1.35, 1.36 or 1.37, also written as kube=1.34.
     /// The cluster keeps it; see docs/how-to/upgrades.md [default: MAINSTAY_EMULATED_VERSION, or
     /// the cluster's release, or 1.36 for a new cluster]
     #[arg(long, value_name = "VERSION", default_value = "", hide_default_value = true,
           value_parser = EmulatedVersion::parse)]
-    pub emulated_version: EmulatedVersion,
+    pub(crate) emulated_version: EmulatedVersion,
     /// Comma-separated API versions and resources to enable or disable: GROUP/VERSION=true,
     /// GROUP/VERSION/RESOURCE=false, api/beta=true
     #[arg(long, value_name = "KEY=BOOL", value_delimiter = ',')]
-    pub runtime_config: Vec<String>,
+    pub(crate) runtime_config: Vec<String>,
     /// Allow privileged containers. The default differs from kube-apiserver's false
     #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
-    pub allow_privileged: bool,
+    pub(crate) allow_privileged: bool,
     /// CIDR for Service cluster IPs: one range, or an IPv4 and an IPv6 range with the primary first
     #[arg(long, value_name = "CIDR", default_value = "10.0.0.0/24", value_delimiter = ',',
           value_parser = parse_range)]
-    pub service_cluster_ip_range: Vec<AddressRange>,
+    pub(crate) service_cluster_ip_range: Vec<AddressRange>,
     /// Port range for NodePort Services: FIRST-LAST or FIRST+COUNT
     #[arg(long, value_name = "RANGE", default_value_t = PortRange::USUAL)]
-    pub service_node_port_range: PortRange,
+    pub(crate) service_node_port_range: PortRange,
     /// Node port of the `kubernetes` Service; 0 for none
     #[arg(long, value_name = "PORT", default_value_t = 0)]
-    pub kubernetes_service_node_port: u16,
+    pub(crate) kubernetes_service_node_port: u16,
     /// How long to retain events
     #[arg(long, value_name = "DURATION", default_value = "1h0m0s", value_parser = duration::parse)]
-    pub event_ttl: Duration,
+    pub(crate) event_ttl: Duration,
     /// History to retain for reads at old resource versions and for resumed watches; 0 retains all
     #[arg(long, value_name = "DURATION", default_value = "5m0s", value_parser = duration::parse)]
-    pub etcd_compaction_interval: Duration,
+    pub(crate) etcd_compaction_interval: Duration,
     /// At shutdown, spread the ending of watches over at most this time, so that their clients do not
     /// all reconnect at once
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration::parse)]
-    pub shutdown_watch_termination_grace_period: Duration,
+    pub(crate) shutdown_watch_termination_grace_period: Duration,
     /// Serve CPU profiles at /debug/pprof/profile to users who are authorized for that path
     #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true,
           value_parser = clap::builder::BoolishValueParser::new())]
-    pub profiling: bool,
+    pub(crate) profiling: bool,
     /// Prefix of all keys in an external etcd
     #[arg(long, value_name = "PREFIX", default_value = "/registry")]
-    pub etcd_prefix: String,
+    pub(crate) etcd_prefix: String,
     /// How the endpoints of the `kubernetes` Service are maintained: `lease` lists the live servers,
-    /// and `none` leaves them to others
-    #[arg(long, value_name = "TYPE", default_value = "lease")]
-    pub endpoint_reconciler_type: String,
+    /// as does `master-count`, and `none` leaves them to others
+    #[arg(long, value_name = "TYPE", default_value = "lease",
+          value_parser = ["lease", "master-count", "none"], hide_possible_values = true)]
+    pub(crate) endpoint_reconciler_type: String,
     /// With false, the built-in garbage collector does not run, and deletions ignore their
     /// propagation policy
     #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
-    pub enable_garbage_collector: bool,
+    pub(crate) enable_garbage_collector: bool,
     /// Unix socket of an external service that signs service account tokens and has their keys
     #[arg(long, value_name = "SOCKET",
           conflicts_with_all = ["service_account_signing_key_file", "service_account_key_file"])]
-    pub service_account_signing_endpoint: Option<PathBuf>,
+    pub(crate) service_account_signing_endpoint: Option<PathBuf>,
     /// TracingConfiguration file, for exporting OpenTelemetry spans of the Kubernetes API
     #[arg(long, value_name = "FILE")]
-    pub tracing_config_file: Option<PathBuf>,
+    pub(crate) tracing_config_file: Option<PathBuf>,
     /// Comma-separated metrics to leave out of the Kubernetes API's /metrics
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
-    pub disabled_metrics: Vec<String>,
+    pub(crate) disabled_metrics: Vec<String>,
 }
 
 /// Reasons why a flag has no effect.
@@ -88,40 +89,44 @@ const NO_ELECTIONS: &str = "coordinated leader election is not supported";
 const AUDIT_AT_ONCE: &str = "audit events are written as they come, one by one";
 const ALWAYS_SHARED: &str = "every core listens on the same port already";
 
+const MEDIA_TYPES: &[&str] =
+    &["application/json", "application/yaml", "application/vnd.kubernetes.protobuf"];
+
 /// kube-apiserver flags that are accepted without effect, each with the reason.
 const WITHOUT_EFFECT: &[Flag] = &[
     ("allow-metric-labels", Value, ALL_METRICS),
     ("allow-metric-labels-manifest", Value, ALL_METRICS),
-    ("apiserver-count", Value, "each server keeps itself in the list of endpoints"),
-    ("audit-log-batch-max-size", Value, AUDIT_AT_ONCE),
-    ("audit-log-batch-max-wait", Value, AUDIT_AT_ONCE),
-    ("audit-log-batch-throttle-burst", Value, AUDIT_AT_ONCE),
+    ("apiserver-count", Count, "each server keeps itself in the list of endpoints"),
+    ("audit-log-batch-max-size", Number, AUDIT_AT_ONCE),
+    ("audit-log-batch-max-wait", Time, AUDIT_AT_ONCE),
+    ("audit-log-batch-throttle-burst", Number, AUDIT_AT_ONCE),
     ("audit-log-batch-throttle-enable", Switch, AUDIT_AT_ONCE),
     ("audit-log-batch-throttle-qps", Value, AUDIT_AT_ONCE),
-    ("audit-log-truncate-max-batch-size", Value, AUDIT_AT_ONCE),
-    ("audit-log-version", Value, "only audit.k8s.io/v1 is supported"),
+    ("audit-log-truncate-max-batch-size", Number, AUDIT_AT_ONCE),
+    ("audit-log-version", OneOf(&["audit.k8s.io/v1"]), "only audit.k8s.io/v1 is supported"),
     ("contention-profiling", Switch, NO_GO),
-    ("coordinated-leadership-lease-duration", Value, NO_ELECTIONS),
-    ("coordinated-leadership-renew-deadline", Value, NO_ELECTIONS),
-    ("coordinated-leadership-retry-period", Value, NO_ELECTIONS),
+    ("coordinated-leadership-lease-duration", Time, NO_ELECTIONS),
+    ("coordinated-leadership-renew-deadline", Time, NO_ELECTIONS),
+    ("coordinated-leadership-retry-period", Time, NO_ELECTIONS),
     ("debug-socket-path", Value, NO_GO),
     ("default-watch-cache-size", Value, STORE_IS_CACHE),
-    ("delete-collection-workers", Value, "objects are deleted as fast as the store takes it"),
+    ("delete-collection-workers", Number, "objects are deleted as fast as the store takes it"),
     ("emulation-forward-compatible", Switch, ONE_VERSION),
     ("enable-logs-handler", Switch, "there is no directory of logs"),
-    ("etcd-count-metric-poll-period", Value, "objects are counted when metrics are requested"),
-    ("etcd-db-metric-poll-interval", Value, "sizes are taken when metrics are requested"),
-    ("etcd-healthcheck-timeout", Value, "health checks use the ordinary request timeout"),
-    ("etcd-readycheck-timeout", Value, "health checks use the ordinary request timeout"),
+    ("etcd-count-metric-poll-period", Time, "objects are counted when metrics are requested"),
+    ("etcd-db-metric-poll-interval", Time, "sizes are taken when metrics are requested"),
+    ("etcd-healthcheck-timeout", Time, "health checks use the ordinary request timeout"),
+    ("etcd-readycheck-timeout", Time, "health checks use the ordinary request timeout"),
     ("kubelet-read-only-port", Value, "only the kubelet's secure port is used"),
-    ("lease-reuse-duration-seconds", Value, "it is always 60"),
-    ("livez-grace-period", Value, "a server that listens is alive"),
+    ("kubelet-timeout", Time, "kube-apiserver does not use it either"),
+    ("lease-reuse-duration-seconds", Number, "it is always 60"),
+    ("livez-grace-period", Time, "a server that listens is alive"),
     ("log-json-info-buffer-size", Value, "log lines are not buffered"),
     ("log-json-split-stream", Switch, "all log lines go to the same output"),
-    ("log-flush-frequency", Value, UNBUFFERED),
+    ("log-flush-frequency", Time, UNBUFFERED),
     ("log-text-info-buffer-size", Value, UNBUFFERED),
     ("log-text-split-stream", Switch, UNBUFFERED),
-    ("max-connection-bytes-per-sec", Value, "connections are not slowed down"),
+    ("max-connection-bytes-per-sec", Number, "connections are not slowed down"),
     ("min-compatibility-version", Value, ONE_VERSION),
     ("peer-advertise-ip", Value, "requests are not passed on to servers of other versions"),
     ("peer-advertise-port", Value, "requests are not passed on to servers of other versions"),
@@ -132,9 +137,13 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("send-retry-after-while-not-ready-once", Switch, "it listens once it is ready"),
     ("service-account-lookup", Switch, "whether the account of a token exists is always looked up"),
     ("show-hidden-metrics-for-version", Value, ALL_METRICS),
-    ("storage-backend", Value, "there is only one storage backend"),
-    ("storage-initialization-timeout", Value, "it listens once the store is available"),
-    ("storage-media-type", Value, "objects are written as JSON, and read in either form"),
+    ("storage-backend", OneOf(&["etcd3"]), "there is only one storage backend"),
+    ("storage-initialization-timeout", Time, "it listens once the store is available"),
+    (
+        "storage-media-type",
+        OneOf(MEDIA_TYPES),
+        "objects are written as JSON, and read in either form",
+    ),
     ("vmodule", Value, "one level applies to all modules; see --log-level"),
     ("watch-cache", Switch, STORE_IS_CACHE),
     ("watch-cache-sizes", Value, STORE_IS_CACHE),
@@ -142,7 +151,7 @@ const WITHOUT_EFFECT: &[Flag] = &[
 
 /// The table of kube-apiserver flags that are accepted without effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct OfKubernetes;
+pub(crate) struct OfKubernetes;
 
 impl Table for OfKubernetes {
     const PEER: &'static str = "kube-apiserver";

@@ -1,4 +1,8 @@
-//! The command line: flags with etcd's and kube-apiserver's names.
+//! The server's settings: flags with etcd's and kube-apiserver's names, variables and the
+//! configuration file.
+//!
+//! `sources` merges the three into the flags, and `check` turns those into a [`Config`] or into
+//! errors. The flags are private, so the server sees only what has been checked.
 //!
 //! This crate is compiled without optimization in every profile, because clap generates a megabyte of
 //! code that runs once. Nothing that a request runs belongs here.
@@ -10,71 +14,64 @@ mod authentication;
 mod authorization;
 mod backup;
 mod bounds;
-#[doc(hidden)]
-pub mod certificates;
+mod certificates;
+mod check;
 mod client_access;
 mod cluster;
-#[doc(hidden)]
-pub mod corruption;
-#[doc(hidden)]
-pub mod emulated_version;
-pub(crate) mod etcd;
+pub mod config;
+mod corruption;
+mod emulated_version;
+mod etcd;
 mod help;
 mod io;
 mod join;
 mod kubelet;
-pub(crate) mod kubernetes;
+mod kubernetes;
 mod limits;
 mod log;
+mod peer_tls;
+pub mod preflight;
 mod providers;
 mod remote;
 mod requests;
 mod serving;
-#[doc(hidden)]
-pub mod sources;
+mod sources;
 mod storage;
 mod tls;
-#[doc(hidden)]
-pub mod tracing;
-pub(crate) mod without_effect;
+mod tracing;
+mod without_effect;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-pub use address_range::AddressRange;
-pub use aggregation::AggregationFlags;
-pub use audit::{AuditFlags, EncryptionFlags};
-pub use authentication::{AuthenticationFlags, FrontProxyFlags};
-pub use authorization::{AuthorizationFlags, Mode};
-use backup::ArchiveFlags;
-pub use backup::BackupFlags;
-pub use bounds::BoundFlags;
-pub use certificates::CertificateFlags;
+use aggregation::AggregationFlags;
+use audit::{AuditFlags, EncryptionFlags};
+use authentication::AuthenticationFlags;
+use authorization::AuthorizationFlags;
+use backup::BackupFlags;
+use bounds::BoundFlags;
+use certificates::CertificateFlags;
 use clap::{Args, CommandFactory, Parser, Subcommand};
-pub use client_access::ClientAccessFlags;
-pub use client_access::RequireCertificate;
-pub use cluster::{ClusterFlags, ClusterState};
+use client_access::ClientAccessFlags;
+use cluster::ClusterFlags;
+pub use config::Config;
 use corruption::CorruptionFlags;
 use etcd::{EtcdApiFlags, OfEtcd};
-pub use io::IoFlags;
-pub use kubelet::KubeletFlags;
+use io::IoFlags;
+use kubelet::KubeletFlags;
 use kubernetes::{KubernetesApiFlags, OfKubernetes};
-pub use log::LogFlags;
-pub use mainstay_kube::admission::flags::AdmissionFlags;
-pub use mainstay_net::listen_url::{ListenAddress, ListenUrl};
-pub use mainstay_net::log::LogLevel;
-pub use mainstay_net::peers::flags::PeerTlsFlags;
-pub use providers::ProviderFlags;
-pub use remote::ApiserverConfig;
-pub use remote::ServersOverride;
-pub use requests::RequestFlags;
-pub use serving::NamedCertificate;
+use log::LogFlags;
+use mainstay_kube::admission::flags::AdmissionFlags;
+use mainstay_net::log::LogLevel;
+use providers::ProviderFlags;
+use remote::ApiserverFlags;
+use requests::RequestFlags;
 use serving::ServingFlags;
-use sources::{Program, Role};
+use sources::{Given, Program, Role};
 use storage::StorageFlags;
-pub use tls::TlsFlags;
+use tls::TlsFlags;
 use without_effect::WithoutEffect;
 
 /// Printed by `--version` after the name. etcd's tools parse the second line.
@@ -89,16 +86,24 @@ struct CommandLine {
     #[command(subcommand)]
     command: Option<Invocation>,
     #[command(flatten)]
-    serve: ServeConfig,
+    serve: ServeFlags,
 }
 
-/// Parses this process's command line, the `ETCD_*` environment variables and the configuration
-/// file, and exits if they are invalid.
-#[doc(hidden)]
-pub fn read() -> Invocation {
-    let arguments: Vec<OsString> = std::env::args_os().collect();
-    let environment: Vec<_> = std::env::vars_os().collect();
-    sources::parse(&arguments, &environment).unwrap_or_else(|error| error.exit())
+/// Why there is no [`Config`].
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// A setting cannot be read, or the command line asks for the help or the version.
+    #[error("{0}")]
+    Usage(#[from] clap::Error),
+    /// Settings that would not take effect, each with its cause and remedy.
+    #[error("{}", .0.join("\n"))]
+    Refused(Vec<String>),
+}
+
+/// Reads and checks a command line that begins with the program's name, its `environment` and the
+/// files that they name. Nothing is written, and no port is opened.
+pub fn read(arguments: &[OsString], environment: &[(OsString, OsString)]) -> Result<Config, Error> {
+    check::all(&sources::parse(arguments, environment)?).map_err(Error::Refused)
 }
 
 /// All commands and flags, grouped by topic, for help, manual pages and completions.
@@ -113,134 +118,115 @@ pub fn full_command() -> clap::Command {
 }
 
 /// Parses a command line without reading the environment.
-pub(crate) fn parse(
+#[cfg(test)]
+fn parse(
     arguments: impl IntoIterator<Item = impl Into<OsString>>,
 ) -> Result<Invocation, clap::Error> {
     let arguments: Vec<OsString> = arguments.into_iter().map(Into::into).collect();
     sources::parse(&arguments, &[])
 }
 
-/// Parses a `mainstay serve` command line without reading the environment.
-#[doc(hidden)]
-pub fn parse_serve(arguments: &[OsString]) -> Result<ServeConfig, clap::Error> {
-    match parse(arguments)? {
-        Invocation::Serve(flags) => Ok(*flags),
-        _ => Err(clap::Error::new(clap::error::ErrorKind::InvalidSubcommand)),
-    }
-}
-
 /// A command with its flags.
 #[derive(Debug, Subcommand)]
-#[doc(hidden)]
-pub enum Invocation {
+pub(crate) enum Invocation {
     /// Serve the etcd v3 and Kubernetes APIs (the default command)
-    Serve(Box<ServeConfig>),
+    Serve(Box<ServeFlags>),
     /// Serve only the etcd v3 API
-    Store(Box<StoreConfig>),
+    Store(Box<StoreFlags>),
     /// Serve only the Kubernetes API, backed by an external etcd cluster
-    Apiserver(Box<ApiserverConfig>),
+    Apiserver(Box<ApiserverFlags>),
 }
 
 /// Flags of the store and the etcd API.
 #[derive(Debug, Clone, Args)]
-#[doc(hidden)]
-pub struct StoreConfig {
+pub(crate) struct StoreFlags {
     /// Data directory; created if missing
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA_DIR)]
-    pub data_dir: PathBuf,
+    pub(crate) data_dir: PathBuf,
     /// Name of this member
     #[arg(long, default_value = "default")]
-    pub name: String,
-    /// YAML file in etcd's format, with flag names as keys. It takes precedence over flags and
-    /// variables; see docs/reference/configuration.md
+    pub(crate) name: String,
+    /// YAML file in etcd's format, with flag names as keys. A flag or variable must not
+    /// contradict it; see docs/reference/configuration.md
     #[arg(long, value_name = "FILE")]
     pub(crate) config_file: Option<PathBuf>,
     /// Number of cores (executor threads), at most 64; 0 for seven eighths of the CPUs that the
     /// affinity mask and the cgroup quota allow, as far as the memory limits do. From 4 up, one of
     /// them only orders and logs the writes of the store
     #[arg(long, value_name = "N", default_value_t = 0)]
-    pub cores: usize,
+    pub(crate) cores: usize,
     /// Memory that the process may use, in bytes; 0 for the least that its cgroup, its resource
     /// limits and the machine allow. See docs/reference/memory.md
     #[arg(long, value_name = "BYTES", default_value_t = 0, value_parser = bounds::parse_memory_bytes)]
-    pub max_memory_bytes: u64,
-    /// Comma-separated Kubernetes feature gates; see docs/reference/features.md. Of etcd's, only
-    /// InitialCorruptCheck and CompactHashCheck have an effect
+    pub(crate) max_memory_bytes: u64,
+    /// Comma-separated Kubernetes feature gates; see docs/reference/features.md. Also etcd's
+    /// InitialCorruptCheck and CompactHashCheck
     #[arg(long, value_name = "NAME=BOOL", value_delimiter = ',')]
-    pub feature_gates: Vec<String>,
+    pub(crate) feature_gates: Vec<String>,
     /// Minimum severity to log
     #[arg(long, value_name = "LEVEL", default_value = "info")]
-    pub log_level: LogLevel,
+    pub(crate) log_level: LogLevel,
     #[command(flatten)]
-    pub log: LogFlags,
+    pub(crate) log: LogFlags,
     #[command(flatten)]
-    pub io: IoFlags,
+    pub(crate) io: IoFlags,
     #[command(flatten)]
-    pub polling: io::PollingFlags,
+    pub(crate) storage: StorageFlags,
     #[command(flatten)]
-    pub storage: StorageFlags,
+    pub(crate) backup: BackupFlags,
     #[command(flatten)]
-    pub backup: BackupFlags,
+    pub(crate) etcd: EtcdApiFlags,
     #[command(flatten)]
-    pub archive: ArchiveFlags,
+    pub(crate) tls: TlsFlags,
     #[command(flatten)]
-    pub etcd: EtcdApiFlags,
+    pub(crate) bounds: BoundFlags,
     #[command(flatten)]
-    pub tls: TlsFlags,
-    #[command(flatten)]
-    pub bounds: BoundFlags,
-    #[command(flatten)]
-    pub cluster: ClusterFlags,
+    pub(crate) cluster: ClusterFlags,
     /// Without data, learn --initial-cluster-state from the other members: join their cluster if it
     /// exists, and form it once all of them report that it does not
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
-    pub initial_cluster_detect: bool,
+    pub(crate) initial_cluster_detect: bool,
     #[command(flatten)]
-    pub join: join::JoinFlags,
+    pub(crate) join: join::JoinFlags,
     #[command(flatten)]
-    pub corruption: CorruptionFlags,
+    pub(crate) corruption: CorruptionFlags,
     #[command(flatten)]
-    pub tracing: self::tracing::TracingFlags,
+    pub(crate) tracing: self::tracing::TracingFlags,
     #[command(flatten)]
-    pub ignored: WithoutEffect<OfEtcd>,
-    /// Warnings about the configuration, which are logged at startup.
+    pub(crate) ignored: WithoutEffect<OfEtcd>,
     #[arg(skip)]
-    pub notices: Vec<String>,
-    /// The flags that the user has set, for a rebuild from a backup and for members that join.
-    #[arg(skip)]
-    pub given: mainstay_join::recorded::Record,
+    pub(crate) given: Given,
 }
 
 /// The store's flags plus those of the Kubernetes API.
 #[derive(Debug, Clone, Args)]
-#[doc(hidden)]
-pub struct ServeConfig {
+pub(crate) struct ServeFlags {
     #[command(flatten)]
-    pub store: StoreConfig,
+    pub(crate) store: StoreFlags,
     #[command(flatten)]
-    pub serving: ServingFlags,
+    pub(crate) serving: ServingFlags,
     #[command(flatten)]
-    pub certificates: CertificateFlags,
+    pub(crate) certificates: CertificateFlags,
     #[command(flatten)]
-    pub api: KubernetesApiFlags,
+    pub(crate) api: KubernetesApiFlags,
     #[command(flatten)]
-    pub admission: AdmissionFlags,
+    pub(crate) admission: AdmissionFlags,
     #[command(flatten)]
-    pub kubelet: KubeletFlags,
+    pub(crate) kubelet: KubeletFlags,
     #[command(flatten)]
-    pub authentication: AuthenticationFlags,
+    pub(crate) authentication: AuthenticationFlags,
     #[command(flatten)]
-    pub authorization: AuthorizationFlags,
+    pub(crate) authorization: AuthorizationFlags,
     #[command(flatten)]
-    pub aggregation: AggregationFlags,
+    pub(crate) aggregation: AggregationFlags,
     #[command(flatten)]
-    pub requests: RequestFlags,
+    pub(crate) requests: RequestFlags,
     #[command(flatten)]
-    pub audit: AuditFlags,
+    pub(crate) audit: AuditFlags,
     #[command(flatten)]
-    pub encryption: EncryptionFlags,
+    pub(crate) encryption: EncryptionFlags,
     /// Comma-separated built-in controllers to run, by kube-controller-manager name: '*' for all,
     /// '-NAME' to disable one, '-*' for none. They pause while a kube-controller-manager is active.
     /// See docs/reference/controllers.md
@@ -251,20 +237,12 @@ pub struct ServeConfig {
         default_value = "*",
         allow_hyphen_values = true
     )]
-    pub controllers: Vec<String>,
+    pub(crate) controllers: Vec<String>,
     #[command(flatten)]
-    pub ignored: WithoutEffect<OfKubernetes>,
+    pub(crate) ignored: WithoutEffect<OfKubernetes>,
     /// The values of all flags, without secrets, for `/flagz`.
     #[arg(skip)]
-    pub values: Arc<BTreeMap<String, String>>,
-}
-
-impl ServeConfig {
-    /// Whether no flag names what signs service account tokens.
-    pub fn signs_with_generated_key(&self) -> bool {
-        self.authentication.service_account_signing_key_file.is_none()
-            && self.api.service_account_signing_endpoint.is_none()
-    }
+    pub(crate) values: Arc<BTreeMap<String, String>>,
 }
 
 #[cfg(test)]
@@ -281,7 +259,8 @@ mod tests {
 
     #[test]
     fn the_audit_log_rotates_by_default() {
-        let audit = parse_serve(&["mainstay".into()]).unwrap().audit;
+        let Ok(Invocation::Serve(flags)) = parse(["mainstay"]) else { panic!("no flags") };
+        let audit = flags.audit;
         let limits = (audit.audit_log_maxsize, audit.audit_log_maxbackup, audit.audit_log_maxage);
         assert_eq!(limits, (100, 100, 366));
     }

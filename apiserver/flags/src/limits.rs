@@ -13,3 +13,6 @@ pub(crate) const JOINING_LEARNERS: usize = 4;
 
 /// The smallest `--max-memory-bytes`: twice what an idle server uses.
 pub(crate) const MEMORY_BUDGET_BYTES_MIN: u64 = 64 << 20;
+
+/// Audit events buffered for the webhook: a few minutes of a busy cluster.
+pub(crate) const AUDIT_WAITING_BYTES: usize = 128 << 20;

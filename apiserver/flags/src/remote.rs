@@ -5,39 +5,38 @@ use std::path::PathBuf;
 use clap::Args;
 use http::Uri;
 
-use super::ServeConfig;
+use super::ServeFlags;
 
 /// The flags of `mainstay apiserver`.
 #[derive(Debug, Clone, Args)]
-#[doc(hidden)]
-pub struct ApiserverConfig {
+pub(crate) struct ApiserverFlags {
     /// Comma-separated URLs of the etcd members: http, https, unix or unixs
     #[arg(long, value_name = "URLS", value_delimiter = ',', required = true, value_parser = parse_server)]
-    pub etcd_servers: Vec<Uri>,
+    pub(crate) etcd_servers: Vec<Uri>,
     /// Comma-separated per-resource etcd clusters: GROUP/RESOURCE#URL;URL, such as
     /// /events#https://10.0.0.9:2379. Overriding any resource but events requires --controllers=-*
     #[arg(long, value_name = "OVERRIDES", value_delimiter = ',', value_parser = ServersOverride::parse)]
-    pub etcd_servers_overrides: Vec<ServersOverride>,
+    pub(crate) etcd_servers_overrides: Vec<ServersOverride>,
     /// PEM CA bundle for verifying etcd [default: the system's roots]
     #[arg(long, value_name = "FILE")]
-    pub etcd_cafile: Option<PathBuf>,
+    pub(crate) etcd_cafile: Option<PathBuf>,
     /// PEM client certificate presented to etcd
     #[arg(long, value_name = "FILE", requires = "etcd_keyfile")]
-    pub etcd_certfile: Option<PathBuf>,
+    pub(crate) etcd_certfile: Option<PathBuf>,
     /// PEM private key for --etcd-certfile
     #[arg(long, value_name = "FILE", requires = "etcd_certfile")]
-    pub etcd_keyfile: Option<PathBuf>,
+    pub(crate) etcd_keyfile: Option<PathBuf>,
     #[command(flatten)]
-    pub serve: ServeConfig,
+    pub(crate) serve: ServeFlags,
 }
 
 /// A resource that is stored in a separate etcd cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ServersOverride {
-    pub group: String,
+pub(crate) struct ServersOverride {
+    pub(crate) group: String,
     /// The plural resource name.
-    pub resource: String,
-    pub servers: Vec<Uri>,
+    pub(crate) resource: String,
+    pub(crate) servers: Vec<Uri>,
 }
 
 impl ServersOverride {
@@ -50,7 +49,7 @@ impl ServersOverride {
     }
 }
 
-/// Flags in `StoreConfig` that also apply without a store.
+/// Flags in `StoreFlags` that also apply without a store.
 pub(crate) const SHARED_FLAGS: &[&str] = &[
     "config-file",
     "warning-apply-duration",

@@ -7,7 +7,7 @@ use mainstay_net::trace::{Collector, Tracer};
 
 /// Tracing of the etcd API's gRPC calls.
 #[derive(Debug, Clone, Args)]
-pub struct TracingFlags {
+pub(crate) struct TracingFlags {
     /// Export spans of the etcd API's gRPC calls to an OpenTelemetry collector
     #[arg(long, alias = "experimental-enable-distributed-tracing", value_name = "BOOL",
           default_value_t = false, action = ArgAction::Set, num_args = 0..=1,
@@ -41,7 +41,7 @@ pub struct TracingFlags {
 
 impl TracingFlags {
     /// `None` unless tracing is enabled. As in etcd, the other flags are only checked if it is.
-    pub fn tracer(&self) -> Result<Option<Arc<Tracer>>, String> {
+    pub(crate) fn tracer(&self) -> Result<Option<Arc<Tracer>>, String> {
         if !self.enable_distributed_tracing {
             return Ok(None);
         }
@@ -57,7 +57,7 @@ impl TracingFlags {
 }
 
 /// Checks a rate per million. `None` stands for a number that is not whole.
-pub fn sampling_rate(rate: Option<i64>) -> Result<u32, &'static str> {
+pub(crate) fn sampling_rate(rate: Option<i64>) -> Result<u32, &'static str> {
     let rate = rate.and_then(|rate| u32::try_from(rate).ok()).filter(|rate| *rate <= 1_000_000);
     rate.ok_or("must be a whole number from 0 to 1000000")
 }

@@ -4,20 +4,26 @@
 use std::marker::PhantomData;
 
 use clap::builder::BoolishValueParser;
-use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, value_parser};
 
-/// Whether a flag is a boolean (`--pre-vote`, `--pre-vote=false`) or takes a value.
+/// The values that a flag takes. One that upstream refuses is a slip, and is refused here too.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(crate) enum Kind {
+    /// A boolean, as in `--debug` or `--debug=false`.
     Switch,
     Value,
+    Number,
+    /// A number above 0.
+    Count,
+    Time,
+    OneOf(&'static [&'static str]),
 }
 
 /// A flag's name, its kind, and the reason why it has no effect.
 pub(crate) type Flag = (&'static str, Kind, &'static str);
 
 /// The ignored flags of one upstream program.
-pub trait Table {
+pub(crate) trait Table {
     /// The program's name.
     const PEER: &'static str;
     const FLAGS: &'static [Flag];
@@ -27,11 +33,11 @@ pub trait Table {
 
 /// The flags of a table that were set.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct WithoutEffect<T>(Vec<&'static str>, PhantomData<T>);
+pub(crate) struct WithoutEffect<T>(Vec<&'static str>, PhantomData<T>);
 
 impl<T: Table> WithoutEffect<T> {
     /// The flags that were set, each with the reason why it has no effect.
-    pub fn reasons(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
+    pub(crate) fn reasons(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
         let given = |(name, ..): &&Flag| self.0.contains(name);
         T::FLAGS.iter().filter(given).map(|(name, _, reason)| (*name, *reason))
     }
@@ -67,12 +73,19 @@ impl<T: Table> Args for WithoutEffect<T> {
                 true => argument.alias(format!("experimental-{name}")),
                 false => argument,
             };
+            let valued = |argument: Arg| argument.num_args(1).allow_hyphen_values(true);
             match kind {
-                Kind::Value => argument.num_args(1).allow_hyphen_values(true),
                 Kind::Switch => argument
                     .num_args(0..=1)
                     .require_equals(true)
                     .value_parser(BoolishValueParser::new()),
+                Kind::Value => valued(argument),
+                Kind::Number => valued(argument).value_parser(value_parser!(i128)),
+                Kind::Count => valued(argument).value_parser(value_parser!(u64).range(1..)),
+                Kind::Time => {
+                    valued(argument).value_name("DURATION").value_parser(mainstay_duration::parse)
+                }
+                Kind::OneOf(values) => valued(argument).value_parser(values.to_vec()),
             }
         };
         let before = command.get_after_long_help().map(|text| format!("{text}\n\n"));

@@ -7,7 +7,7 @@ use aws_lc_rs::digest;
 use crate::User;
 
 /// Users by token hash. The tokens themselves are not retained.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct TokenFile {
     users: HashMap<Vec<u8>, User>,
 }

@@ -84,8 +84,17 @@ const OF_MACHINE: [&str; 9] = [
 ];
 
 /// Parts of the names of further flags in which members differ as a matter of course.
-const OWN_PARTS: [&str; 7] =
-    ["-urls", "bind-address", "cores", "emulated-version", "join-", "secure-port", "wal-dir"];
+const OWN_PARTS: [&str; 9] = [
+    "-urls",
+    "allow-local-users",
+    "bind-address",
+    "cores",
+    "emulated-version",
+    "join-",
+    "require-etcd-certificate",
+    "secure-port",
+    "wal-dir",
+];
 
 /// The flags whose values are recorded, besides those of authenticators and authorizers.
 pub fn names() -> impl Iterator<Item = &'static str> {

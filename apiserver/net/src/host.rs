@@ -2,7 +2,7 @@
 
 use std::ffi::CStr;
 use std::fs;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 /// Whether `address` belongs to this machine.
 pub fn is_local(address: IpAddr) -> bool {
@@ -94,6 +94,16 @@ pub fn name() -> Option<String> {
     let name = name.trim().to_ascii_lowercase();
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.');
     (!name.is_empty() && name.bytes().all(is_valid)).then_some(name)
+}
+
+/// Maps a wildcard address to loopback, for use by local clients.
+pub fn reachable(address: SocketAddr) -> SocketAddr {
+    let ip = match address.ip() {
+        ip if !ip.is_unspecified() => ip,
+        IpAddr::V4(_) => Ipv4Addr::LOCALHOST.into(),
+        IpAddr::V6(_) => Ipv6Addr::LOCALHOST.into(),
+    };
+    SocketAddr::new(ip, address.port())
 }
 
 #[cfg(test)]

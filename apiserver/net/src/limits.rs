@@ -299,6 +299,9 @@ pub(crate) const CONNECTION_BUFFERS_SHARE: usize = 16;
 /// The connect timeout for each address of a peer.
 pub(crate) const PEER_CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// How often a member looks whether a peer on loopback has accepted its connection, which tells its user.
+pub(crate) const PEER_OWNER_POLL: Duration = Duration::from_millis(2);
+
 /// The connect timeout of outbound requests, as in Go.
 pub(crate) const DIAL_TIMEOUT: Duration = Duration::from_secs(30);
 

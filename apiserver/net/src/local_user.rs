@@ -1,8 +1,10 @@
-//! Finds the user who owns the client's end of a loopback TCP connection.
+//! Admits the other end of a loopback TCP connection by the user who owns its socket.
 
 use std::io::{self, Read as _};
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 
+use rustix::process::geteuid;
 use socket2::{Domain, Protocol, Socket, Type};
 
 const SOCK_DIAG_BY_FAMILY: u16 = 20;
@@ -13,22 +15,52 @@ const REPLY_PORTS: usize = 20;
 const REPLY_UID: usize = 80;
 const REPLY_INODE: usize = 84;
 
-/// Whether the socket at `client` that is connected to `server` belongs to root or to the user of
-/// this process.
-///
-/// # Errors
-/// The kernel does not tell, or the client has already closed its socket.
-pub fn is_own_or_root(client: SocketAddr, server: SocketAddr) -> io::Result<bool> {
-    let (uid, inode) = match query_kernel(client, server) {
-        Ok(found) => found,
-        // The kernel lacks sock_diag, or a sandbox denies netlink. Reading the table is slower.
-        Err(error) => search_table(client, server).ok_or(error)?,
-    };
-    // A closed socket has no inode, and the kernel then reports root as its owner.
-    if inode == 0 {
-        return Err(io::Error::new(io::ErrorKind::NotFound, "the client has closed its socket"));
+/// Root, the user of this process, and the users that the operator has named.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct LocalUsers {
+    named: Arc<[u32]>,
+}
+
+/// Why the other end of a connection is not admitted.
+#[derive(Debug, thiserror::Error)]
+pub enum Refusal {
+    #[error(
+        "local user {0} is not admitted: without a certificate, only root and the server's user are. \
+         Start the server with --allow-local-users={0} to admit that user"
+    )]
+    OtherUser(u32),
+    /// It has been closed, or a listener has not accepted it yet.
+    #[error("no process has the other end of the connection")]
+    NoOwner,
+    #[error("the local user at the other end cannot be identified: {0}")]
+    Unknown(io::Error),
+}
+
+impl LocalUsers {
+    pub fn new(named: &[u32]) -> LocalUsers {
+        LocalUsers { named: named.into() }
     }
-    Ok(uid == 0 || uid == rustix::process::geteuid().as_raw())
+
+    /// Checks the owner of the socket at `other` that is connected to `own`.
+    pub fn admit(&self, other: SocketAddr, own: SocketAddr) -> Result<(), Refusal> {
+        let canonical = |it: SocketAddr| SocketAddr::new(it.ip().to_canonical(), it.port());
+        let (other, own) = (canonical(other), canonical(own));
+        // The kernel may lack sock_diag, or a sandbox deny netlink. Reading the table is slower.
+        let found = query_kernel(other, own).or_else(|error| search_table(other, own).ok_or(error));
+        match found.map_err(Refusal::Unknown)? {
+            // The kernel reports root as the owner of a socket without an inode.
+            (_, 0) => Err(Refusal::NoOwner),
+            (uid, _) if uid == 0 || uid == geteuid().as_raw() || self.named.contains(&uid) => {
+                Ok(())
+            }
+            (uid, _) => Err(Refusal::OtherUser(uid)),
+        }
+    }
+}
+
+/// Whether only processes of this machine reach `address`.
+pub fn is_loopback(address: SocketAddr) -> bool {
+    address.ip().to_canonical().is_loopback()
 }
 
 /// The owner and inode, from an exact sock_diag lookup, which never blocks.
@@ -59,7 +91,7 @@ fn query_kernel(client: SocketAddr, server: SocketAddr) -> io::Result<(u32, u64)
         && reply[4..6] == SOCK_DIAG_BY_FAMILY.to_ne_bytes()
         && reply[REPLY_PORTS..REPLY_PORTS + 4] == ports[..];
     if !is_it {
-        return Err(io::Error::new(io::ErrorKind::NotFound, "the client's socket was not found"));
+        return Err(io::Error::new(io::ErrorKind::NotFound, "its socket was not found"));
     }
     let number = |at: usize| u32::from_ne_bytes(std::array::from_fn(|byte| reply[at + byte]));
     Ok((number(REPLY_UID), number(REPLY_INODE).into()))
@@ -95,16 +127,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_open_socket_has_an_owner() {
+    fn only_a_socket_that_a_process_has_is_admitted() {
+        let users = LocalUsers::default();
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let server = listener.local_addr().unwrap();
         let stream = TcpStream::connect(server).unwrap();
-        let (_accepted, client) = listener.accept().unwrap();
-        assert!(is_own_or_root(client, server).unwrap());
+        let client = stream.local_addr().unwrap();
+        assert!(users.admit(server, client).is_err(), "it waits to be accepted");
+        let _accepted = listener.accept().unwrap();
+        users.admit(client, server).unwrap();
+        users.admit(server, client).unwrap();
         let (uid, inode) = search_table(client, server).unwrap();
-        assert!(uid == rustix::process::geteuid().as_raw() && inode != 0);
-        assert!(is_own_or_root(server, "127.0.0.1:1".parse().unwrap()).is_err(), "a listener");
+        assert!(uid == geteuid().as_raw() && inode != 0);
+        assert!(users.admit(server, "127.0.0.1:1".parse().unwrap()).is_err(), "a listener");
         drop(stream);
-        assert!(is_own_or_root(client, server).is_err(), "a closed socket is not root's");
+        assert!(users.admit(client, server).is_err(), "a closed socket is not root's");
     }
 }

@@ -1,5 +1,4 @@
-//! The parts of the key space whose content the server trusts. The etcd API closes exactly these to
-//! restricted clients, so every key that the server writes for itself must come from here.
+//! The parts of the key space that the server writes for itself.
 
 /// Kubernetes' objects.
 pub const KUBERNETES: &str = "/registry/";

@@ -13,29 +13,26 @@ use mainstay_net::serving::Service;
 use super::core_config::CoreConfig;
 use super::join::settings;
 use super::state::Monitor;
-use super::{closed_listener, corruption, credentials, memory};
+use super::{corruption, credentials, etcd_certificates, memory};
 
 /// The tasks that change nothing in the cluster, and run in every state.
 pub(super) fn start_local(core: &Core, config: &CoreConfig) {
-    let flags = &config.plan.flags;
+    let member = config.member();
     let monitor = Monitor {
         serving: config.serving.clone(),
         store: core.store.clone(),
-        data_dir: flags.data_dir.clone(),
+        data_dir: member.data_dir().to_owned(),
         election: config.options.election,
         confirmed_index: 0.into(),
     };
     spawn_local(monitor.run(core.shutdown.clone()));
-    memory::start(
-        Some((core.store.clone(), flags.storage.quota_backend_bytes)),
-        config.shares_process,
-    );
+    memory::start(Some((core.store.clone(), member.quota_backend_bytes)), config.shares_process);
     if config.options.election.is_some() {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
         let alarms = config.options.alarms.clone();
         spawn_local(async move { alarms.sync(&store, &shutdown).await });
     }
-    if let Some(tracer) = config.tracer.clone() {
+    if let Some(tracer) = member.etcd.tracer.clone() {
         spawn_local(tracer.run());
     }
     spawn_local(backup::follow_history(core.store.clone()));
@@ -44,11 +41,8 @@ pub(super) fn start_local(core: &Core, config: &CoreConfig) {
 /// The tasks that renew certificates. They need the keys.
 pub(super) fn start_renewals(config: &CoreConfig, kube: Option<Rc<Kube>>) {
     let plan = &config.plan;
-    let files = credentials::monitored(&plan.flags, plan.kubernetes.as_ref());
-    spawn_local(credentials::maintain(plan.started, plan.pki.clone(), files, kube));
-    if let Some(directory) = closed_listener::in_use(&plan.flags) {
-        spawn_local(closed_listener::renew(directory, plan.clone()));
-    }
+    spawn_local(credentials::maintain(plan.started, plan.config.certificates.clone(), kube));
+    spawn_local(etcd_certificates::renew(plan.clone()));
 }
 
 /// The tasks that act on the store's data. They begin when the member first serves with a quorum.
@@ -56,23 +50,24 @@ pub(super) async fn start_maintenance(core: &Core, config: &CoreConfig) {
     if !config.serving.wait_for(Service::Background).await {
         return;
     }
-    corruption::start_periodic(&config.corruption, core, &config.options.alarms);
+    corruption::start_periodic(&config.member().corruption, core, &config.options.alarms);
     let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
     let alarms = config.options.alarms.clone();
     spawn_local(async move { alarms.watch_quota(&store, &shutdown).await });
-    if let Some(retention) = config.retention {
+    if let Some(retention) = config.member().retention {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
         spawn_local(async move { auto_compaction::run(retention, &store, &shutdown).await });
     }
 }
 
-/// Records the settings, and starts scheduled backups and their WAL archive, as far as the flags ask for
+/// Records the settings, and starts scheduled backups and their WAL archive, as far as the settings ask for
 /// them. A backup may include the keys, so the member must be prepared.
 pub(super) fn start_backups(core: &Core, config: &CoreConfig) -> Option<Archiver> {
-    let (backups, recorded, flags) =
-        (config.backups.clone(), config.recorded_settings.clone(), &config.plan.flags);
+    let member = config.member();
+    let backups = member.backups.clone();
+    let recorded = member.join.as_ref().and_then(|join| join.settings.chosen.clone());
     let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
-    let archived = backups.as_ref().filter(|_| flags.archive.backup_archive);
+    let archived = backups.as_ref().filter(|_| member.archives);
     let archiver = archived.map(|backups| Archiver::start(store.clone(), backups.location.clone()));
     let (link, options) = (archiver.as_ref().map(Archiver::link), config.options.clone());
     let serving = config.serving.clone();

@@ -1,20 +1,18 @@
 //! The announcement that the server is ready.
 
 use std::io::Write as _;
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::Sender;
 
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_net::listen_url::{ListenAddress, ListenUrl};
+use mainstay_flags::config::{Apiserver, Kubernetes, Member, Serves};
+use mainstay_net::listen_url::ListenUrl;
 use mainstay_net::log;
-use mainstay_net::pki::{Pki, members};
 
-use super::ports::KubePort;
-use super::{Started, notify};
-use crate::cli::StoreConfig;
+use super::admin_env::{self, absolute};
+use super::{ServeError, Started, notify};
 
 /// Announces readiness once all cores are serving.
 #[derive(Default)]
@@ -53,96 +51,62 @@ impl Banner {
         let _lost = output.write_all(text.as_bytes()).and_then(|()| output.flush());
         notify::notify(notify::READY);
     }
+
+    /// How the server has ended.
+    pub(super) fn result(&self) -> Result<(), ServeError> {
+        self.failure.get().cloned().map_or(Ok(()), |failure| Err(ServeError::Door(failure)))
+    }
 }
 
-pub(super) fn banner(
-    flags: &StoreConfig,
-    kubernetes: Option<&KubePort>,
+/// The text for a server with a store. Writes the `admin.env` that it names.
+pub(super) fn of_member(config: &Member, kubeconfig: Option<&Path>) -> String {
+    let etcd = &config.etcd;
+    let listed =
+        |urls: Vec<&ListenUrl>| Vec::from_iter(urls.iter().map(ToString::to_string)).join(", ");
+    let mut facts = vec![("etcd v3", listed(etcd.urls().collect()))];
+    let http = etcd.listeners.iter().filter(|listener| listener.serves == Serves::Http);
+    facts.push(("etcd HTTP", listed(http.map(|listener| &listener.url).collect())));
+    facts.push(("data directory", absolute(config.data_dir()).display().to_string()));
+    let mut commands = admin_env::write(config.data_dir(), kubeconfig, Some(etcd));
+    commands.extend(kubeconfig.map(|_| KUBECTL.to_owned()));
+    commands.push("etcdctl get --prefix /registry/ --keys-only".to_owned());
+    let text = text(facts, config.kubernetes.as_ref(), kubeconfig, &commands);
+    match kubeconfig {
+        Some(file) => {
+            format!("{text}\nFor kubectl alone:\n  {}\n", admin_env::export_kubeconfig(file))
+        }
+        None => text,
+    }
+}
+
+/// The same for a server without a store, which has a data directory only for its `kubeconfig`.
+pub(super) fn of_apiserver(config: &Apiserver, kubeconfig: Option<&Path>) -> String {
+    let servers = Vec::from_iter(config.etcd.servers.iter().map(ToString::to_string));
+    let mut commands = Vec::new();
+    if kubeconfig.is_some() {
+        commands = admin_env::write(&config.data_dir, kubeconfig, None);
+        commands.push(KUBECTL.to_owned());
+    }
+    text(vec![("etcd v3", servers.join(", "))], Some(&config.kubernetes), kubeconfig, &commands)
+}
+
+const KUBECTL: &str = "kubectl get namespaces";
+
+fn text(
+    mut facts: Vec<(&str, String)>,
+    kubernetes: Option<&Kubernetes>,
     kubeconfig: Option<&Path>,
-    certificate_flags: &str,
+    commands: &[String],
 ) -> String {
-    let version = mainstay_version::VERSION;
-    let listed = |urls: &[ListenUrl]| -> String {
-        urls.iter().map(ListenUrl::to_string).collect::<Vec<_>>().join(", ")
-    };
-    let endpoint = |url: &ListenUrl| match url.tcp() {
-        Some(address) => {
-            let address = ListenAddress::Tcp(reachable(address));
-            ListenUrl { address, ..*url }.to_string()
-        }
-        None => url.to_string(),
-    };
-    let endpoints: Vec<String> = flags.etcd.listen_client_urls.iter().map(endpoint).collect();
-    let mut text = format!(
-        "mainstay {version}\n  etcd v3:        {}\n",
-        listed(&flags.etcd.listen_client_urls)
-    );
-    if !flags.etcd.listen_client_http_urls.is_empty() {
-        text += &format!("  etcd HTTP:      {}\n", listed(&flags.etcd.listen_client_http_urls));
+    facts.extend(kubernetes.map(|config| ("Kubernetes", config.listener.local_url())));
+    facts.extend(kubeconfig.map(|file| ("kubeconfig", absolute(file).display().to_string())));
+    let mut text = format!("mainstay {}\n", mainstay_version::VERSION);
+    for (name, value) in facts.iter().filter(|(_, value)| !value.is_empty()) {
+        text += &format!("  {:15} {value}\n", format!("{name}:"));
     }
-    text += &format!("  data directory: {}\n", absolute(&flags.data_dir).display());
-    text += &banner_end(kubernetes, kubeconfig);
-    if kubeconfig.is_none() {
-        text += "Try:\n";
-    }
-    text += &format!(
-        "  etcdctl --endpoints={}{certificate_flags} get --prefix /registry/ --keys-only\n",
-        endpoints.join(","),
-    );
-    text
-}
-
-/// The flags that etcdctl needs for TLS. `FILE` stands for what only the operator has.
-pub(super) fn certificate_flags(flags: &StoreConfig, pki: Option<&Pki>) -> String {
-    let file = |directory: Option<&Path>, name: &str| {
-        directory.map_or("FILE".to_owned(), |one| absolute(&one.join(name)).display().to_string())
-    };
-    let own = members::directory(&flags.data_dir);
-    let generated = pki.and_then(|pki| pki.files.authority.parent());
-    // The directory of the CA that belongs to a flag's file, and the client certificate in it.
-    let source = |given: &Option<PathBuf>| match given {
-        None => (generated, "admin"),
-        Some(given) => (given.parent().filter(|parent| *parent == own).map(|_| &*own), "client"),
-    };
-    let mut text = String::new();
-    if flags.etcd.listen_client_urls.iter().any(|url| url.tls) {
-        text += &format!(" --cacert={}", file(source(&flags.tls.cert_file).0, "ca.crt"));
-        if flags.tls.asks_for_certificates() {
-            let (directory, name) = source(&flags.tls.trusted_ca_file);
-            let [certificate, key] =
-                ["crt", "key"].map(|end| file(directory, &format!("{name}.{end}")));
-            text += &format!(" --cert={certificate} --key={key}");
-        }
+    text += "ready to serve client requests\n\n";
+    if !commands.is_empty() {
+        text += &format!("Try:\n  {}\n", commands.join("\n  "));
     }
     text
-}
-
-/// The lines about the Kubernetes API, and the one that announces readiness.
-pub(super) fn banner_end(kubernetes: Option<&KubePort>, kubeconfig: Option<&Path>) -> String {
-    let mut text = String::new();
-    if let Some(port) = kubernetes {
-        text += &format!("  Kubernetes:     https://{}\n", reachable(port.address));
-    }
-    let Some(kubeconfig) = kubeconfig.map(absolute) else {
-        return text + "ready to serve client requests\n\n";
-    };
-    format!(
-        "{text}  kubeconfig:     {0}\nready to serve client requests\n\nTry:\n  \
-         export KUBECONFIG={0}\n  kubectl get namespaces\n",
-        kubeconfig.display()
-    )
-}
-
-/// Maps a wildcard address to loopback, for use by local clients.
-pub(super) fn reachable(address: SocketAddr) -> SocketAddr {
-    let ip = match address.ip() {
-        ip if !ip.is_unspecified() => ip,
-        std::net::IpAddr::V4(_) => std::net::Ipv4Addr::LOCALHOST.into(),
-        std::net::IpAddr::V6(_) => std::net::Ipv6Addr::LOCALHOST.into(),
-    };
-    SocketAddr::new(ip, address.port())
-}
-
-fn absolute(path: &Path) -> PathBuf {
-    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
 }

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use mainstay_engine::Store;
-use mainstay_engine::cluster::{Initial, MemberInfo, MemberUpdate};
+use mainstay_engine::cluster::{ClusterOptions, Initial, MemberInfo, MemberUpdate};
 use mainstay_engine::runtime::{ClusterConfig, Core, Opened, spawn_local, timer};
-use mainstay_net::peers::{PeerTlsOptions, network, network_without_address_check};
+use mainstay_flags::config::Member;
+use mainstay_net::peers::network;
 use mainstay_net::serving::{Service, Serving};
 
 use super::core_config::CoreConfig;
-use super::{ServeError, client_urls, exposure, ports};
-use crate::cli::StoreConfig;
+use super::{ServeError, ports};
 
 /// Delay between attempts to publish this member's attributes.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(250);
@@ -23,32 +23,31 @@ const PUBLISH_WAIT: Duration = Duration::from_secs(5);
 /// The cluster configuration, or `None` for a standalone member. Without `initial`, etcd's flags say
 /// how it starts.
 pub(super) fn cluster_config(
-    flags: &StoreConfig,
+    config: &Member,
     initial: Option<Initial>,
     opened: &Opened,
     reserved: &mut mainstay_engine::runtime::net::ReservedPorts,
 ) -> Result<Option<ClusterConfig>, ServeError> {
-    let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };
-    if !flags.cluster.is_clustered() && !opened.was_clustered().map_err(failed)? {
+    let failed = |error| ServeError::Store { data_dir: config.data_dir().to_owned(), error };
+    let cluster = &config.cluster;
+    if !cluster.is_enabled && !opened.was_clustered().map_err(failed)? {
         return Ok(None);
     }
-    let initial = match initial.map_or_else(|| flags.cluster.initial(&flags.name), Ok) {
+    let initial = match initial.map_or_else(|| cluster.initial.clone(), Ok) {
         Ok(initial) => initial,
         // As in etcd, the bootstrap flags are ignored once the member has data.
         Err(_) if opened.has_data().map_err(failed)? => Initial::Alone,
         Err(problem) => return Err(ServeError::Cluster(problem)),
     };
-    let mut options = flags.cluster.options(&flags.name, client_urls(flags), initial);
-    let listeners = flags.cluster.peer_listeners().map_err(ServeError::Cluster)?;
-    let listeners = ports::reserve(&listeners, reserved)?;
-    exposure::warn_about_open_peer_urls(flags, &listeners);
-    let tls = PeerTlsOptions::of_flags(&flags.cluster.peer_tls, flags.tls.policy());
-    let network = match flags.cluster.peer_tls.peer_skip_client_san_verification {
-        true => network_without_address_check(&listeners, &tls),
-        false => network(&listeners, &tls),
-    };
+    let client_urls = config.etcd.client_urls();
+    let mut options = ClusterOptions { client_urls, initial, ..cluster.options.clone() };
+    let mut listeners = cluster.listeners.clone();
+    for url in &mut listeners {
+        url.address = ports::check_free(&url.address, reserved)?;
+    }
+    let network = network(&listeners, &cluster.tls, &cluster.local_users);
     let network = network.map_err(ServeError::PeerNetwork)?;
-    if flags.initial_cluster_detect && !opened.has_data().map_err(failed)? {
+    if cluster.detects_initial && !opened.has_data().map_err(failed)? {
         options.initial = super::cluster_state::detect(&options, network.clone())
             .map_err(|reason| ServeError::Cluster(format!("--initial-cluster-detect: {reason}")))?;
     }
@@ -67,7 +66,7 @@ pub(super) async fn publish(core: &Core, config: &CoreConfig) {
         name: Some(options.name.clone()),
         client_urls: Some(options.client_urls.clone()),
         // With etcd's flags, only `etcdctl member update` changes these.
-        peer_urls: config.plan.flags.join.is_enabled().then(|| options.peer_urls.clone()),
+        peer_urls: config.member().join.is_some().then(|| options.peer_urls.clone()),
     };
     let mut publishing =
         Box::pin(publish_until_done(core.store.clone(), attributes, config.serving.clone()));

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use mainstay_engine::runtime::{self, Core};
 use mainstay_etcd::alarm::Alarms;
 use mainstay_etcd::corruption::{check_at_start, check_periodically};
-
-use crate::cli::corruption::CorruptionChecks;
+use mainstay_flags::config::CorruptionChecks;
 
 /// Compares this member's data with its peers'. An error stops the server.
 pub(super) async fn check_initially(enabled: &CorruptionChecks, core: &Core) -> Result<(), String> {

@@ -14,12 +14,13 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::listener;
 use mainstay_net::serving::{self, Service, Serving, State};
-use mainstay_net::{Bounds, BoxedBody, RequestBody, Server};
+use mainstay_net::{BoxedBody, RequestBody, Server};
 
-use super::ports::{Endpoint, KubePort};
+use super::kubernetes::KubePort;
+use super::ports::Endpoint;
 
 /// Returns when the member serves clients or stops, and the port is closed again.
-pub(super) async fn serve(port: &KubePort, bounds: Bounds, serving: &Arc<Serving>) {
+pub(super) async fn serve(port: &KubePort, serving: &Arc<Serving>) {
     let is_waiting = |state| matches!(state, State::Behind | State::WaitingForQuorum);
     if !is_waiting(serving.until(|state| is_waiting(state) || state.serves(Service::Clients)).await)
     {
@@ -29,7 +30,7 @@ pub(super) async fn serve(port: &KubePort, bounds: Bounds, serving: &Arc<Serving
     let Ok(listener) = Endpoint::new(ListenAddress::Tcp(port.address), 0).listen() else { return };
     let (closing, member) = (Shutdown::default(), serving.clone());
     let responding = listener::serve_boxed(
-        Server::new(closing.clone(), bounds),
+        Server::new(closing.clone(), port.http.bounds),
         listener,
         port.limiter.clone(),
         Some(port.tls.clone()),

@@ -1,216 +1,255 @@
-//! The options of the Kubernetes API, from its flags.
+//! Completes the settings of the Kubernetes API with the server's keys, and opens what they name.
 
 use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
 use std::sync::Arc;
 use std::thread;
+use std::time::Duration;
 
-use mainstay_kube::controllers::names::{Controller, Selected};
-use mainstay_kube::controllers::{ControllerOptions, names};
-use mainstay_kube::options::{ApiOptions, RegistryOptions};
-use mainstay_kube::server::DeploymentOptions;
-use mainstay_kube::{KubeOptions, admission, authn};
-use mainstay_machinery::gates::{Gates, Notice};
+use mainstay_flags::config::{Audit, Kubernetes, TokenSigning};
+use mainstay_gate::discovery::KEYS_PATH;
+use mainstay_kube::audit::Auditor;
+use mainstay_kube::audit::log::Log;
+use mainstay_kube::authn::settings::FrontProxy;
+use mainstay_kube::controllers::ControllerOptions;
+use mainstay_kube::controllers::names::Controller;
+use mainstay_kube::options::ApiOptions;
+use mainstay_kube::server::{DeploymentOptions, DrainOptions};
+use mainstay_kube::{Kube, KubeOptions, authn, fairness};
 use mainstay_machinery::release::Release;
-use mainstay_machinery::schema::{RuntimeConfig, Schema};
+use mainstay_machinery::schema::Schema;
+use mainstay_net::disk_room::Room;
 use mainstay_net::listener::ConnectionLimiter;
-use mainstay_net::pki::Pki;
-use mainstay_resources::Features;
-use mainstay_resources::address_range::ServiceRanges;
+use mainstay_net::pki::{self, PROXY_CLIENT, Pki};
+use mainstay_net::tls::{Acceptor, Files, Reloading, Rules};
+use mainstay_net::{Bounds, Server};
+use time::OffsetDateTime;
 
-use super::banner::reachable;
-use super::ports::{self, KubePort};
-use super::{ServeError, access, credentials, outbound, requests, telemetry};
-use crate::cli::ServeConfig;
-use crate::cli::corruption::is_store_gate;
+use super::ServeError;
 
-/// The resources and features that the flags choose, and the feature gates that do not do what they say.
-pub(super) fn api_options(flags: &ServeConfig) -> Result<(ApiOptions, Vec<Notice>), ServeError> {
-    let (gates, mut notices) =
-        Gates::read(flags.api.emulated_version.release, &flags.store.feature_gates)
-            .map_err(ServeError::FeatureGates)?;
-    notices.retain(|notice| !is_store_gate(&notice.gate));
-    let features = Features { gates, allow_privileged: flags.api.allow_privileged };
-    let runtime_config =
-        RuntimeConfig::parse(&flags.api.runtime_config).map_err(ServeError::RuntimeConfig)?;
-    let object_bytes = Some(flags.store.bounds.max_request_bytes);
-    let profiling = flags.api.profiling;
-    Ok((ApiOptions { features, runtime_config, profiling, object_bytes }, notices))
+/// The Kubernetes API listener.
+#[derive(Clone)]
+pub(super) struct KubePort {
+    pub(super) address: SocketAddr,
+    pub(super) limiter: Arc<ConnectionLimiter>,
+    pub(super) tls: Acceptor,
+    pub(super) options: KubeOptions,
+    pub(super) api: ApiOptions,
+    pub(super) deployment: DeploymentOptions,
+    pub(super) http: Http,
 }
 
-/// A warning for each key of `--runtime-config` that has no effect.
-pub(super) fn runtime_config_warnings(config: &RuntimeConfig) -> Vec<String> {
-    let warning = |key| format!("{key:?} is no known API version or resource, and is ignored");
-    config.unknown_keys(Schema::builtin()).into_iter().map(warning).collect()
+/// How the Kubernetes API keeps its connections, and how it stops.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Http {
+    pub(super) bounds: Bounds,
+    shutdown_delay: Duration,
+    drain: DrainOptions,
+}
+
+impl Http {
+    /// The HTTP server of one of the `cores`.
+    pub(super) fn server(self, kube: &Rc<Kube>, cores: usize) -> Server {
+        kube.shutdown.set_delay(self.shutdown_delay);
+        let closing = kube.drain_on_stop(self.drain, cores);
+        Server::new(kube.shutdown.clone(), self.bounds).accepting_until(closing)
+    }
+}
+
+/// Starts loading the schema, and writes the certificate of `--cert-dir` if that lacks one.
+pub(super) fn prepare(config: &Kubernetes) -> Result<(), ServeError> {
+    // Loads concurrently with log recovery. An earlier user blocks until it is done.
+    let reading = thread::Builder::new().name("schema".to_owned());
+    let _detached = reading.spawn(|| {
+        let _read = Schema::builtin();
+    });
+    if let Some((directory, request)) = &config.trust.self_signed {
+        pki::write_self_signed(directory, request, OffsetDateTime::now_utc())?;
+    }
+    Ok(())
+}
+
+/// `pki` is the generated CA, if it is the cluster's.
+pub(super) fn kube_port(
+    config: &Kubernetes,
+    data_dir: &Path,
+    pki: Option<&Pki>,
+) -> Result<KubePort, ServeError> {
+    let listener = &config.listener;
+    let mut authentication = authentication(config, pki)?;
+    let deployment = DeploymentOptions {
+        serving: Arc::default(),
+        tracer: config.tracer.clone(),
+        egress: config.egress.clone(),
+        signer: external_signer(config, &mut authentication)?,
+        issuer_selections: config.authentication.issuer_selections.clone(),
+        leaves_endpoints: config.leaves_endpoints,
+        machine_addresses: mainstay_net::host::addresses_without_services(),
+        ignores_propagation: !config.collects_garbage,
+        disabled_metrics: config.disabled_metrics.clone(),
+        flags: config.flagz.clone(),
+        shared: Default::default(),
+    };
+    let authentication = Arc::new(authentication);
+    let options = KubeOptions {
+        advertise_address: listener.advertised(),
+        service_addresses: config.service_addresses,
+        choices: config.registry,
+        told_to_others: authentication_config_map(config, pki),
+        kubelets: config.kubelets.clone(),
+        controllers: controllers(config, pki, &authentication)?,
+        aggregation: config.aggregation.clone(),
+        aggregated: Arc::default(),
+        bootstrapped: Arc::default(),
+        admission: config.api.admission.clone(),
+        authentication,
+        terms: config.serving.clone(),
+        fairness: fairness::shared::Shared::new(config.fairness),
+        authorization: config.authorization.clone(),
+        audit: config.audit.as_ref().map(|audit| auditor(audit, data_dir)).transpose()?,
+        encryption: config.encryption.clone(),
+    };
+    Ok(KubePort {
+        address: listener.address,
+        limiter: ConnectionLimiter::new(listener.max_connections),
+        tls: listener.tls()?,
+        options,
+        api: config.api.options.clone(),
+        deployment,
+        http: Http {
+            bounds: listener.bounds,
+            shutdown_delay: config.shutdown_delay,
+            drain: config.drain,
+        },
+    })
 }
 
 /// Sets all that depends on the release, which is known only when the store can be read.
 pub(super) fn at_release(
-    flags: &ServeConfig,
+    config: &Kubernetes,
     mut port: KubePort,
     release: Release,
-) -> Result<KubePort, ServeError> {
-    let mut flags = flags.clone();
-    let is_prepared =
-        std::mem::replace(&mut flags.api.emulated_version.release, release) == release;
-    let (api, notices) = api_options(&flags)?;
-    for warning in runtime_config_warnings(&api.runtime_config) {
-        tracing::warn!("--runtime-config: {warning}");
-    }
-    for notice in notices {
-        tracing::warn!("--feature-gates: {notice}");
-    }
-    if let Some(warning) = flags.api.emulated_version.warning() {
-        tracing::warn!("--emulated-version: {warning}");
-    }
-    if !is_prepared {
-        tracing::info!(
-            "the cluster stays at Kubernetes {release}; --emulated-version changes that"
-        );
-    }
-    if !is_prepared || port.options.admission.has_manifests() {
-        port.options.admission = Arc::new(admission(&flags, api.features, api.features)?);
-        port.api = api;
-    }
-    if flags.api.emulated_version.given().is_none() {
+) -> Result<KubePort, String> {
+    (port.api, port.options.admission) = config.api.at(release)?;
+    if config.api.release.is_none() {
+        if release != Release::DEFAULT {
+            tracing::info!(
+                "the cluster stays at Kubernetes {release}; --emulated-version changes that"
+            );
+        }
         let shown = Arc::make_mut(&mut port.deployment.flags);
         shown.insert("emulated-version".to_owned(), release.to_string());
     }
     Ok(port)
 }
 
-/// Checks the feature gates and `--runtime-config`, and starts loading the schema.
-pub(super) fn choose_api(flags: &ServeConfig) -> Result<(), ServeError> {
-    api_options(flags)?;
-    // Loads concurrently with log recovery. An earlier user blocks until it is done.
-    let reading = thread::Builder::new().name("schema".to_owned());
-    let _detached = reading.spawn(|| {
-        let _read = Schema::builtin();
-    });
-    Ok(())
-}
-
-pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePort, ServeError> {
-    let address = SocketAddr::new(flags.serving.bind_address, flags.serving.secure_port);
-    let mut advertise_address = match flags.serving.advertise_address {
-        Some(advertised) => SocketAddr::new(advertised, address.port()),
-        None => reachable(address),
-    };
-    if flags.serving.advertise_port != 0 {
-        advertise_address.set_port(flags.serving.advertise_port);
-    }
-    for (name, reason) in flags.ignored.reasons() {
-        tracing::warn!("--{name} has no effect: {reason}");
-    }
-    let egress = outbound::egress(&flags.aggregation)?;
-    let external_address = match &flags.serving.external_hostname {
-        Some(name) if credentials::without_port(name) != name => name.clone(),
-        Some(name) if name.contains(':') => format!("[{name}]:{}", address.port()),
-        Some(name) => format!("{name}:{}", address.port()),
-        None => advertise_address.to_string(),
-    };
-    let authorization = access::authorization(&flags.authorization)?;
-    let (mut authentication, issuer_selections) =
-        access::authentication(flags, pki, &external_address, &egress, &authorization)?;
-    let tracer = telemetry::kubernetes(flags.api.tracing_config_file.as_deref(), &egress);
-    let deployment = DeploymentOptions {
-        serving: Arc::default(),
-        tracer: telemetry::unless_invalid(tracer),
-        egress,
-        signer: access::external_signer(flags, &mut authentication)?,
-        issuer_selections,
-        leaves_endpoints: leaves_endpoints(&flags.api.endpoint_reconciler_type),
-        machine_addresses: mainstay_net::host::addresses_without_services(),
-        ignores_propagation: !flags.api.enable_garbage_collector,
-        disabled_metrics: flags.api.disabled_metrics.clone(),
-        flags: flags.values.clone(),
-        shared: Default::default(),
-    };
-    let authentication = Arc::new(authentication);
-    let ranges = flags.api.service_cluster_ip_range.iter();
-    let ranges: Vec<String> = ranges.map(ToString::to_string).collect();
-    let (api, _) = api_options(flags)?;
-    let options = KubeOptions {
-        advertise_address,
-        service_addresses: ServiceRanges::parse(&ranges.join(","))?,
-        choices: RegistryOptions {
-            node_ports: flags.api.service_node_port_range,
-            event_seconds: i64::try_from(flags.api.event_ttl.as_secs()).unwrap_or(i64::MAX),
-            own_node_port: Some(flags.api.kubernetes_service_node_port).filter(|port| *port > 0),
-        },
-        told_to_others: access::authentication_config_map(flags, pki),
-        kubelets: outbound::kubelets(&flags.kubelet, pki),
-        controllers: controllers(flags, pki, &authentication)?,
-        aggregation: outbound::aggregation(&flags.aggregation, pki),
-        aggregated: Arc::default(),
-        bootstrapped: Arc::default(),
-        admission: Arc::new(admission(flags, api.features, manifest_features(flags)?)?),
-        authentication,
-        terms: requests::serving_options(flags)?,
-        fairness: requests::fairness(&flags.requests),
-        authorization,
-        audit: requests::audit(&flags.audit, &flags.store.data_dir)?,
-        encryption: requests::encryption(&flags.encryption)?,
-    };
-    let limiter = ConnectionLimiter::new(flags.store.bounds.max_connections);
-    let stop = requests::GracefulStop::of(flags);
-    Ok(KubePort {
-        address,
-        limiter,
-        tls: ports::kubernetes_tls(flags, pki)?,
-        options,
-        api,
-        deployment,
-        stop,
+fn authentication(config: &Kubernetes, pki: Option<&Pki>) -> Result<authn::Settings, ServeError> {
+    let own = &config.authentication;
+    let generated = pki.map(|pki| (&*pki.service_account_key, &*pki.service_account_public_key));
+    let own_keys_url = || format!("https://{}{KEYS_PATH}", config.listener.external_address());
+    Ok(authn::Settings {
+        issuer: own.tokens.issuer(generated).map_err(ServeError::Flag)?,
+        token_seconds_max: own.tokens.seconds_max,
+        extends_tokens: own.tokens.extends,
+        keys_url: own.tokens.keys_url.clone().unwrap_or_else(own_keys_url),
+        token_file: own.token_file.clone(),
+        bootstrap_tokens: own.bootstrap_tokens,
+        front_proxy: front_proxy(config)?,
+        providers: own.providers.clone(),
+        configuration: own.configuration.clone(),
+        webhook: own.webhook.clone(),
+        anonymous: own.anonymous.clone(),
     })
 }
 
-fn leaves_endpoints(reconciler_type: &str) -> bool {
-    if !matches!(reconciler_type, "lease" | "none") {
-        tracing::warn!(
-            "--endpoint-reconciler-type={reconciler_type} is taken as `lease`; the other type is `none`"
-        );
+/// Connects to the signer of `--service-account-signing-endpoint`, which limits the tokens' lifetime.
+fn external_signer(
+    config: &Kubernetes,
+    settings: &mut authn::Settings,
+) -> Result<Option<Arc<authn::ExternalSigner>>, ServeError> {
+    let TokenSigning::External(socket) = &config.authentication.tokens.signing else {
+        return Ok(None);
+    };
+    let signer = authn::ExternalSigner::connect(socket, &settings.issuer).map_err(|reason| {
+        ServeError::Flag(format!("--service-account-signing-endpoint: {reason}"))
+    })?;
+    let longest = signer.token_seconds_max;
+    if settings.token_seconds_max > longest {
+        return Err(ServeError::Flag(format!(
+            "--service-account-max-token-expiration: the external signer allows at most {longest}s"
+        )));
     }
-    reconciler_type == "none"
+    if settings.token_seconds_max == 0 {
+        settings.token_seconds_max = longest;
+    }
+    Ok(Some(Arc::new(signer)))
 }
 
-/// Until [`at_release`] reads them again, admission manifests may use all that the cluster's release could have.
-fn manifest_features(flags: &ServeConfig) -> Result<Features, ServeError> {
-    let release = flags.api.emulated_version.given().unwrap_or(Release::NEWEST);
-    let (gates, _) =
-        Gates::read(release, &flags.store.feature_gates).map_err(ServeError::FeatureGates)?;
-    Ok(Features { gates, ..Features::default() })
+fn front_proxy(config: &Kubernetes) -> Result<Option<FrontProxy>, ServeError> {
+    let Some(proxy) = &config.authentication.front_proxy else { return Ok(None) };
+    let listener = &config.listener;
+    let verifier = |whose, client_authorities: Vec<PathBuf>| {
+        let files = Files { client_authorities, named: Vec::new(), ..listener.files.clone() };
+        let rules = Rules { policy: listener.rules.policy.clone(), ..Rules::default() };
+        Reloading::made_by(authn::Authorities::make, whose, files, rules)
+    };
+    Ok(Some(FrontProxy {
+        headers: proxy.headers.clone(),
+        allowed_names: proxy.allowed_names.clone(),
+        authorities: verifier("the front proxy's authorities", vec![proxy.authority.clone()])?,
+        client_authorities: verifier(
+            "the clients' authorities",
+            config.trust.client_authorities.clone(),
+        )?,
+    }))
 }
 
-fn admission(
-    flags: &ServeConfig,
-    features: Features,
-    of_manifests: Features,
-) -> Result<admission::Settings, ServeError> {
-    let mut settings =
-        admission::Settings::read(&flags.admission, of_manifests).map_err(ServeError::Admission)?;
-    settings.enabled = settings.enabled.with_gates(&features.gates);
-    Ok(settings)
+/// The data of `kube-system/extension-apiserver-authentication`, which extension servers use to
+/// verify clients and this server's proxied requests.
+fn authentication_config_map(
+    config: &Kubernetes,
+    pki: Option<&Pki>,
+) -> Vec<(&'static str, String)> {
+    // Unreadable files are reported when the listener loads them.
+    let read = |file: &PathBuf| std::fs::read_to_string(file).unwrap_or_default();
+    let clients: String = config.trust.client_authorities.iter().map(read).collect();
+    let mut data = vec![("client-ca-file", clients)];
+    data.retain(|(_, clients)| !clients.is_empty());
+    if let Some(proxy) = &config.authentication.front_proxy {
+        let list = |texts: &[String]| mainstay_json::json!(texts).to_string();
+        data.extend([
+            ("requestheader-allowed-names", list(&proxy.allowed_names)),
+            ("requestheader-client-ca-file", read(&proxy.authority)),
+            ("requestheader-extra-headers-prefix", list(&proxy.headers.extra_prefix)),
+            ("requestheader-group-headers", list(&proxy.headers.group)),
+            ("requestheader-uid-headers", list(&proxy.headers.uid)),
+            ("requestheader-username-headers", list(&proxy.headers.user)),
+        ]);
+    } else if let Some(pki) = pki.filter(|_| config.trust.generates_proxy_client) {
+        // The cluster CA issues the name of the generated certificate to nobody else.
+        let list = |text: &str| mainstay_json::json!([text]).to_string();
+        let authority = String::from_utf8_lossy(&pki.authority).into_owned();
+        data.extend([
+            ("requestheader-allowed-names", list(PROXY_CLIENT)),
+            ("requestheader-client-ca-file", authority),
+            ("requestheader-extra-headers-prefix", list("X-Remote-Extra-")),
+            ("requestheader-group-headers", list("X-Remote-Group")),
+            ("requestheader-uid-headers", list("X-Remote-Uid")),
+            ("requestheader-username-headers", list("X-Remote-User")),
+        ]);
+    }
+    data
 }
 
 fn controllers(
-    flags: &ServeConfig,
+    config: &Kubernetes,
     pki: Option<&Pki>,
     authentication: &Arc<authn::Settings>,
 ) -> Result<ControllerOptions, ServeError> {
-    let mut wanted = flags.controllers.clone();
-    if !flags.api.enable_garbage_collector {
-        wanted.insert(0, "-garbage-collector-controller".to_owned());
-    }
-    // An external signer issues no tokens that never expire.
-    if flags.api.service_account_signing_endpoint.is_some() {
-        wanted.insert(0, "-serviceaccount-token-controller".to_owned());
-    }
-    let selected = Selected::read(&wanted)
-        .map_err(|reason| ServeError::Controllers(format!("--controllers: {reason}")))?;
-    for name in names::unavailable(&flags.controllers) {
-        tracing::warn!("--controllers: {name} is not part of this server");
-    }
-    let (root, signer) = (credentials::root(flags, pki)?, credentials::signer(flags, pki)?);
+    let selected = config.controllers;
+    let root = config.trust.root(pki).map_err(ServeError::Flag)?;
+    let signer = config.trust.signer(pki).map_err(ServeError::Flag)?;
     if root.is_none() && selected.has(Controller::RootCertificate) {
         tracing::warn!(
             "kube-root-ca.crt is not published: the CA of --tls-cert-file is unknown; set \
@@ -220,7 +259,7 @@ fn controllers(
     if signer.is_none() && selected.has(Controller::CertificateSigning) {
         tracing::warn!(
             "certificate requests are not signed here: the cluster has an external CA; set \
-                    --cluster-signing-cert-file and --cluster-signing-key-file"
+             --cluster-signing-cert-file and --cluster-signing-key-file"
         );
     }
     Ok(ControllerOptions {
@@ -229,4 +268,19 @@ fn controllers(
         signer: signer.map(Arc::new),
         authentication: Some(authentication.clone()),
     })
+}
+
+fn auditor(audit: &Audit, data_dir: &Path) -> Result<Arc<Auditor>, ServeError> {
+    let log = audit.log.as_ref().map(|settings| {
+        Log::open(settings.clone(), Room::for_log(data_dir))
+            .map_err(|error| format!("--audit-log-path: {}: {error}", settings.path.display()))
+    });
+    let webhook = audit.webhook.as_ref().map(|webhook| webhook.client().map(Arc::new));
+    Ok(Arc::new(Auditor {
+        policy: audit.policy.clone(),
+        log: log.transpose().map_err(ServeError::Flag)?,
+        webhook: webhook.transpose().map_err(ServeError::Flag)?,
+        logged_bytes: audit.logged_bytes,
+        sent_bytes: audit.sent_bytes,
+    }))
 }

@@ -11,22 +11,25 @@ use mainstay_engine::limits::DELETION_BYTES_PER_KEY;
 use mainstay_engine::memory_quota::MemoryQuota;
 use mainstay_engine::runtime::memory::{self, Level, release};
 use mainstay_engine::runtime::{blocking, busy_time, cache, huge_pages, spawn_local, timer};
+use mainstay_flags::config::Process;
 use mainstay_net::client_memory;
 
 use crate::allocator::{self, release_free_memory};
-use crate::cli::StoreConfig;
 use crate::limits::{
     MEMORY_BASE_BYTES, MEMORY_CHECK_INTERVAL, MEMORY_GROWTH_BYTES_PER_MS, MEMORY_RELEASE_BYTES,
     MEMORY_RELEASE_GROWTH_BYTES, MEMORY_RELEASE_INTERVAL,
 };
 
 /// Sets the budgets of the process and of its clients.
-pub(super) fn set_budget(flags: &StoreConfig) {
-    let given = Some(flags.max_memory_bytes).filter(|bytes| *bytes > 0);
-    given.or_else(memory::system_limit_bytes).into_iter().for_each(memory::set_budget_bytes);
+pub(super) fn set_budget(config: &Process) {
+    config
+        .memory_bytes
+        .or_else(memory::system_limit_bytes)
+        .into_iter()
+        .for_each(memory::set_budget_bytes);
     allocator::configure();
     release::set_function(release_free_memory);
-    client_memory::set_budget(flags.bounds.held_bytes());
+    client_memory::set_budget(config.held_bytes.unwrap_or_else(client_memory::default_budget));
 }
 
 /// The quota that applies without `--quota-backend-bytes`. The last third is for the index, caches

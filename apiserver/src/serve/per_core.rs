@@ -15,8 +15,10 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core};
 use mainstay_etcd::archive::Archiver;
 use mainstay_etcd::{EtcdServer, backup, metrics};
+use mainstay_flags::config::Serves;
 use mainstay_kube::Kube;
 use mainstay_kube::storage::embedded::Embedded;
+use mainstay_kube::storage::encryption::check_coverage;
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::serving::{Event, Service, State};
 use mainstay_net::tls::Acceptor;
@@ -25,8 +27,9 @@ use mainstay_net::{Server, grpc, listener};
 use super::banner::Banner;
 use super::core_config::CoreConfig;
 use super::join::{become_voter, votes};
-use super::ports::{Endpoint, EtcdPort, KubePort, Serves};
-use super::release::Local;
+use super::kubernetes::KubePort;
+use super::ports::{self, Endpoint, EtcdPort};
+use super::release::{self, Local};
 use super::{background, cluster, corruption, early_probes, hold, notify, telemetry};
 
 /// A listener that serves until shutdown.
@@ -56,7 +59,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         }
     };
     let (_, archiver) = join(join_all(listeners), rest).await;
-    if let Some(tracer) = config.tracer.as_ref().filter(|_| core.number == 0) {
+    if let Some(tracer) = config.member().etcd.tracer.as_ref().filter(|_| core.number == 0) {
         tracer.flush().await;
     }
     if let Some(archiver) = archiver {
@@ -75,7 +78,7 @@ async fn start(core: &Core, config: &CoreConfig) -> bool {
         });
         let probes = async {
             if let Some(port) = config.plan.prepared().and_then(|made| made.kubernetes.as_ref()) {
-                early_probes::serve(port, config.kubernetes_bounds, &config.serving).await;
+                early_probes::serve(port, &config.serving).await;
             }
         };
         Box::pin(join(preparing, probes)).await;
@@ -86,7 +89,7 @@ async fn start(core: &Core, config: &CoreConfig) -> bool {
 /// Core 0's part of the start: the states `Starting` and `Preparing`.
 async fn prepare(core: &Core, config: &CoreConfig) -> Result<(), String> {
     let (store, serving) = (&core.store, &config.serving);
-    corruption::check_initially(&config.corruption, core).await?;
+    corruption::check_initially(&config.member().corruption, core).await?;
     serving.apply(Event::Checked);
     if !serving.wait_for(Service::Preparation).await {
         return Ok(());
@@ -95,10 +98,12 @@ async fn prepare(core: &Core, config: &CoreConfig) -> Result<(), String> {
     let settled = config.plan.settle_keys(store, serving, &core.shutdown).await;
     settled.map_err(|error| error.to_string())?;
     let port = config.plan.prepared().and_then(|prepared| prepared.kubernetes.clone());
-    if let Some((port, release)) = port.zip(config.release.as_ref()) {
+    if let Some((port, kubernetes)) = port.zip(config.member().kubernetes.as_ref()) {
         let (storage, local) = (Rc::new(Embedded::new(store.clone())), Local { store, serving });
-        let applying =
-            release.apply(port, storage, Some(local), true, &core.shutdown, &config.banner);
+        check_coverage(&*storage, kubernetes.encryption.as_ref()).await?;
+        let start =
+            release::Start { config: kubernetes, port, storage, local: Some(local), records: true };
+        let applying = config.release.apply(start, &core.shutdown, &config.banner);
         if applying.await.is_none() {
             return Ok(());
         }
@@ -127,8 +132,7 @@ async fn announce_without_quorum(core: &Core, config: &CoreConfig, announce: imp
 
 /// Whether the member has joined with a token, and asks for its own promotion.
 fn is_to_vote(config: &CoreConfig) -> bool {
-    let joining = &config.plan.flags.join;
-    joining.join.is_some() && !joining.join_as_replica
+    config.member().join.as_ref().is_some_and(|join| join.through.is_some() && !join.as_replica)
 }
 
 /// Opens the listeners that need a prepared member, announces readiness, and serves them until shutdown.
@@ -140,7 +144,7 @@ async fn serve_when_started(
 ) -> Option<Archiver> {
     let prepared = config.plan.prepared().expect("a member that serves is prepared");
     let mut listeners = etcd_listeners(core, config, &prepared.late_ports)?;
-    let port = config.release.as_ref().and_then(|release| release.chosen());
+    let port = config.release.chosen();
     let release = port.as_ref().map(|port| port.api.features.gates.release());
     let mut kube = None;
     if let Some(port) = port {
@@ -187,7 +191,6 @@ fn etcd_listeners(core: &Core, config: &CoreConfig, ports: &[EtcdPort]) -> Optio
 
 fn etcd_listener(core: &Core, config: &CoreConfig, port: EtcdPort) -> Option<Listening> {
     let listener = listen(&core.shutdown, &config.banner, &port.endpoint)?;
-    let flags = &config.plan.flags;
     let etcd = EtcdServer::new(
         core.store.clone(),
         config.options.clone(),
@@ -196,24 +199,20 @@ fn etcd_listener(core: &Core, config: &CoreConfig, port: EtcdPort) -> Option<Lis
         config.serving.clone(),
         core.number,
     );
-    etcd.set_election_timeout(Duration::from_millis(flags.cluster.election_timeout));
+    etcd.set_election_timeout(Duration::from_millis(config.member().cluster.options.election_ms));
     if let Some(condition) = &config.plan.keys_condition {
         etcd.require_for_readiness(condition.clone());
     }
-    let bounds = match port.tls.is_some() && port.serves != Serves::Grpc {
-        true => flags.bounds.of_shared_etcd(flags.etcd.access.given),
-        false => flags.bounds.of_etcd(),
-    };
-    let tracer = config.tracer.clone();
+    let tracer = config.member().etcd.tracer.clone();
     let serve = listener::serve(
-        Server::new(core.shutdown.clone(), bounds).holding_connections(config.serving.clone()),
+        Server::new(core.shutdown.clone(), port.bounds).holding_connections(config.serving.clone()),
         listener,
         port.limiter,
         port.tls.map(Acceptor::new),
         move |request, connection| {
             let request = Box::new(request);
             hold::if_requested(&request);
-            let (etcd, refused) = (etcd.clone(), port.serves.refuse(&request));
+            let (etcd, refused) = (etcd.clone(), ports::refuse(port.serves, &request));
             let tracer = tracer.as_ref().filter(|_| grpc::is_grpc(request.headers())).cloned();
             // The future is moved several times, so the rare cases must not enlarge it.
             Either::Right(match (refused, tracer) {
@@ -263,7 +262,7 @@ fn kubernetes_listener(
         kube.start_controllers();
     }
     let serve = listener::serve_boxed(
-        port.stop.server(&kube, config.kubernetes_bounds, core.cores),
+        port.http.server(&kube, core.cores),
         listener,
         port.limiter,
         Some(port.tls),

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::spawn_local;
+use mainstay_flags::config::{Member, TokenSigning};
 use mainstay_net::pki::{self, PkiError};
 use mainstay_net::readiness::Condition;
 use mainstay_net::serving::Serving;
@@ -14,21 +15,16 @@ use time::OffsetDateTime;
 use super::authority::sync::{self, KeySync};
 use super::authority::tokens::{self, TokenKeys};
 use super::authority::{self, startup};
-use super::banner::{banner, certificate_flags, reachable};
-use super::kubernetes::kube_port;
-use super::ports::{self, EtcdPort, KubePort};
-use super::{ServeError, Started, exposure};
-use crate::cli::{ServeConfig, StoreConfig};
+use super::kubernetes::{KubePort, kube_port};
+use super::ports::{self, EtcdPort};
+use super::{ServeError, Started, banner};
 
 /// The inputs for preparing the listeners.
 pub(super) struct Plan {
-    pub(super) flags: StoreConfig,
-    pub(super) kubernetes: Option<ServeConfig>,
+    pub(super) config: Member,
     /// The time before any certificate was checked. The clock may jump while the store is loaded.
     pub(super) started: OffsetDateTime,
-    /// The certificates to generate, if any.
-    pub(super) pki: Option<Arc<pki::Request>>,
-    /// The readiness check of a cluster member with such certificates.
+    /// The readiness check of a cluster member with generated certificates.
     pub(super) keys_condition: Option<Arc<Condition>>,
     /// Whether the data directory had a service account key before this start.
     had_key: bool,
@@ -45,20 +41,13 @@ pub(super) struct Prepared {
 }
 
 impl Plan {
-    pub(super) fn new(
-        flags: &StoreConfig,
-        kubernetes: Option<&ServeConfig>,
-        pki: Option<pki::Request>,
-        is_clustered: bool,
-        started: OffsetDateTime,
-    ) -> Plan {
+    pub(super) fn new(config: Member, is_clustered: bool, started: OffsetDateTime) -> Plan {
         Plan {
             started,
-            flags: flags.clone(),
-            kubernetes: kubernetes.cloned(),
-            keys_condition: (is_clustered && pki.is_some()).then(sync::condition),
-            pki: pki.map(Arc::new),
-            had_key: startup::has_key(&flags.data_dir),
+            keys_condition: (is_clustered && config.certificates.generated.is_some())
+                .then(sync::condition),
+            had_key: startup::has_key(config.data_dir()),
+            config,
             prepared: OnceLock::new(),
             first_ports: OnceLock::new(),
         }
@@ -66,54 +55,48 @@ impl Plan {
 
     /// Whether certificates are needed and there is no CA to sign them.
     pub(super) fn lacks_authority(&self) -> Result<bool, PkiError> {
-        Ok(self.pki.is_some() && authority::must_fetch(&self.flags.data_dir)?)
+        Ok(self.config.certificates.generated.is_some()
+            && authority::must_fetch(self.config.data_dir())?)
     }
 
     /// Prepares the listeners that need no generated certificate, so that probes are served while the
     /// member fetches the cluster's keys.
     pub(super) fn make_without_keys(&self) -> Result<(), ServeError> {
-        let ports = ports::etcd(&self.flags, None, |_| true)
-            .or_else(|_| ports::etcd(&self.flags, None, |url| !url.tls))?;
+        let etcd = &self.config.etcd;
+        let needs_keys = etcd.tls.as_ref().is_some_and(|tls| tls.needs_cluster_keys);
+        let ports = ports::etcd(etcd, |url| !(url.tls && needs_keys))?;
         let _first = self.first_ports.set(ports);
         Ok(())
     }
 
     /// Prepares the listeners, generating any missing certificates.
     pub(super) fn make(&self) -> Result<(), ServeError> {
-        let pki = match &self.pki {
-            Some(request) => Some(pki::prepare(request, OffsetDateTime::now_utc())?),
-            None => None,
-        };
+        let config = &self.config;
+        let generated = config.certificates.generated.as_ref();
+        let pki = generated
+            .map(|request| pki::prepare(request, OffsetDateTime::now_utc()))
+            .transpose()?;
         let is_missing = |url: &_| self.first_ports().iter().all(|port| port.url != *url);
-        let ports = ports::etcd(&self.flags, pki.as_ref(), is_missing)?;
+        let ports = ports::etcd(&config.etcd, is_missing)?;
         let late_ports = self.first_ports.set(ports).err().unwrap_or_default();
-        let certificate_flags = certificate_flags(&self.flags, pki.as_ref());
-        let generates =
-            self.kubernetes.as_ref().is_some_and(|flags| flags.certificates.generate_ca);
-        let pki = pki.as_ref().filter(|_| generates);
-        let kubernetes = self.kubernetes.as_ref().map(|flags| kube_port(flags, pki)).transpose()?;
-        if let Some(flags) = &self.kubernetes {
-            exposure::warn_about_trusted_users(flags, pki);
-            pki.inspect(|_| tokens::record_signer(flags));
-        }
-        let kubeconfig = pki.map(|pki| &*pki.kubeconfig);
-        let banner = banner(&self.flags, kubernetes.as_ref(), kubeconfig, &certificate_flags);
+        let of_cluster = config.kubernetes.as_ref().filter(|it| it.trust.generates_ca);
+        let pki = pki.as_ref().filter(|_| of_cluster.is_some());
+        let kubernetes = config.kubernetes.as_ref();
+        let kubernetes = kubernetes.map(|it| kube_port(it, config.data_dir(), pki)).transpose()?;
+        of_cluster
+            .inspect(|it| tokens::record_signer(&it.authentication.tokens, config.data_dir()));
+        let banner = banner::of_member(config, pki.map(|pki| &*pki.kubeconfig));
         let _first = self.prepared.set(Prepared { late_ports, kubernetes, banner });
         Ok(())
     }
 
     /// The URLs for local clients, if the Kubernetes API is served.
     pub(super) fn started(&self, shutdown: &Shutdown) -> Option<Started> {
-        let address = reachable(self.prepared.get()?.kubernetes.as_ref()?.address);
+        let config = &self.config;
         Some(Started {
-            etcd_url: self
-                .flags
-                .etcd
-                .listen_client_urls
-                .first()
-                .map(ToString::to_string)
-                .unwrap_or_default(),
-            kubernetes_url: format!("https://{address}"),
+            kubeconfig: config.data_dir().join("admin.kubeconfig"),
+            etcd_url: config.etcd.urls().next().map(ToString::to_string).unwrap_or_default(),
+            kubernetes_url: config.kubernetes.as_ref()?.listener.local_url(),
             shutdown: shutdown.clone(),
         })
     }
@@ -136,7 +119,7 @@ impl Plan {
         serving: &Arc<Serving>,
         shutdown: &Shutdown,
     ) -> Result<(), ServeError> {
-        let data_dir = &self.flags.data_dir;
+        let data_dir = self.config.data_dir();
         let (mut key_is_new, mut stored) = (!self.had_key, None);
         if self.prepared.get().is_none() {
             let Some(fetched) = authority::fetch(store, data_dir, serving).await? else {
@@ -150,20 +133,23 @@ impl Plan {
             Some(stored) => stored,
             None => startup::read_store(store).await,
         };
-        let own = self.pki.as_ref().and_then(|_| startup::own_keys(data_dir));
+        let own =
+            self.config.certificates.generated.as_ref().and_then(|_| startup::own_keys(data_dir));
         let port = self.prepared.get().and_then(|prepared| prepared.kubernetes.as_ref());
-        let in_use = self.kubernetes.as_ref().zip(port).map(|(flags, port)| {
-            startup::keys_in_use(flags, &port.options, own.as_ref(), key_is_new)
+        let kubernetes = self.config.kubernetes.as_ref().zip(port);
+        let in_use = kubernetes.map(|(config, port)| {
+            startup::keys_in_use(config, &port.options, own.as_ref(), key_is_new)
         });
         if let Some(own) = own {
             let condition = self.keys_condition.clone();
-            let signing = self.kubernetes.as_ref().filter(|flags| flags.signs_with_generated_key());
-            let tokens = signing.zip(port).map(|(flags, port)| TokenKeys {
-                flags: flags.clone(),
+            let signing = kubernetes
+                .filter(|(it, _)| it.authentication.tokens.signing == TokenSigning::Generated);
+            let tokens = signing.map(|(config, port)| TokenKeys {
+                config: config.authentication.tokens.clone(),
                 authentication: port.options.authentication.clone(),
             });
             let mut sync =
-                KeySync::new(store.clone(), data_dir.clone(), condition, own, (in_use, tokens));
+                KeySync::new(store.clone(), data_dir.to_owned(), condition, own, (in_use, tokens));
             sync.catch_up().await;
             sync.check_data(&stored).await;
             spawn_local(sync.run(serving.clone(), shutdown.clone()));

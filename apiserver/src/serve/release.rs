@@ -9,15 +9,14 @@ use std::sync::OnceLock;
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_flags::config::Kubernetes;
 use mainstay_kube::storage::{Storage, StorageError, Write, Written};
 use mainstay_machinery::release::Release;
 use mainstay_net::serving::{Event, Service, Serving};
 use serde_json::{Value, json};
 
 use super::banner::Banner;
-use super::kubernetes;
-use super::ports::KubePort;
-use crate::cli::ServeConfig;
+use super::kubernetes::{self, KubePort};
 use crate::limits::{RELEASE_RECORD_WAIT, RELEASE_RETRY};
 
 const KEY: &str = "/registry/mainstay-release";
@@ -70,28 +69,32 @@ impl Found {
 }
 
 /// Gives all cores of a server the same release.
+#[derive(Default)]
 pub(super) struct ReleaseChoice {
-    flags: ServeConfig,
     port: OnceLock<Result<KubePort, String>>,
 }
 
-impl ReleaseChoice {
-    pub(super) fn new(flags: &ServeConfig) -> ReleaseChoice {
-        ReleaseChoice { flags: flags.clone(), port: OnceLock::new() }
-    }
+/// A core that is about to serve the Kubernetes API.
+pub(super) struct Start<'a> {
+    pub(super) config: &'a Kubernetes,
+    pub(super) port: KubePort,
+    pub(super) storage: Rc<dyn Storage>,
+    pub(super) local: Option<Local<'a>>,
+    /// This core creates the bootstrap objects, and so records the release.
+    pub(super) records: bool,
+}
 
-    /// Waits until the release is known, and returns `port` with it. The core that creates the
-    /// bootstrap objects `records` it. Returns `None` on failure or shutdown.
+impl ReleaseChoice {
+    /// Waits until the release is known, and returns the port with it. Returns `None` on failure or
+    /// shutdown.
     pub(super) async fn apply(
         &self,
-        port: KubePort,
-        storage: Rc<dyn Storage>,
-        local: Option<Local<'_>>,
-        records: bool,
+        start: Start<'_>,
         shutdown: &Shutdown,
         banner: &Banner,
     ) -> Option<KubePort> {
-        let given = self.flags.api.emulated_version.given();
+        let Start { config, port, storage, local, records } = start;
+        let given = config.api.release;
         let release = match given {
             Some(_) => Ok(given),
             None => shutdown.unless_requested(find(&*storage, local)).await?.release(),
@@ -103,8 +106,7 @@ impl ReleaseChoice {
                      with --emulated-version"
                 )
             })?;
-            kubernetes::at_release(&self.flags, port, release.unwrap_or(Release::DEFAULT))
-                .map_err(|error| error.to_string())
+            kubernetes::at_release(config, port, release.unwrap_or(Release::DEFAULT))
         });
         let port = port.clone().map_err(|failure| {
             let _first = banner.failure.set(failure);

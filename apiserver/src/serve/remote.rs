@@ -1,165 +1,83 @@
 //! Startup of an API server backed by an external etcd cluster, which several servers can share.
 
-use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use futures_util::future::join;
+use futures_util::lock::Mutex;
 use mainstay_engine::runtime;
 use mainstay_engine::runtime::StorelessCore;
+use mainstay_flags::config::Apiserver;
 use mainstay_kube::egress::Selection;
 use mainstay_kube::storage::cache::{Cached, Resources};
+use mainstay_kube::storage::encryption::check_coverage;
 use mainstay_kube::storage::prefix_router::PrefixRouter;
 use mainstay_kube::storage::prefixed::Prefixed;
 use mainstay_kube::storage::remote::{Remote, SharedWatches};
-use mainstay_kube::storage::{Storage, keys, prefixed};
+use mainstay_kube::storage::{Storage, keys};
 use mainstay_kube::{Kube, compaction};
-use mainstay_machinery::schema::Schema;
-use mainstay_net::client::{Calls, Route, TlsFiles, TlsOptions, TlsPaths};
+use mainstay_net::client::{Calls, Route, TlsFiles};
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::pki::missing::KeysInUse;
-use mainstay_net::{Bounds, listener, open_files, pki};
+use mainstay_net::{listener, pki};
 use time::OffsetDateTime;
 
 use super::authority::startup;
-use super::banner::{Banner, banner_end};
-use super::kubernetes::{choose_api, kube_port};
+use super::banner::{self, Banner};
+use super::kubernetes::{self, KubePort, kube_port};
 use super::per_core::{listen, wait_for_bootstrap};
-use super::ports::{Endpoint, KubePort};
-use super::release::ReleaseChoice;
-use super::{ServeError, credentials, log_notices, ports};
-use crate::cli::{ApiserverConfig, ServersOverride};
+use super::ports::{self, Endpoint};
+use super::release::{self, ReleaseChoice};
+use super::{ServeError, credentials};
 use crate::limits::ETCD_STARTUP_RETRY;
 
 /// What every core needs.
 #[derive(Clone)]
 struct CoreConfig {
+    server: Arc<Apiserver>,
     port: KubePort,
     release: Arc<ReleaseChoice>,
-    bounds: Bounds,
-    servers: Vec<http::Uri>,
-    /// Key prefixes stored in separate clusters, with those clusters' members.
-    parts: Vec<(String, Vec<http::Uri>)>,
-    /// Of `servers`, and then of each of `parts`.
+    /// Of the main etcd cluster, and then of each part that is stored in another.
     caches: Vec<(Arc<SharedWatches>, Arc<Resources>)>,
     route: Route,
-    tls_paths: TlsPaths,
     banner: Arc<Banner>,
     text: Arc<str>,
-    certificates: Option<Arc<pki::Request>>,
-    monitored: Vec<PathBuf>,
     keys: KeysInUse,
-    /// `--etcd-prefix`, unless it is the default.
-    root: Option<String>,
+    /// Whether the encryption configuration covers the data, once the first core has looked.
+    coverage: Arc<Mutex<Option<Result<(), String>>>>,
 }
 
 /// `mainstay apiserver`: the Kubernetes API only.
-pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
-    let mut serve = flags.serve.clone();
-    let address = SocketAddr::new(serve.serving.bind_address, serve.serving.secure_port);
+pub(super) fn run(mut server: Apiserver) -> Result<(), ServeError> {
     let mut reserved = Default::default();
-    if let ListenAddress::Tcp(free) =
-        ports::check_free(&ListenAddress::Tcp(address), &mut reserved)?
-    {
-        serve.serving.secure_port = free.port();
-    }
-    super::start_log(&serve.store)?;
-    serve.store.log.set_warning_thresholds();
-    log_notices(&serve.store);
-    open_files::raise_limit();
-    super::memory::set_budget(&serve.store);
-    serve.store.io.select(&serve.store.polling).map_err(ServeError::Flag)?;
-    // There is no etcd listener for the generated certificate to name.
-    serve.store.etcd.listen_client_urls.clear();
-    let serve = credentials::complete(&serve)?;
-    let request = credentials::needed(&serve.store, Some(&serve));
-    choose_api(&serve)?;
+    ports::reserve_kubernetes(&mut server.kubernetes, &mut server.certificates, &mut reserved)?;
+    kubernetes::prepare(&server.kubernetes)?;
+    let data_dir = &server.data_dir;
     let prepare = |request| pki::prepare(request, OffsetDateTime::now_utc());
-    let key_is_new = !startup::has_key(&serve.store.data_dir);
-    let pki = request.as_ref().map(prepare).transpose()?;
-    let port = kube_port(&serve, pki.as_ref())?;
-    let own = pki.as_ref().and_then(|_| startup::own_keys(&serve.store.data_dir));
-    let in_use = startup::keys_in_use(&serve, &port.options, own.as_ref(), key_is_new);
-    let root = Some(prefixed::root(&serve.api.etcd_prefix)).filter(|root| root != keys::ROOT);
-    if let (Some(root), Some(configured)) = (&root, &port.options.encryption) {
+    let key_is_new = !startup::has_key(data_dir);
+    let pki = server.certificates.generated.as_ref().map(prepare).transpose()?;
+    let port = kube_port(&server.kubernetes, data_dir, pki.as_ref())?;
+    let own = pki.as_ref().and_then(|_| startup::own_keys(data_dir));
+    if let (Some(root), Some(configured)) = (&server.etcd.root, &port.options.encryption) {
         configured.encryption.set_root(root);
     }
-    let servers: Vec<String> = flags.etcd_servers.iter().map(ToString::to_string).collect();
-    let text = format!(
-        "mainstay {}\n  etcd v3:        {}\n{}",
-        mainstay_version::VERSION,
-        servers.join(", "),
-        banner_end(Some(&port), pki.as_ref().map(|pki| &*pki.kubeconfig)),
-    );
-    let mut monitored = credentials::monitored(&serve.store, Some(&serve));
-    monitored.extend([&flags.etcd_cafile, &flags.etcd_certfile].into_iter().flatten().cloned());
-    let parts = parts(&flags.etcd_servers_overrides, &port)?;
+    let tls = server.etcd.tls_options().map_err(ServeError::Flag)?;
     let config = CoreConfig {
+        keys: startup::keys_in_use(&server.kubernetes, &port.options, own.as_ref(), key_is_new),
         port,
-        release: Arc::new(ReleaseChoice::new(&serve)),
-        bounds: serve.store.bounds.of_kubernetes(),
-        servers: flags.etcd_servers.clone(),
-        caches: (0..=parts.len()).map(|_| Default::default()).collect(),
-        parts,
-        route: Route { address: None, tls: Arc::new(tls_options(flags)?) },
-        tls_paths: tls_paths(flags),
+        release: Arc::default(),
+        coverage: Arc::default(),
+        caches: (0..=server.etcd.parts.len()).map(|_| Default::default()).collect(),
+        route: Route { address: None, tls: Arc::new(tls) },
         banner: Arc::default(),
-        text: text.into(),
-        certificates: request.map(Arc::new),
-        monitored,
-        keys: in_use,
-        root,
+        text: banner::of_apiserver(&server, pki.as_ref().map(|pki| &*pki.kubeconfig)).into(),
+        server: Arc::new(server),
     };
     let banner = config.banner.clone();
-    runtime::run_without_store(serve.store.cores, move |post| open(post, config.clone()))
+    runtime::run_without_store(config.server.cores, move |post| open(post, config.clone()))
         .map_err(|error| ServeError::Flag(format!("cannot start the cores: {error}")))?;
-    match banner.failure.get() {
-        Some(failure) => Err(ServeError::Door(failure.clone())),
-        None => Ok(()),
-    }
-}
-
-/// TLS options for connections to etcd.
-fn tls_options(flags: &ApiserverConfig) -> Result<TlsOptions, ServeError> {
-    let read = tls_paths(flags)
-        .read()
-        .map_err(|error| ServeError::Access(format!("etcd's files: {error}")))?;
-    // Without `--etcd-cafile`, the system's roots are used.
-    Ok(TlsOptions { unverified: false, http2: true, ..read })
-}
-
-fn tls_paths(flags: &ApiserverConfig) -> TlsPaths {
-    TlsPaths {
-        authorities: flags.etcd_cafile.clone(),
-        certificate: flags.etcd_certfile.clone(),
-        key: flags.etcd_keyfile.clone(),
-    }
-}
-
-/// Resolves `--etcd-servers-overrides` to key prefixes and their clusters' members.
-fn parts(
-    overrides: &[ServersOverride],
-    port: &KubePort,
-) -> Result<Vec<(String, Vec<http::Uri>)>, ServeError> {
-    let refuse = |one: &ServersOverride, reason: &str| {
-        let name = format!("{}/{}", one.group, one.resource);
-        ServeError::Flag(format!("--etcd-servers-overrides: {name} {reason}"))
-    };
-    let position = |one: &ServersOverride| {
-        let mut rows = Schema::builtin().resources().iter();
-        let row = rows.find(|row| row.group == one.group && row.plural == one.resource);
-        let row = row.filter(|row| row.stored).ok_or_else(|| refuse(one, "is not a resource"))?;
-        if row.kind != "Event" && !port.options.controllers.selected.is_empty() {
-            return Err(refuse(
-                one,
-                "is watched by the built-in controllers; disable them with --controllers=-*",
-            ));
-        }
-        Ok((keys::directory(&row.storage_prefix, ""), one.servers.clone()))
-    };
-    overrides.iter().map(position).collect()
+    banner.result()
 }
 
 /// Connects this core to a cluster and waits for it to respond. Returns `None` if its URLs are invalid.
@@ -179,8 +97,8 @@ async fn storage(
         }
     };
     let calls = calls.through(config.port.deployment.egress.tunnel(Selection::Etcd));
-    let calls = calls.with_tls_files(TlsFiles::new(config.tls_paths.clone()));
-    let root = config.root.as_deref().unwrap_or(keys::ROOT);
+    let calls = calls.with_tls_files(TlsFiles::new(config.server.etcd.tls.clone()));
+    let root = config.server.etcd.root.as_deref().unwrap_or(keys::ROOT);
     let storage = Rc::new(Remote::new(calls, root, watches.clone()));
     // Informers start from a known revision, so wait for one.
     while let Err(error) = storage.newest_revision(b"").await {
@@ -190,7 +108,7 @@ async fn storage(
         // A refusal, such as for want of a permission, comes at once.
         runtime::timer::sleep(ETCD_STARTUP_RETRY).await;
     }
-    let storage: Rc<dyn Storage> = match &config.root {
+    let storage: Rc<dyn Storage> = match &config.server.etcd.root {
         Some(root) => Rc::new(Prefixed::new(storage, root)),
         None => storage,
     };
@@ -199,9 +117,9 @@ async fn storage(
 
 /// Combines all clusters into one storage, and starts compaction for the override clusters.
 async fn all_storage(post: &StorelessCore, config: &CoreConfig) -> Option<Rc<dyn Storage>> {
-    let rest = storage(post, config, &config.servers, &config.caches[0]).await?;
+    let rest = storage(post, config, &config.server.etcd.servers, &config.caches[0]).await?;
     let mut parts = Vec::new();
-    for ((directory, servers), caches) in config.parts.iter().zip(&config.caches[1..]) {
+    for ((directory, servers), caches) in config.server.etcd.parts.iter().zip(&config.caches[1..]) {
         let part = storage(post, config, servers, caches).await?;
         parts.push((directory.clone(), part.clone()));
         if let (0, Some(interval)) = (post.number, config.port.options.serving().history) {
@@ -214,6 +132,16 @@ async fn all_storage(post: &StorelessCore, config: &CoreConfig) -> Option<Rc<dyn
     Some(if parts.is_empty() { rest } else { Rc::new(PrefixRouter::new(rest, parts)) })
 }
 
+/// No core may write before this has passed, and one reads the data for all.
+async fn coverage(storage: &dyn Storage, config: &CoreConfig) -> Result<(), String> {
+    let mut result = config.coverage.lock().await;
+    if let Some(known) = &*result {
+        return known.clone();
+    }
+    let encryption = config.server.kubernetes.encryption.as_ref();
+    result.insert(check_coverage(storage, encryption).await).clone()
+}
+
 /// Starts the listener on one core and serves until shutdown.
 async fn open(post: StorelessCore, mut config: CoreConfig) {
     let shutdown = &post.shutdown;
@@ -224,18 +152,22 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
         if post.number == 0 {
             startup::check_remote(&*storage, &config.keys).await;
         }
+        if let Err(failure) = coverage(&*storage, &config).await {
+            let _first = config.banner.failure.set(failure);
+            shutdown.request();
+            return None;
+        }
         Some(storage)
     };
     let Some(storage) = shutdown.unless_requested(connecting).await.flatten() else { return };
-    let chosen = config.release.apply(
-        config.port,
-        storage.clone(),
-        None,
-        post.number == 0,
-        shutdown,
-        &config.banner,
-    );
-    let Some(port) = chosen.await else { return };
+    let start = release::Start {
+        config: &config.server.kubernetes,
+        port: config.port,
+        storage: storage.clone(),
+        local: None,
+        records: post.number == 0,
+    };
+    let Some(port) = config.release.apply(start, shutdown, &config.banner).await else { return };
     config.port = port;
     let kube = Kube::new(
         storage,
@@ -253,13 +185,12 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
         super::memory::start(None, false);
         runtime::spawn_local(credentials::maintain(
             OffsetDateTime::now_utc(),
-            config.certificates,
-            config.monitored,
+            config.server.certificates.clone(),
             Some(kube.clone()),
         ));
     }
     let serving = listener::serve_boxed(
-        config.port.stop.server(&kube, config.bounds, post.cores),
+        config.port.http.server(&kube, post.cores),
         listener,
         config.port.limiter,
         Some(config.port.tls),

@@ -20,12 +20,10 @@ pub mod session;
 mod tests;
 pub mod wire;
 
-#[doc(hidden)]
 pub use flow::Flow;
 pub use mainstay_runtime::peer::{PeerUrl, UrlError};
 pub use message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason};
 pub use outbox::Outbox;
-#[doc(hidden)]
 pub use release::PeerReleaseCondition;
 pub use session::{Event, OutdatedPeer, PeerInfo, Roster, Session, SessionError};
 

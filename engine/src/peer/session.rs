@@ -218,7 +218,6 @@ impl Session {
 
     /// Repeats the last pong if the next ping is late, so that the dialer knows that its data arrives.
     /// Call it when bytes were received.
-    #[doc(hidden)]
     pub fn confirm_progress(&mut self, now_us: u64) {
         let (State::Open(peer), Some(number)) = (&self.state, self.last_ping) else { return };
         let (seen, at_us) = self.last_pong;

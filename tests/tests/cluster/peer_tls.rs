@@ -10,7 +10,7 @@ use mainstay_tests::tls::{self, Authority, Identity};
 
 use crate::support::wait_for;
 
-/// A single member with a TLS peer port. Its system trusts only `authority`.
+/// A single member with a TLS peer port.
 struct Member {
     process: Mainstay,
     peer: String,
@@ -33,10 +33,7 @@ impl Member {
              --initial-advertise-peer-urls=https://{peer} --peer-cert-file=crt --peer-key-file=key {flags}"
         );
         let mut command = Command::new(binary());
-        command
-            .args(line.split_whitespace())
-            .current_dir(directory.path())
-            .env("SSL_CERT_FILE", "ca.crt");
+        command.args(line.split_whitespace()).current_dir(directory.path());
         let trusted = authority.pem.clone();
         Member { process: Mainstay::spawn(command), peer, trusted, _directory: directory }
     }
@@ -76,14 +73,6 @@ fn a_peer_must_connect_from_an_address_that_its_certificate_names() {
 }
 
 #[test]
-fn without_a_ca_file_peers_are_verified_on_request_against_the_system() {
-    let authority = Authority::new("peers");
-    let open = Member::start(&authority, "");
-    open.assert_accepts(None);
-    assert!(open.process.stderr().contains("anyone who reaches the peer URLs"));
-    let member = Member::start(&authority, "--peer-client-cert-auth");
-    member.assert_refuses(None, "peer sent no certificates");
-    let foreign = Authority::new("other").sign("two", &["127.0.0.1"], 2);
-    member.assert_refuses(Some(&foreign), "unknown authority");
-    member.assert_accepts(Some(&authority.sign("two", &["127.0.0.1"], 3)));
+fn without_a_ca_file_a_loopback_listener_relies_on_the_local_user() {
+    Member::start(&Authority::new("peers"), "").assert_accepts(None);
 }

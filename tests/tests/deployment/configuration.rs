@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::http;
-use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
+use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl, refusal};
 use serde_json::Value;
 
 use super::{command, has_kubectl, run, start, text};
@@ -24,7 +24,7 @@ fn the_file_named_by_the_variable_configures_the_store_and_systemd_is_notified()
     let mut store = command(binary(), path, "store");
     store.env("ETCD_CONFIG_FILE", "etcd.yaml").env("NOTIFY_SOCKET", path.join("notify"));
     // Keeps a server that ignores the file away from the default port.
-    store.env("ETCD_LISTEN_CLIENT_URLS", "http://127.0.0.1:0");
+    store.env("ETCD_LISTEN_CLIENT_URLS", format!("http://127.0.0.1:{port}"));
     let server = Mainstay::spawn(store);
     assert_eq!(server.etcd, format!("127.0.0.1:{port}"));
     assert!(path.join("chosen/member").is_dir() && !path.join("mainstay-data").exists());
@@ -90,6 +90,15 @@ fn no_empty_store_starts_beside_the_default_directory_of_etcd() {
     let output = store.arg(binary()).args(STORE.split(' ')).arg("--name=one").output().unwrap();
     assert!(text(&output.stderr).contains("import --from one.etcd"), "{output:?}");
     assert!(!directory.path().join("mainstay-data").exists());
+}
+
+#[test]
+fn no_empty_volume_is_served_beside_the_data_of_an_earlier_image() {
+    let directory = Directory::new();
+    std::fs::create_dir_all(directory.path().join("mainstay-data/member")).unwrap();
+    let mut store = command(binary(), directory.path(), STORE);
+    store.env("MAINSTAY_DATA_DIR", "volume");
+    assert!(refusal(store).contains("./mainstay-data holds data"));
 }
 
 /// Runs in a network namespace whose default route leads nowhere.

@@ -5,13 +5,13 @@
 
 mod certificates;
 mod chart;
-mod closed_listener;
 mod configuration;
 mod distributions;
 mod drop_in;
 mod egress;
 mod external_etcd;
 mod external_signer;
+mod listeners;
 mod packages;
 mod preflight;
 mod release;

@@ -75,8 +75,7 @@ fn the_configuration_serves_as_the_manifests_did() {
     let flags = format!(
         "{KEYS} --bind-address=127.0.0.1 --secure-port={port} --authorization-mode=RBAC \
          --etcd-servers=http://127.0.0.1:{etcd} --profiling=false --tls-min-version=VersionTLS13 \
-         --contention-profiling=false --runtime-config=aps/v1=false \
-         --feature-gates=SomeGate=true --service-cluster-ip-range=$(RANGE)"
+         --contention-profiling=false --service-cluster-ip-range=$(RANGE)"
     );
     manifest(path, "kube-apiserver", &flags);
     std::fs::write(path.join("manifests/.kube-apiserver.yaml.swp"), "\0").unwrap();
@@ -86,8 +85,6 @@ fn the_configuration_serves_as_the_manifests_did() {
         let expected = [
             "warning --snapshot-count: no effect",
             "warning --contention-profiling: no effect",
-            "warning --feature-gates: SomeGate has no effect",
-            "warning --runtime-config: \"aps/v1\" is no known API version or resource",
             "warning --tls-min-version: kube-apiserver's value also applies to the etcd API",
             "note --emulated-version: 1.34, which kube-apiserver serves",
             "note --initial-cluster: left out",
@@ -143,9 +140,14 @@ fn every_refused_flag_is_listed_and_nothing_is_written() {
     ];
     assert_lists(&report, &expected);
 
-    // Without keys, the options of the Kubernetes API cannot be checked as a whole.
-    manifest(path, "kube-apiserver", "--runtime-config=apps=false");
-    assert_lists(&preflight(path, "").1, &["error startup: --runtime-config: "]);
+    let flags = format!("{KEYS} --runtime-config=aps/v1=false --feature-gates=SomeGate=true");
+    manifest(path, "kube-apiserver", &flags);
+    let expected = [
+        "error --runtime-config: \"aps/v1\" is no known API version or resource",
+        "error --feature-gates: SomeGate has no effect",
+        "warning --authorization-mode: it is not set",
+    ];
+    assert_lists(&preflight(path, "").1, &expected);
 
     std::fs::copy(path.join("manifests/etcd.yaml"), path.join("manifests/etcd.yaml.bak")).unwrap();
     assert_lists(&preflight(path, "").1, &["and manifests/etcd.yaml.bak run etcd"]);

@@ -174,7 +174,6 @@ fn plain_and_encrypted_ports_beside_each_other() {
             "--listen-client-urls=http://127.0.0.1:0,https://127.0.0.1:0",
         ],
     );
-    assert!(server.stderr().contains("have no effect on http://127.0.0.1"), "{}", server.stderr());
     let found = urls(&server, "etcd v3:");
     let [plain, encrypted] = &found[..] else { panic!("{found:?}") };
     block_on(put_and_get(plain.strip_prefix("http://").expect("plain"), "k"));

@@ -59,9 +59,12 @@ fn invalid_certificates_fail_at_startup() {
     let file = file.display().to_string();
     let data = directory.path().join("data").display().to_string();
     for (flags, expected) in [
-        (vec!["--cert-file", &file, "--key-file", &file], "no certificate in the PEM data"),
-        (vec!["--cert-file", "/no/such", "--key-file", &file], "can't read /no/such"),
-        (vec!["--trusted-ca-file", &file], "the client CA"),
+        (vec!["--cert-file", &file, "--key-file", &file], "no certificate in it"),
+        (
+            vec!["--cert-file", "/no/such", "--key-file", &file],
+            "--cert-file: /no/such: No such file",
+        ),
+        (vec!["--trusted-ca-file", &file], "--trusted-ca-file: "),
         (vec!["--cert-file", &file], "--key-file"),
     ] {
         let output = Command::new(binary())

@@ -21,8 +21,7 @@ use mainstay_net::tls::common_name;
 
 use super::permission::{Access, Span};
 use super::required::{Guarded, Identity, RequiredPermissions, View, Who};
-use super::{AuthOptions, document, leases, reserved};
-use crate::access::Restriction;
+use super::{AuthOptions, document, leases};
 use crate::errors::{EtcdError, from_store};
 use crate::{errors, limits, metrics};
 
@@ -37,8 +36,6 @@ pub(crate) struct Caller {
     /// The request came through the JSON gateway, where a client certificate identifies no user: a
     /// browser would attach it to cross-site requests.
     pub(super) gateway: bool,
-    /// See [`reserved`].
-    restriction: Option<Restriction>,
 }
 
 impl Caller {
@@ -64,19 +61,7 @@ impl Caller {
             .get(http::header::USER_AGENT)
             .filter(|agent| agent.len() <= limits::USER_AGENT_BYTES)
             .cloned();
-        Caller { token, agent, connection, requires_leader, gateway, restriction: None }
-    }
-
-    pub(crate) fn restricted(self, restriction: Option<Restriction>) -> Caller {
-        Caller { restriction, ..self }
-    }
-
-    /// The restriction that applies beside etcd's permissions.
-    fn restriction_under(&self, view: &View) -> Option<Restriction> {
-        // The name in a Kubernetes certificate is no proof of an etcd user: it may be `root`.
-        let needs_valid_token =
-            self.token.is_some() || self.restriction == Some(Restriction::LocalUser);
-        self.restriction.filter(|_| !(view.state.enabled && needs_valid_token))
+        Caller { token, agent, connection, requires_leader, gateway }
     }
 
     /// Whether the call or stream must fail when there is no leader.
@@ -239,7 +224,7 @@ impl Auth {
         request: &Q,
     ) -> Result<(AuthVersion, Option<Permit>), Status> {
         let (version, view) = self.versioned_view().await?;
-        if !view.state.enabled && caller.restriction.is_none() && !Q::WAITS {
+        if !view.state.enabled && !Q::WAITS {
             return Ok((version, None));
         }
         let permit = Box::pin(self.permit(caller, request.required()?)).await?;
@@ -308,9 +293,6 @@ impl Auth {
 
     async fn authorize(&self, permit: &Permit, view: &View) -> Result<(), Status> {
         let required = &permit.required;
-        if let Some(restriction) = permit.caller.restriction_under(view) {
-            Box::pin(reserved::check(&self.store, restriction, required)).await?;
-        }
         if !view.state.enabled || required.who == Who::Anyone {
             return Ok(());
         }

@@ -12,7 +12,6 @@ mod permission;
 mod permits;
 mod requests;
 mod required;
-mod reserved;
 pub(super) mod service;
 mod state;
 #[cfg(test)]

@@ -47,12 +47,6 @@ impl Span {
         Span { start: Bytes::copy_from_slice(prefix), end: None }
     }
 
-    /// Whether a key lies in both spans.
-    pub(super) fn overlaps(&self, other: &Span) -> bool {
-        let start = (&self.start).max(&other.start);
-        [&self.end, &other.end].into_iter().flatten().all(|end| end > start)
-    }
-
     fn is_empty(&self) -> bool {
         self.end.as_ref().is_some_and(|end| *end <= self.start)
     }
@@ -116,21 +110,6 @@ mod tests {
 
     fn span(key: &'static str, range_end: &'static str) -> Span {
         Span::new(&Bytes::from_static(key.as_bytes()), &Bytes::from_static(range_end.as_bytes()))
-    }
-
-    #[test]
-    fn spans_overlap_if_they_share_a_key() {
-        for (key, range_end, expected) in [
-            ("b/", "", true),
-            ("b", "", false),
-            ("a", "b/", false),
-            ("a", "b/\0", true),
-            ("\0", "\0", true),
-            ("b0", "\0", false),
-            ("b/z", "a", false),
-        ] {
-            assert_eq!(span(key, range_end).overlaps(&Span::prefix(b"b/")), expected, "{key}");
-        }
     }
 
     #[test]

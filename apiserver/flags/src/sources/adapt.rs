@@ -77,13 +77,8 @@ fn tls(settings: &mut Settings) {
     });
     narrow(settings, "tls-curve-preferences", "curves", |number| number == MISSING_CURVE);
     for (auto, certificate) in [("auto-tls", "cert-file"), ("peer-auto-tls", "peer-cert-file")] {
-        if settings.has(certificate) {
-            if settings.text(auto) == Some("true") {
-                settings.notices.push(format!("--{auto} has no effect: --{certificate} is set"));
-            }
-            if matches!(settings.text(auto), Some("true" | "false")) {
-                settings.remove(auto);
-            }
+        if settings.has(certificate) && settings.text(auto) == Some("false") {
+            settings.remove(auto);
         }
     }
 }

@@ -1,5 +1,6 @@
 //! `--config-file`: etcd's YAML format, in which every flag of the command is a key.
 
+use std::ffi::OsStr;
 use std::io::Read as _;
 use std::path::Path;
 
@@ -7,9 +8,8 @@ use clap::{Arg, Command};
 use mainstay_machinery::codec::yaml;
 use serde_json::Value;
 
-use super::near_miss::{self, is_critical};
 use super::settings::{self, Settings, Source};
-use super::{Program, Role, is_store_flag, is_store_only};
+use super::{Role, is_store_flag, is_store_only, near_miss};
 use crate::limits::CONFIG_FILE_BYTES;
 
 /// Keys whose flag has another name, with `SECTION.` before the keys of nested sections.
@@ -55,6 +55,12 @@ pub(super) fn read(path: &Path, command: &Command, role: Role) -> Result<Setting
 
 fn parse(content: &[u8], command: &Command, role: Role) -> Result<Settings, String> {
     let (document, repeated) = yaml::parse_patch(content).map_err(|error| error.to_string())?;
+    if let Some(keys) = repeated {
+        return Err(format!("only one value could count, so merge them: {keys}"));
+    }
+    if yaml::has_later_content(content) {
+        return Err("the settings after `---` would be ignored; remove that line".to_owned());
+    }
     let document = serde_json::to_value(document).map_err(|error| error.to_string())?;
     let mut entries = Vec::new();
     match document {
@@ -76,12 +82,6 @@ fn parse(content: &[u8], command: &Command, role: Role) -> Result<Settings, Stri
         _ => return Err("the file must be a mapping of flag names to values".to_owned()),
     }
     let mut settings = Settings::default();
-    settings
-        .notices
-        .extend(repeated.map(|keys| format!("--config-file: the last value counts: {keys}")));
-    if yaml::has_later_mapping(content) {
-        settings.notices.push("--config-file: the settings after `---` are ignored".to_owned());
-    }
     for (key, value) in entries.into_iter().filter(|(_, value)| !is_unset(value)) {
         let name = RENAMED.iter().find(|(own, _)| *own == key).map_or(&*key, |(_, name)| name);
         match settings::find(command, name).filter(|_| name != "config-file") {
@@ -89,27 +89,29 @@ fn parse(content: &[u8], command: &Command, role: Role) -> Result<Settings, Stri
                 return Err(format!("{key} is for a store, and this command has none of its own"));
             }
             Some(flag) => {
-                settings.notices.extend(check_unit(flag, &value)?);
-                for text in texts(flag, &value).map_err(|reason| format!("{key}: {reason}"))? {
-                    settings.push(settings::canonical_name(flag), text, Source::File);
+                check_unit(flag, &value)?;
+                let name = settings::canonical_name(flag);
+                let texts = texts(flag, &value).map_err(|reason| format!("{key}: {reason}"))?;
+                // Under another of its names, or in another case.
+                if settings.has(name) && !settings.values(name).eq(texts.iter().map(OsStr::new)) {
+                    return Err(format!(
+                        "{key}: another key sets --{name} too; remove one of the two"
+                    ));
                 }
+                settings.remove(name);
+                texts.into_iter().for_each(|text| settings.push(name, text, Source::File));
             }
-            None => settings.notices.push(check_unknown(&key, &value, command)?),
+            None => return Err(unknown(&key, command)),
         }
     }
     Ok(settings)
 }
 
-/// Returns a warning, or refuses a key whose absence may leave the server open.
-fn check_unknown(key: &str, value: &Value, command: &Command) -> Result<String, String> {
-    if let Some(name) = near_miss::meant(key, command, RENAMED.iter().map(|(key, _)| *key)) {
-        return Err(format!("unknown setting {key:?}; did you mean {name:?}?"));
-    }
-    match (is_critical(key) || near_miss::names_a_protection(key, command)) && value != false {
-        true => Err(format!(
-            "unknown setting {key:?}, which may affect security or the location of data"
-        )),
-        false => Ok(format!("--config-file: unknown setting {key:?}")),
+fn unknown(key: &str, command: &Command) -> String {
+    let flags = command.get_arguments().filter_map(Arg::get_long);
+    match near_miss::meant(key, flags.chain(RENAMED.iter().map(|(key, _)| *key))) {
+        Some(name) => format!("unknown setting {key:?}; did you mean {name:?}?"),
+        None => format!("unknown setting {key:?}; remove it, or find its name with --help"),
     }
 }
 
@@ -117,19 +119,16 @@ fn is_duration(flag: &Arg) -> bool {
     flag.get_value_names().is_some_and(|names| names == ["DURATION"])
 }
 
-/// A number means nanoseconds, as in etcd, so a small one has surely lost its unit. etcd starts with it,
-/// and its own settings therefore get only a warning.
-fn check_unit(flag: &Arg, value: &Value) -> Result<Option<String>, String> {
+/// A number means nanoseconds, as in etcd, so a small one has surely lost its unit. Programs that write
+/// etcd's files do give its own settings fractions of a second that way.
+fn check_unit(flag: &Arg, value: &Value) -> Result<(), String> {
     let name = settings::canonical_name(flag);
-    let second = 1e9;
-    if !is_duration(flag) || !value.as_f64().is_some_and(|it| 0.0 < it && it < second) {
-        return Ok(None);
+    let is_etcds = is_store_flag(name) && !name.starts_with("backup-");
+    let least_ns = if is_etcds { 1e6 } else { 1e9 };
+    if is_duration(flag) && value.as_f64().is_some_and(|it| 0.0 < it && it < least_ns) {
+        return Err(format!("{name}: {value} means nanoseconds. Add a unit, as in {value}s"));
     }
-    let problem = format!("{name}: {value} means nanoseconds. Add a unit, as in {value}s");
-    match is_store_flag(name) && !name.starts_with("backup-") {
-        true => Ok(Some(format!("--config-file: {problem}"))),
-        false => Err(problem),
-    }
+    Ok(())
 }
 
 fn is_unset(value: &Value) -> bool {
@@ -168,29 +167,17 @@ fn texts(flag: &Arg, value: &Value) -> Result<Vec<String>, String> {
     Ok(if is_list { vec![texts.join(",")] } else { texts })
 }
 
-/// Adds the file's settings. As in etcd, the file wins. etcd also ignores the flags and variables
-/// that the file does not mention; they are used here, because they may be what secures the server.
-pub(super) fn merge(
-    settings: &mut Settings,
-    mut file: Settings,
-    program: Program,
-) -> Result<(), String> {
-    for given in std::mem::take(&mut settings.list) {
-        let name = given.name.as_str();
-        if !file.has(name) {
-            if program == Program::Etcd && name != "config-file" {
-                let notice = format!("--{name} is used; etcd would ignore it beside --config-file");
-                settings.notices.push(notice);
-            }
-            settings.list.push(given);
-        } else if file.values(name).all(|value| value != given.value) {
-            if given.source == Source::CommandLine && is_critical(name) {
-                return Err(format!("--{name} contradicts --config-file; remove one of the two"));
-            }
-            settings.notices.push(format!("--{name} is overridden by --config-file"));
+/// Adds the file's settings. etcd ignores its flags and variables beside a file; they are used here,
+/// because they may be what secures the server.
+pub(super) fn merge(settings: &mut Settings, mut file: Settings) -> Result<(), String> {
+    for name in settings.names() {
+        if file.has(name) && file.elements(name) != settings.elements(name) {
+            return Err(format!(
+                "--{name} or its variable contradicts --config-file; remove one of the two"
+            ));
         }
     }
+    settings.list.retain(|given| !file.has(&given.name));
     settings.list.append(&mut file.list);
-    settings.notices.append(&mut file.notices);
     Ok(())
 }

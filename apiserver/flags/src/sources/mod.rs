@@ -9,13 +9,14 @@ mod config_file;
 mod defaults;
 mod environment;
 mod flagz;
+mod given;
 mod go_flags;
 mod join;
 mod near_miss;
 mod settings;
 #[cfg(test)]
 mod tests;
-pub mod translate;
+pub(crate) mod translate;
 mod unsupported;
 
 use std::ffi::OsString;
@@ -25,7 +26,8 @@ use std::sync::LazyLock;
 use clap::error::ErrorKind;
 use clap::{Args, FromArgMatches};
 
-use super::{ApiserverConfig, Invocation, ServeConfig, StoreConfig, full_command, help, remote};
+use super::{ApiserverFlags, Invocation, ServeFlags, StoreFlags, full_command, help, remote};
+pub(crate) use given::Given;
 use go_flags::Information;
 use settings::{Settings, Source};
 
@@ -99,44 +101,37 @@ pub(crate) fn parse(
         });
     }
     let mut settings = scanned.settings;
-    resolve(&mut settings, &command, environment, program, role)
+    let given = resolve(&mut settings, &command, environment, program, role)
         .map_err(|message| command.error(ErrorKind::ValueValidation, message))?;
     let mut command = command.no_binary_name(true);
     let matches = command.try_get_matches_from_mut(settings.to_arguments())?;
-    let notices = settings.notices;
-    let command = match role {
-        Role::Store => {
-            let mut flags = Box::new(StoreConfig::from_arg_matches(&matches)?);
-            flags.notices = notices;
-            flags.given = settings.given;
-            flags.join.lost_address = settings.lost_address;
-            Invocation::Store(flags)
-        }
+    Ok(match role {
+        Role::Store => Invocation::Store(Box::new(StoreFlags {
+            given,
+            ..StoreFlags::from_arg_matches(&matches)?
+        })),
         Role::Serve => {
-            let mut flags = Box::new(ServeConfig::from_arg_matches(&matches)?);
-            flags.store.notices = notices;
-            flags.store.join.lost_address = settings.lost_address;
-            flags.store.given = settings.given;
+            let mut flags = Box::new(ServeFlags::from_arg_matches(&matches)?);
+            flags.store.given = given;
             flags.values = flagz::values(&command, &matches, role).into();
             Invocation::Serve(flags)
         }
         Role::Apiserver => {
-            let mut flags = Box::new(ApiserverConfig::from_arg_matches(&matches)?);
-            flags.serve.store.notices = notices;
+            let mut flags = Box::new(ApiserverFlags::from_arg_matches(&matches)?);
+            flags.serve.store.given = given;
             flags.serve.values = flagz::values(&command, &matches, role).into();
             Invocation::Apiserver(flags)
         }
-    };
-    Ok(command)
+    })
 }
 
 /// All flags of a role.
 pub(super) fn definitions(role: Role) -> clap::Command {
     let command = clap::Command::new("mainstay");
     let command = match role {
-        Role::Serve => ServeConfig::augment_args(command),
-        Role::Store => StoreConfig::augment_args(command),
-        Role::Apiserver => ApiserverConfig::augment_args(command),
+        Role::Serve => ServeFlags::augment_args(command),
+        Role::Store => StoreFlags::augment_args(command),
+        Role::Apiserver => ApiserverFlags::augment_args(command),
     };
     command.args(adapt::flags(role)).args(unsupported::flags(role))
 }
@@ -168,7 +163,8 @@ fn resolve(
     environment: &[(OsString, OsString)],
     program: Program,
     role: Role,
-) -> Result<(), String> {
+) -> Result<Given, String> {
+    environment::check_own(environment, command, role)?;
     if role == Role::Apiserver {
         if let Some(name) = settings.names().find(|name| is_store_only(name)) {
             return Err(format!(
@@ -176,12 +172,13 @@ fn resolve(
             ));
         }
     } else {
-        environment::merge(settings, environment);
+        environment::merge(settings, environment, command, role)?;
     }
     settings.settle(command, program);
     if let Some(path) = settings.last("config-file").map(OsString::from) {
-        let file = config_file::read(path.as_ref(), command, role)?;
-        config_file::merge(settings, file, program)?;
+        let mut file = config_file::read(path.as_ref(), command, role)?;
+        file.settle(command, program);
+        config_file::merge(settings, file)?;
         settings.settle(command, program);
     }
     if role != Role::Store
@@ -190,12 +187,13 @@ fn resolve(
         settings.set_default("emulated-version", release.to_string());
     }
     adapt::apply(settings, role)?;
-    for setting in &settings.list {
-        settings.given.add(&setting.name, &setting.value.to_string_lossy());
-    }
+    let mut given = Given::of(settings, command);
+    defaults::data_dir(settings, environment, program, role)?;
     defaults::apply(settings, program, role)?;
     settings.drop_default_switches(command);
-    Ok(())
+    given.notices = std::mem::take(&mut settings.notices);
+    given.lost_address = settings.lost_address;
+    Ok(given)
 }
 
 impl Settings {

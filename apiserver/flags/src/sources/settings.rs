@@ -5,7 +5,6 @@ use std::ffi::{OsStr, OsString};
 use std::net::IpAddr;
 
 use clap::{Arg, ArgAction, Command};
-use mainstay_join::recorded::Record;
 
 use super::{Program, is_store_flag};
 
@@ -42,8 +41,6 @@ pub(super) struct Settings {
     pub(super) list: Vec<Setting>,
     /// Warnings to log once logging is configured.
     pub(super) notices: Vec<String>,
-    /// What the user has set, before any defaults.
-    pub(super) given: Record,
     /// The address with which this member was admitted, if the default route's has replaced it.
     pub(super) lost_address: Option<IpAddr>,
     /// Switches that clap accepts only without a value.
@@ -66,6 +63,12 @@ pub(super) fn canonical_name(flag: &Arg) -> &str {
 /// Whether the flag is a boolean, which never takes its value from the next argument.
 pub(super) fn is_switch(flag: &Arg) -> bool {
     flag.is_require_equals_set() || matches!(flag.get_action(), ArgAction::SetTrue)
+}
+
+/// Whether every start reads the file that the flag names.
+pub(super) fn names_input(flag: &Arg) -> bool {
+    flag.get_value_names().is_some_and(|names| names == ["FILE"])
+        && !["audit-log-path", "config-file", "join-token-file"].contains(&canonical_name(flag))
 }
 
 /// The spellings of Go's `strconv.ParseBool`.
@@ -150,13 +153,8 @@ impl Settings {
             }
             if !accumulates || (program == Program::Etcd && is_etcd_list()) {
                 self.remove(name);
-            } else if name.ends_with("-urls") && is_etcd_list() {
-                if self.values(name).any(|earlier| earlier == setting.value) {
-                    continue;
-                }
-                self.notices.push(format!(
-                    "--{name} is repeated and all its values are used; etcd would use only the last"
-                ));
+            } else if name.ends_with("-urls") && self.values(name).any(|it| it == setting.value) {
+                continue;
             }
             self.list.push(setting);
         }

@@ -1,4 +1,5 @@
 use super::*;
+use crate::authorization::Mode;
 
 fn read(line: &str, environment: &[(&str, &str)]) -> Result<Invocation, String> {
     let arguments: Vec<OsString> = line.split_whitespace().map(OsString::from).collect();
@@ -7,14 +8,14 @@ fn read(line: &str, environment: &[(&str, &str)]) -> Result<Invocation, String> 
     parse(&arguments, &environment).map_err(|error| error.to_string())
 }
 
-fn store(line: &str, environment: &[(&str, &str)]) -> StoreConfig {
+fn store(line: &str, environment: &[(&str, &str)]) -> StoreFlags {
     match read(line, environment) {
         Ok(Invocation::Store(flags)) => *flags,
         other => panic!("{line}: {other:?}"),
     }
 }
 
-fn kubernetes(line: &str) -> ServeConfig {
+fn kubernetes(line: &str) -> ServeFlags {
     match read(line, &[]) {
         Ok(Invocation::Serve(flags)) => *flags,
         Ok(Invocation::Apiserver(flags)) => flags.serve,
@@ -26,7 +27,7 @@ fn kubernetes(line: &str) -> ServeConfig {
 fn with_file(yaml: &str, line: &str) -> Result<Invocation, String> {
     let file = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
     std::fs::write(&file, yaml).unwrap();
-    read(&format!("{line} --config-file {}", file.path().display()), &[("ETCD_NAME", "e")])
+    read(&format!("{line} --config-file {}", file.path().display()), &[])
 }
 
 /// The lists hold the name and the Go type of each flag of etcd 3.6 and kube-apiserver.
@@ -80,25 +81,72 @@ fn repeated_lists_follow_the_program() {
 }
 
 #[test]
-fn variables_yield_to_flags_and_unknown_ones_are_reported() {
+fn variables_set_flags_and_must_agree_with_them() {
     let environment = [
-        ("ETCD_NAME", "variable"),
+        ("ETCD_NAME", "same"),
         ("ETCD_DATA_DIR", "d"),
         ("ETCD_PRE_VOTE", "0"),
         ("ETCD_CERT_FILE", ""),
-        ("ETCD_NAEM", "x"),
+        ("ETCD_VERSION", "3"),
     ];
-    let flags = store("mainstay store --name flag", &environment);
-    assert_eq!((&*flags.name, &*flags.data_dir), ("flag", Path::new("d")));
+    let flags = store("mainstay store --name same --pre-vote=false", &environment);
+    assert_eq!((&*flags.name, &*flags.data_dir), ("same", Path::new("d")));
     assert!(!flags.cluster.pre_vote);
-    assert_eq!(
-        flags.notices,
-        ["ETCD_NAME is overridden by --name", "unrecognized environment variable ETCD_NAEM"]
-    );
+    assert_eq!(flags.given.notices, ["unrecognized environment variable ETCD_VERSION"]);
+    let error = read("mainstay store --name other", &environment).unwrap_err();
+    assert!(error.contains("ETCD_NAME contradicts --name"), "{error}");
 }
 
 #[test]
-fn the_configuration_file_has_etcds_format_and_wins() {
+fn a_misspelt_variable_is_refused() {
+    for (variable, expected) in [
+        ("ETCD_NAEM", "did you mean ETCD_NAME?"),
+        ("ETCD_DATADIR", "did you mean ETCD_DATA_DIR?"),
+        ("ETCD_CLIENT_CERTS_AUTH", "did you mean ETCD_CLIENT_CERT_AUTH?"),
+        ("ETCD_CERT_CLIENT_AUTH", "did you mean ETCD_CLIENT_CERT_AUTH?"),
+        ("MAINSTAY_CLIENT_CERT_AUTH", "did you mean ETCD_CLIENT_CERT_AUTH?"),
+        ("MAINSTAY_EMULATED_VERSON", "did you mean MAINSTAY_EMULATED_VERSION?"),
+        ("ETCD_ANONYMOUS_AUTH", "--anonymous-auth has none"),
+    ] {
+        let error = read("mainstay", &[(variable, "true")]).unwrap_err();
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn the_variables_of_a_service_are_no_settings() {
+    for service in ["ETCD", "ETCD_CLIENT", "ETCD_JOIN", "MAINSTAY", "MAINSTAY_SECURE"] {
+        let variables = [
+            ("SERVICE_HOST", "10.0.0.7"),
+            ("SERVICE_PORT", "2379"),
+            ("SERVICE_PORT_PEER", "2380"),
+            ("PORT", "tcp://10.0.0.7:2379"),
+            ("PORT_2379_TCP", "tcp://10.0.0.7:2379"),
+            ("PORT_2379_TCP_ADDR", "10.0.0.7"),
+        ]
+        .map(|(name, value)| (format!("{service}_{name}"), value));
+        let environment = variables.each_ref().map(|(name, value)| (name.as_str(), *value));
+        let Ok(Invocation::Serve(flags)) = read("mainstay", &environment) else {
+            panic!("{service}")
+        };
+        assert_eq!(flags.store.given.notices, [""; 0]);
+    }
+}
+
+#[test]
+fn an_image_chooses_the_default_data_directory() {
+    let environment = [("MAINSTAY_DATA_DIR", "/volume")];
+    for (line, expected) in [
+        ("mainstay store", "/volume"),
+        ("mainstay store --data-dir=d", "d"),
+        ("etcd", "default.etcd"),
+    ] {
+        assert_eq!(store(line, &environment).data_dir, Path::new(expected));
+    }
+}
+
+#[test]
+fn the_configuration_file_has_etcds_format() {
     let yaml = "name: file\nwal-dir:\nsnapshot-count: 10000\nproxy: 'off'\ndiscovery:\n\
                 listen-client-urls: http://127.0.0.1:1, http://127.0.0.1:2\n\
                 watch-progress-notify-interval: 5000000000\nlog-outputs: [stderr]\n\
@@ -113,6 +161,19 @@ fn the_configuration_file_has_etcds_format_and_wins() {
     for (yaml, line, expected) in [
         ("client-cert-auht: true", "etcd", "unknown setting"),
         ("data-dir: a", "etcd --data-dir b", "contradicts"),
+        ("name: a", "etcd --name b", "contradicts"),
+        ("name: a\nname: b", "etcd", "merge them"),
+        (
+            "peer-transport-security: {cert-file: a}\npeer-transport-security: {}",
+            "etcd",
+            "merge them",
+        ),
+        (
+            "client-cert-auth: true\nclient-transport-security: {client-cert-auth: false}",
+            "etcd",
+            "another key",
+        ),
+        ("cores: 1\n---\nclient-cert-auth: true", "etcd", "after `---`"),
         ("name: [a, b]", "etcd", "single value"),
         ("- a", "etcd", "mapping"),
         ("unix-socket-mode: 0660", "etcd", "in quotes"),
@@ -123,7 +184,7 @@ fn the_configuration_file_has_etcds_format_and_wins() {
 }
 
 #[test]
-fn a_near_miss_of_a_protective_setting_is_refused() {
+fn an_unknown_key_is_refused() {
     for (yaml, meant) in [
         ("oidc-required-claims: a=b", "oidc-required-claim"),
         ("backup_encrypt_to: age1", "backup-encrypt-to"),
@@ -132,42 +193,29 @@ fn a_near_miss_of_a_protective_setting_is_refused() {
         ("allow-priviledged: false", "allow-privileged"),
         ("--anonymous-auth: false", "anonymous-auth"),
         ("audit-log-pth: log", "audit-log-path"),
+        ("snapshot-cont: 5", "snapshot-count"),
     ] {
         let error = with_file(yaml, "mainstay serve").unwrap_err();
         assert!(error.contains(&format!("did you mean {meant:?}")), "{yaml}: {error}");
     }
     for yaml in ["service-account-max-token-expiry: 1h", "audit-policy: a", "admission-plugins: a"]
     {
-        assert!(with_file(yaml, "mainstay serve").unwrap_err().contains("may affect security"));
+        assert!(with_file(yaml, "mainstay serve").unwrap_err().contains("unknown setting"));
     }
-    for (yaml, count) in [("---\ncores: 1\n---\n", 0), ("cores: 1\n---\nclient-cert-auth: true", 1)]
-    {
-        let Ok(Invocation::Store(flags)) = with_file(yaml, "mainstay store") else {
-            panic!("{yaml}")
-        };
-        assert_eq!(flags.notices.len(), count, "{yaml}");
-    }
-    let notices = store("etcd", &[("ETCD_CLIENT_CERT_AUHT", "true")]).notices.concat();
-    assert!(notices.contains("did you mean ETCD_CLIENT_CERT_AUTH"), "{notices}");
-    assert!(with_file("snapshot-cont: 5", "etcd").is_ok());
+    with_file("---\ncores: 1\n---\n", "mainstay store").unwrap();
 }
 
 #[test]
-fn a_duration_without_its_unit_is_refused_or_reported() {
+fn a_duration_without_its_unit_is_refused() {
     let command = definitions(Role::Serve);
     let durations = command
         .get_arguments()
         .filter(|flag| flag.get_value_names().is_some_and(|names| names == ["DURATION"]));
     for name in durations.map(settings::canonical_name) {
-        let said = match with_file(&format!("{name}: 86400"), "mainstay serve") {
-            Ok(Invocation::Serve(flags)) if is_store_flag(name) => flags.store.notices.concat(),
-            other => other.unwrap_err(),
-        };
+        let said = with_file(&format!("{name}: 86400"), "mainstay serve").unwrap_err();
         assert!(said.contains("Add a unit, as in 86400s"), "{name}: {said}");
     }
     assert!(with_file("event-ttl: 3600000000000", "mainstay serve").is_ok());
-    let error = read("mainstay --service-account-max-token-expiration=500ms", &[]).unwrap_err();
-    assert!(error.contains("at least 1s"), "{error}");
 }
 
 #[test]
@@ -176,6 +224,7 @@ fn the_name_kube_apiserver_brings_its_defaults() {
     assert!(flags.serving.bind_address.is_unspecified() && !flags.api.allow_privileged);
     assert!(!flags.certificates.generate_ca);
     assert_eq!(flags.controllers, ["-*"]);
+    assert_eq!(flags.authorization.authorization_mode, [Mode::Node, Mode::Rbac]);
 }
 
 #[test]

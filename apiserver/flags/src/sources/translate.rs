@@ -35,7 +35,7 @@ const DIFFERENT: [(&str, &str); 2] = [
 ];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Severity {
+pub(crate) enum Severity {
     /// The server would not start, or not with the same data or security.
     Error,
     /// It would behave differently.
@@ -45,32 +45,32 @@ pub enum Severity {
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub struct Finding {
-    pub severity: Severity,
-    pub subject: String,
-    pub detail: String,
+pub(crate) struct Finding {
+    pub(crate) severity: Severity,
+    pub(crate) subject: String,
+    pub(crate) detail: String,
 }
 
 /// The values of each flag, by its name.
 pub(crate) type Values = BTreeMap<String, Vec<String>>;
 
 /// The command lines, without the programs' names.
-pub struct Deployment {
-    pub etcd: Vec<OsString>,
-    pub etcd_environment: Vec<(OsString, OsString)>,
-    pub kube_apiserver: Vec<OsString>,
+pub(crate) struct Deployment {
+    pub(crate) etcd: Vec<OsString>,
+    pub(crate) etcd_environment: Vec<(OsString, OsString)>,
+    pub(crate) kube_apiserver: Vec<OsString>,
 }
 
 #[derive(Default)]
-pub struct Translation {
-    pub settings: Values,
+pub(crate) struct Translation {
+    pub(crate) settings: Values,
     /// What is not among the settings, though a flag gave it.
-    pub left_out: Values,
-    pub findings: Vec<Finding>,
+    pub(crate) left_out: Values,
+    pub(crate) findings: Vec<Finding>,
 }
 
 impl Translation {
-    pub fn of(deployment: &Deployment, data_dir: &str) -> Translation {
+    pub(crate) fn of(deployment: &Deployment, data_dir: &str) -> Translation {
         let mut translation = Translation::default();
         let etcd = translation.etcd(deployment);
         let kubernetes = translation.kube_apiserver(&deployment.kube_apiserver);
@@ -83,28 +83,32 @@ impl Translation {
     }
 
     /// The settings as a command line.
-    pub fn arguments(&self) -> Vec<OsString> {
+    pub(crate) fn arguments(&self) -> Vec<OsString> {
         let flags = self.settings.iter().flat_map(|(name, values)| {
             values.iter().map(move |value| OsString::from(format!("--{name}={value}")))
         });
         ["mainstay", "serve"].map(OsString::from).into_iter().chain(flags).collect()
     }
 
-    pub fn add(&mut self, severity: Severity, subject: &str, detail: impl Into<String>) {
+    pub(crate) fn add(&mut self, severity: Severity, subject: &str, detail: impl Into<String>) {
         let finding = Finding { severity, subject: subject.to_owned(), detail: detail.into() };
         if !self.findings.contains(&finding) {
             self.findings.push(finding);
         }
     }
 
-    pub fn add_flag(&mut self, severity: Severity, name: &str, detail: impl Into<String>) {
+    pub(crate) fn add_flag(&mut self, severity: Severity, name: &str, detail: impl Into<String>) {
         self.add(severity, &format!("--{name}"), detail);
     }
 
     fn etcd(&mut self, deployment: &Deployment) -> Settings {
         let command = definitions(Role::Store);
         let mut settings = self.scan(&command, "etcd", &deployment.etcd);
-        environment::merge(&mut settings, &deployment.etcd_environment);
+        if let Err(reason) =
+            environment::merge(&mut settings, &deployment.etcd_environment, &command, Role::Store)
+        {
+            self.add(Severity::Error, "etcd", reason);
+        }
         // Beside a file, etcd ignores its flags and variables.
         if let Some(path) = settings.last("config-file").map(OsString::from) {
             match config_file::read(path.as_ref(), &command, Role::Store) {
@@ -127,6 +131,11 @@ impl Translation {
         if let Err(reason) = defaults::apply(&mut settings, Program::KubeApiserver, Role::Apiserver)
         {
             self.add(Severity::Error, "kube-apiserver", reason);
+        }
+        if !settings.has("authorization-mode") && !settings.has("authorization-config") {
+            let detail =
+                "it is not set, so AlwaysAllow gives way to Node,RBAC, and clients need roles";
+            self.add_flag(Severity::Warning, "authorization-mode", detail);
         }
         if !has_cert_dir && settings.has("tls-cert-file") {
             settings.remove("cert-dir");
@@ -242,14 +251,12 @@ fn refusal(serve: &Command, name: &str, value: &str) -> Option<String> {
     {
         return Some(summary(&error));
     }
-    let is_input = flag.get_value_names().is_some_and(|names| names == ["FILE"]);
-    let unreadable =
-        (is_input && name != "audit-log-path").then(|| std::fs::File::open(value).err());
+    let unreadable = settings::names_input(flag).then(|| std::fs::File::open(value).err());
     unreadable.flatten().map(|error| format!("{value}: {error}"))
 }
 
 /// A parser's error on one line, without its usage.
-pub fn summary(error: &clap::Error) -> String {
+pub(crate) fn summary(error: &clap::Error) -> String {
     let text = error.to_string();
     let first = text.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default();
     first.split_whitespace().collect::<Vec<_>>().join(" ")

@@ -12,7 +12,7 @@ use super::bearer::{Authenticated, TokenResult};
 use crate::webhook::Reviewer;
 
 /// The webhook and the time for which its responses are cached.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct TokenWebhook {
     pub reviewer: Reviewer,
     /// The review's version: `v1` or `v1beta1`.

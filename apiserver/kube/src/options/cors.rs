@@ -27,11 +27,19 @@ pub enum CorsRequest {
 
 impl CorsPolicy {
     /// # Errors
-    /// An origin pattern is empty or not a valid regular expression.
+    /// An origin pattern is empty, is not a valid regular expression, or matches parts of host names.
     pub fn new(origins: &[String], strict_transport: &[String]) -> Result<CorsPolicy, String> {
         let pattern = |text: &String| {
             if text.is_empty() {
                 return Err("--cors-allowed-origins: a pattern is empty".to_owned());
+            }
+            let has_any = |parts: [&str; 2]| parts.iter().any(|part| text.contains(part));
+            // `.*` means every origin, and says so.
+            if text != ".*" && !(has_any(["^", "//"]) && has_any(["$", ":"])) {
+                return Err(format!(
+                    "--cors-allowed-origins: {text:?} would match other hosts too. Begin it with ^ or \
+                     //, and end its host with $ or :, as in //example\\.com(:|$)"
+                ));
             }
             Regex::new(text).map_err(|error| format!("--cors-allowed-origins: {error}"))
         };

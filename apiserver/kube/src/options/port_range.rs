@@ -18,7 +18,7 @@ impl PortRange {
         usize::from(self.last - self.first) + 1
     }
 
-    pub(crate) fn contains(self, port: i64) -> bool {
+    pub fn contains(self, port: i64) -> bool {
         self.offset(port).is_some()
     }
 

@@ -67,14 +67,6 @@ pub fn parse_patch(bytes: &[u8]) -> Result<(Value, Option<String>), DecodeError>
     Ok((document.node.into_value(), strict_error))
 }
 
-/// Whether a document after the first has a mapping, which [`parse`] would ignore.
-pub fn has_later_mapping(bytes: &[u8]) -> bool {
-    let Ok(text) = decode_text(bytes) else { return false };
-    let events = Parser::new_from_str(&text).map_while(Result::ok).map(|(event, _)| event);
-    let mut later = events.skip_while(|event| !matches!(event, Event::DocumentEnd { .. }));
-    later.any(|event| matches!(event, Event::MappingStart { .. }))
-}
-
 /// Whether anything but comments and empty documents follows the first document. [`parse`] ignores it.
 pub fn has_later_content(bytes: &[u8]) -> bool {
     let Ok(text) = decode_text(bytes) else { return false };

@@ -24,9 +24,6 @@ pub struct Gates {
 }
 
 /// An entry of `--feature-gates` that does not do what it says.
-///
-/// kube-apiserver refuses to start with most of these. Here they are warnings, because released
-/// configurations may have them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Notice {
     pub gate: String,

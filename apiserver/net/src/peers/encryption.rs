@@ -27,18 +27,17 @@ impl Encryption {
     /// `None` if no flag enables peer TLS.
     pub(super) fn of(options: &PeerTlsOptions) -> Result<Option<Encryption>, PeerNetworkError> {
         let (Some(certificate), Some(key)) = (&options.certificate, &options.key) else {
-            return match options.auto_tls {
-                true if options.client_cert_auth => Err(PeerNetworkError::NoAuthority),
-                true => made(options).map(Some),
-                false => Ok(None),
+            return match (options.auto_tls, options.requires_certificate()) {
+                (true, true) => Err(PeerNetworkError::NotVerified),
+                (true, false) => made(options).map(Some),
+                (false, _) => Ok(None),
             };
         };
-        // As in etcd, members without a CA use the system's roots, and require a certificate from
-        // others only if a flag asks for that. A trusted CA implies it.
-        let client_required = options.trusted_ca.is_some()
-            || options.client_cert_auth
-            || options.revoked.is_some()
-            || !options.allowed.is_empty();
+        // The system's roots may verify the members that are dialed, as in etcd, but admit nobody.
+        let client_required = options.requires_certificate();
+        if client_required && options.trusted_ca.is_none() {
+            return Err(PeerNetworkError::NoAuthority);
+        }
         let authority = options
             .trusted_ca
             .clone()
@@ -58,13 +57,6 @@ impl Encryption {
         };
         if !client_required {
             files.client_authorities.clear();
-            tracing::warn!(
-                "without --peer-trusted-ca-file, anyone who reaches the peer URLs can act as a member"
-            );
-        } else if options.trusted_ca.is_none() {
-            tracing::warn!(
-                "without --peer-trusted-ca-file, every CA of the system can admit members"
-            );
         }
         let rules = Rules {
             policy: options.policy.clone(),

@@ -1,11 +1,11 @@
 //! The TCP and TLS transport between members, which the engine uses through a trait.
 //!
 //! [`network`] builds it from the flags; `encryption` holds the TLS configurations, and
-//! `address_check` compares a member's certificate with its address.
+//! `address_check` compares a member's certificate with its address. On loopback, a member that no
+//! certificate identifies must be one of the [`LocalUsers`], in both directions.
 
 mod address_check;
 mod encryption;
-pub mod flags;
 mod reverse_names;
 #[cfg(test)]
 mod tests;
@@ -20,12 +20,13 @@ use mainstay_runtime::net::{Listener, Stream};
 use mainstay_runtime::peer::PeerUrl;
 use mainstay_runtime::peer::{BoxedStream, Incoming, LocalFuture, PeerListener, PeerNetwork};
 use mainstay_runtime::thread::Pool;
+use mainstay_runtime::timer;
 use rustls::pki_types::ServerName;
 
-use self::flags::PeerTlsFlags;
 use super::limits;
 use super::tls::{self, AllowedNames, TlsError, TlsPolicy};
 use crate::listen_url::{ListenAddress, ListenUrl};
+use crate::local_user::{LocalUsers, Refusal, is_loopback};
 
 /// Peer TLS settings, from etcd's flags.
 #[derive(Debug, Clone, Default)]
@@ -43,27 +44,18 @@ pub struct PeerTlsOptions {
     /// the port is accepted.
     pub auto_tls: bool,
     pub allowed: AllowedNames,
+    /// A member may connect from an address that its certificate does not name.
+    pub skips_address_check: bool,
     pub policy: TlsPolicy,
 }
 
 impl PeerTlsOptions {
-    /// Builds the options from the flags; `policy` is shared by all listeners.
-    pub fn of_flags(flags: &PeerTlsFlags, policy: TlsPolicy) -> PeerTlsOptions {
-        PeerTlsOptions {
-            certificate: flags.peer_cert_file.clone(),
-            key: flags.peer_key_file.clone(),
-            client_certificate: flags.peer_client_cert_file.clone(),
-            client_key: flags.peer_client_key_file.clone(),
-            trusted_ca: flags.peer_trusted_ca_file.clone(),
-            revoked: flags.peer_crl_file.clone(),
-            client_cert_auth: flags.peer_client_cert_auth,
-            auto_tls: flags.peer_auto_tls,
-            allowed: AllowedNames {
-                common_names: flags.peer_cert_allowed_cn.clone(),
-                host_names: flags.peer_cert_allowed_hostname.clone(),
-            },
-            policy,
-        }
+    /// Whether a member that connects over TLS needs a certificate. As in etcd, a trusted CA implies it.
+    pub fn requires_certificate(&self) -> bool {
+        self.trusted_ca.is_some()
+            || self.client_cert_auth
+            || self.revoked.is_some()
+            || !self.allowed.is_empty()
     }
 }
 
@@ -80,6 +72,11 @@ pub enum PeerNetworkError {
         "these peer TLS flags need --peer-trusted-ca-file, with which the other members are verified"
     )]
     NoAuthority,
+    #[error(
+        "--peer-auto-tls verifies no member, so it cannot be used with a CA or other flags that ask \
+         for that. Remove it, and give --peer-cert-file and --peer-key-file"
+    )]
+    NotVerified,
     #[error("peer TLS: {0}")]
     Tls(#[from] TlsError),
     #[error("peer TLS: a certificate could not be made: {0}")]
@@ -90,22 +87,7 @@ pub enum PeerNetworkError {
 pub fn network(
     listen: &[ListenUrl],
     options: &PeerTlsOptions,
-) -> Result<Arc<dyn PeerNetwork>, PeerNetworkError> {
-    build(listen, options, true)
-}
-
-/// Like [`network`], but a member may connect from an address that its certificate does not name.
-pub fn network_without_address_check(
-    listen: &[ListenUrl],
-    options: &PeerTlsOptions,
-) -> Result<Arc<dyn PeerNetwork>, PeerNetworkError> {
-    build(listen, options, false)
-}
-
-fn build(
-    listen: &[ListenUrl],
-    options: &PeerTlsOptions,
-    checks_addresses: bool,
+    local_users: &LocalUsers,
 ) -> Result<Arc<dyn PeerNetwork>, PeerNetworkError> {
     let encryption = Encryption::of(options)?;
     for url in listen {
@@ -119,20 +101,49 @@ fn build(
     Ok(Arc::new(Network {
         listen: listen.to_vec(),
         encryption: encryption.map(Arc::new),
-        checks_addresses,
+        requires_certificate: options.requires_certificate(),
+        checks_addresses: !options.skips_address_check,
+        local_users: local_users.clone(),
     }))
 }
 
 struct Network {
     listen: Vec<ListenUrl>,
     encryption: Option<Arc<Encryption>>,
+    requires_certificate: bool,
     checks_addresses: bool,
+    local_users: LocalUsers,
+}
+
+/// Checks the user at the other end of a loopback connection.
+fn admit(users: &LocalUsers, stream: &Stream) -> Result<(), Refusal> {
+    let ends = stream.peer_address().zip(stream.local_address());
+    let (other, own) = ends.ok_or_else(|| Refusal::Unknown(io::ErrorKind::NotConnected.into()))?;
+    users.admit(other, own)
+}
+
+/// Like [`admit`], for a dialed connection, whose other end has no owner until it is accepted.
+async fn admit_listener(users: &LocalUsers, stream: &Stream) -> io::Result<()> {
+    let accepted = async {
+        loop {
+            match admit(users, stream) {
+                Err(Refusal::NoOwner) => timer::sleep(limits::PEER_OWNER_POLL).await,
+                verdict => return verdict,
+            }
+        }
+    };
+    let verdict = timer::wait_timeout(limits::PEER_CONNECT_TIMEOUT, accepted).await;
+    let silent = || io::Error::new(io::ErrorKind::TimedOut, "it does not respond");
+    verdict.ok_or_else(silent)?.map_err(io::Error::other)
 }
 
 impl PeerNetwork for Network {
     fn dial(&self, url: &PeerUrl) -> LocalFuture<'static, io::Result<BoxedStream>> {
         let (url, encryption) = (url.clone(), self.encryption.clone());
+        let users = self.local_users.clone();
         Box::pin(async move {
+            let is_verified =
+                url.tls && matches!(encryption.as_deref(), Some(Encryption::Files { .. }));
             let connector = match (url.tls, encryption) {
                 (false, _) => None,
                 (true, Some(encryption)) => Some(TlsConnector::from(encryption.client())),
@@ -143,6 +154,9 @@ impl PeerNetwork for Network {
                 }
             };
             let stream = Stream::connect(&url.host, url.port, limits::PEER_CONNECT_TIMEOUT).await?;
+            if !is_verified && stream.peer_address().is_none_or(is_loopback) {
+                admit_listener(&users, &stream).await?;
+            }
             stream.batching().begin();
             let Some(connector) = connector else { return Ok(Box::new(stream) as BoxedStream) };
             let name = ServerName::try_from(url.host)
@@ -163,7 +177,9 @@ impl PeerNetwork for Network {
             let encryption = self.encryption.clone().filter(|_| url.tls);
             let lookups =
                 self.checks_addresses.then(|| Pool::new("dns-peers", limits::PEER_LOOKUP_THREADS));
-            Ok(Box::new(PeerPort { listener, encryption, lookups }) as Box<dyn PeerListener>)
+            let is_verified = url.tls && self.requires_certificate;
+            let users = (is_loopback(address) && !is_verified).then(|| self.local_users.clone());
+            Ok(Box::new(PeerPort { listener, encryption, lookups, users }) as Box<dyn PeerListener>)
         };
         self.listen.iter().map(listen).collect()
     }
@@ -174,6 +190,8 @@ struct PeerPort {
     encryption: Option<Arc<Encryption>>,
     /// The threads of the address check, unless that is turned off.
     lookups: Option<Arc<Pool>>,
+    /// Those who may connect, if it is on loopback and requires no certificate.
+    users: Option<LocalUsers>,
 }
 
 impl PeerListener for PeerPort {
@@ -183,7 +201,9 @@ impl PeerListener for PeerPort {
             let peer = stream.peer_address();
             let address = peer.map_or_else(String::new, |peer| peer.to_string());
             let (encryption, lookups) = (self.encryption.clone(), self.lookups.clone());
+            let verdict = self.users.as_ref().map_or(Ok(()), |users| admit(users, &stream));
             let stream = async move {
+                verdict.map_err(io::Error::other)?;
                 let Some(encryption) = encryption else {
                     return Ok(Box::new(stream) as BoxedStream);
                 };

@@ -99,7 +99,8 @@ fn talk(options: [PeerTlsOptions; 2], tls: bool, wait_ms: u64) -> bool {
         });
         let mut members = Vec::new();
         for (id, (url, options)) in (1..).zip(urls.iter().zip(&options)) {
-            let network = network(std::slice::from_ref(url), options).expect("good options");
+            let network = network(std::slice::from_ref(url), options, &LocalUsers::default())
+                .expect("good options");
             let own = Identity { cluster_id: 9, member_id: id, ..Identity::default() };
             let recorder = Rc::new(Recorder::default());
             let metrics = Arc::new(PeerMetrics::default());
@@ -205,13 +206,21 @@ fn flags_that_can_not_work_are_refused() {
         (
             free_url(true),
             PeerTlsOptions { auto_tls: true, client_cert_auth: true, ..PeerTlsOptions::default() },
+            "verifies no member",
+        ),
+        (
+            free_url(true),
+            PeerTlsOptions { trusted_ca: None, client_cert_auth: true, ..good.clone() },
             "--peer-trusted-ca-file",
         ),
         (free_url(true), PeerTlsOptions { key: absent.clone(), ..good.clone() }, "absent"),
         (free_url(true), PeerTlsOptions { client_key: absent, ..good.clone() }, "absent"),
     ] {
-        let refused = network(&[listen], &options).err().expect(expected).to_string();
+        let refused =
+            network(&[listen], &options, &LocalUsers::default()).err().expect(expected).to_string();
         assert!(refused.contains(expected), "{refused}, not {expected}");
     }
-    assert!(network(&[free_url(false)], &PeerTlsOptions::default()).is_ok());
+    assert!(
+        network(&[free_url(false)], &PeerTlsOptions::default(), &LocalUsers::default()).is_ok()
+    );
 }

@@ -86,6 +86,22 @@ pub struct Files {
     pub proxy_client_key: PathBuf,
 }
 
+impl Files {
+    /// Where [`prepare`] puts them.
+    pub fn of(data_dir: &Path) -> Files {
+        let directory = data_dir.join("pki");
+        Files {
+            authority: directory.join("ca.crt"),
+            server_certificate: directory.join("apiserver.crt"),
+            server_key: directory.join("apiserver.key"),
+            kubelet_client_certificate: directory.join("apiserver-kubelet-client.crt"),
+            kubelet_client_key: directory.join("apiserver-kubelet-client.key"),
+            proxy_client_certificate: directory.join(format!("{PROXY_CLIENT}.crt")),
+            proxy_client_key: directory.join(format!("{PROXY_CLIENT}.key")),
+        }
+    }
+}
+
 /// The common name of the front-proxy client certificate. It is never issued to anyone else.
 pub const PROXY_CLIENT: &str = "front-proxy-client";
 
@@ -132,9 +148,7 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
             admin_certificate.as_bytes(),
             admin_key.as_bytes(),
         );
-        if files::read_derived(&kubeconfig)?.as_deref() != Some(&content) {
-            files::write_derived(&kubeconfig, &content, files::SECRET)?;
-        }
+        update_private_file(&kubeconfig, &content)?;
     }
     Ok(Pki {
         authority: authority.into_bytes(),
@@ -144,34 +158,39 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
         service_account_key: service_account_key.into_bytes(),
         service_account_public_key: service_account_public_key.into_bytes(),
         kubeconfig,
-        files: Files {
-            authority: directory.join("ca.crt"),
-            server_certificate: directory.join("apiserver.crt"),
-            server_key: directory.join("apiserver.key"),
-            kubelet_client_certificate: directory.join("apiserver-kubelet-client.crt"),
-            kubelet_client_key: directory.join("apiserver-kubelet-client.key"),
-            proxy_client_certificate: directory.join(format!("{PROXY_CLIENT}.crt")),
-            proxy_client_key: directory.join(format!("{PROXY_CLIENT}.key")),
-        },
+        files: Files::of(&request.data_dir),
     })
 }
 
-/// Keeps a CA for the etcd API alone in `directory`, with `server` and `client` certificates for
-/// loopback.
-pub fn prepare_for_etcd(directory: &Path, now: OffsetDateTime) -> Result<(), PkiError> {
+/// Gives a file for the server's user this content, unless it has it. Every start does so, so it is not synced.
+pub fn update_private_file(path: &Path, content: &str) -> Result<(), PkiError> {
+    if files::read_derived(path)?.as_deref() == Some(content) {
+        return Ok(());
+    }
+    files::write_derived(path, content, files::SECRET)
+}
+
+/// Keeps a CA for the etcd API alone in `directory`, with a `client` certificate and a `server`
+/// certificate for loopback and `names`.
+pub fn prepare_for_etcd(
+    directory: &Path,
+    names: &[String],
+    now: OffsetDateTime,
+) -> Result<(), PkiError> {
     files::create_subdirectory(directory)?;
     let (authority, key) = authority(directory, now)?;
     let issuer = issuer(directory, &authority, &key)?;
-    let spec = |common_name, purpose, names: &[&str]| CertificateSpec {
+    let spec = |common_name, purpose, names| CertificateSpec {
         common_name,
         organization: None,
         purpose,
-        names: names.iter().map(|name| (*name).to_owned()).collect(),
+        names,
     };
-    let server = spec("etcd-server", Purpose::Server, &["localhost", "127.0.0.1", "::1"]);
+    let names = [&["localhost", "127.0.0.1", "::1"].map(str::to_owned), names].concat();
+    let server = spec("etcd-server", Purpose::Server, names);
     signed(directory, "server", &server, &issuer, now)?;
     // With etcd's authentication enabled, the common name is the user.
-    signed(directory, "client", &spec("root", Purpose::Client, &[]), &issuer, now).map(drop)
+    signed(directory, "client", &spec("root", Purpose::Client, Vec::new()), &issuer, now).map(drop)
 }
 
 fn issuer(directory: &Path, pem: &str, key: &str) -> Result<Issuer<'static, KeyPair>, PkiError> {

@@ -77,7 +77,7 @@ impl Default for TlsPolicy {
 }
 
 impl TlsPolicy {
-    pub(crate) fn versions(&self) -> Result<Vec<&'static SupportedProtocolVersion>, TlsError> {
+    pub fn versions(&self) -> Result<Vec<&'static SupportedProtocolVersion>, TlsError> {
         use rustls::version::{TLS12, TLS13};
         match (self.least, self.most) {
             (Version::Tls13, Version::Tls12) => Err(TlsError::NoVersion),

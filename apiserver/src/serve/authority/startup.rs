@@ -4,13 +4,13 @@
 use std::path::Path;
 
 use mainstay_engine::Store;
+use mainstay_flags::config::{Kubernetes, TokenSigning};
 use mainstay_kube::KubeOptions;
 use mainstay_kube::storage::{Storage, keys};
 use mainstay_net::pki::Shared;
 use mainstay_net::pki::fingerprints::{Fingerprints, of_certificates};
 use mainstay_net::pki::missing::{KeysInUse, Missing, StoredTrust};
-
-use crate::cli::ServeConfig;
+use mainstay_runtime::shell::quoted;
 
 /// Whether `data_dir` has a service account key. Ask before one is generated.
 pub(in crate::serve) fn has_key(data_dir: &Path) -> bool {
@@ -23,14 +23,14 @@ pub(in crate::serve) fn own_keys(data_dir: &Path) -> Option<Fingerprints> {
 }
 
 pub(in crate::serve) fn keys_in_use(
-    flags: &ServeConfig,
+    config: &Kubernetes,
     options: &KubeOptions,
     own: Option<&Fingerprints>,
     key_is_new: bool,
 ) -> KeysInUse {
     let published =
         options.authentication_config_map().iter().filter(|(name, _)| *name == "client-ca-file");
-    let signs_with_own = flags.signs_with_generated_key();
+    let signs_with_own = config.authentication.tokens.signing == TokenSigning::Generated;
     KeysInUse {
         root: of_certificates(options.controllers.root_certificate.as_bytes()),
         clients: published.flat_map(|(_, pem)| of_certificates(pem.as_bytes())).collect(),
@@ -74,7 +74,7 @@ pub(in crate::serve) fn warn(missing: &Missing, data_dir: Option<&Path>) {
         return;
     }
     let problem = missing.describe();
-    match data_dir.map(Path::display) {
+    match data_dir.map(quoted) {
         None => tracing::warn!("{problem}. Start with the cluster's own files as {FLAGS}"),
         Some(directory) => tracing::warn!(
             "{problem}. Put the cluster's ca.crt, ca.key and sa.key back with `mainstayctl ca \

@@ -288,7 +288,7 @@ impl KeySync {
     }
 
     fn readiness(&self, cluster: &Fingerprints, action: Action) -> Result<(), String> {
-        let directory = self.data_dir.display();
+        let directory = mainstay_runtime::shell::quoted(&self.data_dir);
         match action {
             Action::Mismatch => Err(format!(
                 "{directory}/pki has a different certificate authority or service account key than the \

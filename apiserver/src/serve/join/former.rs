@@ -4,36 +4,34 @@
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs as _};
 use std::thread;
 
+use mainstay_flags::config::Member;
 use mainstay_join::limits::FORMER_PEER_PAUSE;
 use mainstay_join::restored::{RECOVERY, Restored};
-
-use super::is_listening;
-use crate::cli::StoreConfig;
 use mainstay_net::host;
 
-fn peer_listeners(flags: &StoreConfig) -> Vec<SocketAddr> {
-    flags.cluster.listen_peer_urls.iter().filter_map(|url| url.tcp()).collect()
+use super::is_listening;
+
+fn peer_listeners(config: &Member) -> Vec<SocketAddr> {
+    config.cluster.listeners.iter().filter_map(|url| url.tcp()).collect()
 }
 
 /// Opens the peer ports of a member with restored data, so that a restore that starts elsewhere finds it
 /// even before it serves.
-pub(in crate::serve) fn hold_ports(flags: &StoreConfig) -> Vec<TcpListener> {
-    match flags.join.is_enabled() && Restored::path(&flags.data_dir).exists() {
-        true => peer_listeners(flags).iter().flat_map(TcpListener::bind).collect(),
+pub(in crate::serve) fn hold_ports(config: &Member) -> Vec<TcpListener> {
+    match config.join.is_some() && Restored::path(config.data_dir()).exists() {
+        true => peer_listeners(config).iter().flat_map(TcpListener::bind).collect(),
         false => Vec::new(),
     }
 }
 
 /// Fails if the data is restored and a former member listens. Blocks.
-pub(super) fn check(flags: &StoreConfig) -> Result<(), String> {
-    let Some(Restored { former_peer_urls: mut urls }) = Restored::read(&flags.data_dir) else {
+pub(super) fn check(config: &Member) -> Result<(), String> {
+    let Some(Restored { former_peer_urls: mut urls }) = Restored::read(config.data_dir()) else {
         return Ok(());
     };
-    let own = peer_listeners(flags);
-    let _held = hold_ports(flags);
-    urls.retain(|url| {
-        !flags.cluster.initial_advertise_peer_urls.contains(url) && !leads_to(url, &own)
-    });
+    let own = peer_listeners(config);
+    let _held = hold_ports(config);
+    urls.retain(|url| !config.cluster.options.peer_urls.contains(url) && !leads_to(url, &own));
     let listening = || {
         thread::scope(|scope| {
             let probe = |url| scope.spawn(move || is_listening(url).then_some(url));
@@ -49,8 +47,8 @@ pub(super) fn check(flags: &StoreConfig) -> Result<(), String> {
          server would be a second cluster with the same keys. If that server is unrelated, or this is a \
          drill, delete {}. If this data is the right one, stop that server. If that cluster is sound, \
          join it instead, with an empty directory. {RECOVERY}",
-        flags.data_dir.display(),
-        Restored::path(&flags.data_dir).display()
+        config.data_dir().display(),
+        Restored::path(config.data_dir()).display()
     ))
 }
 

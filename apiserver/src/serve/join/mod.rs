@@ -1,5 +1,5 @@
 //! `--cluster-init` and `--join`. This file is the side of the member that starts. [`port`] admits
-//! others, [`settings`] are what the two compare, and [`former`] checks restored data.
+//! others, [`settings`] are those in the store, and [`former`] checks restored data.
 
 pub(super) mod advice;
 pub(super) mod former;
@@ -13,6 +13,8 @@ use mainstay_engine::Store;
 use mainstay_engine::cluster::{Initial, MemberChange, MemberInfo};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{Opened, timer};
+use mainstay_flags::Config;
+use mainstay_flags::config::{Join, Member, Server, parse_name};
 use mainstay_join::admitted::Admitted;
 use mainstay_join::client::Cluster;
 use mainstay_join::limits::{PROBED_URLS, RETRY_INTERVAL};
@@ -25,26 +27,28 @@ use mainstay_net::serving::{Service, Serving};
 use port::JoinPort;
 use time::OffsetDateTime;
 
-use super::{ServeError, client_urls, ports};
-use crate::cli::certificates::parse_name;
-use crate::cli::{self, ServeConfig, StoreConfig};
+use super::{ServeError, ports};
 use crate::limits::PEER_PROBE_TIMEOUT;
 
 /// `mainstay check-join FLAGS`, by which `mainstayctl` learns of a refusal before it changes a machine.
 /// It prints the address that the member would have.
 pub(super) const CHECK_COMMAND: &str = "check-join";
 
-pub(super) fn check() -> Result<(), ServeError> {
-    let arguments: Vec<_> = std::env::args_os().skip(1).collect();
-    let flags = cli::parse_serve(&arguments).unwrap_or_else(|error| error.exit());
-    flags.serving.advertise_address.into_iter().for_each(|address| println!("{address}"));
-    let Some(address) = &flags.store.join.join else {
-        return former::check(&flags.store).map_err(ServeError::Cluster);
+pub(super) fn check(config: &Config) -> Result<(), ServeError> {
+    let Server::Member(config) = &config.server else {
+        return Err(ServeError::Flag(format!(
+            "{CHECK_COMMAND} takes the flags of `mainstay serve`"
+        )));
     };
-    let candidate = candidate(&flags.store, Some(&flags))?;
-    let send_request = || {
-        check_at(&Cluster::connect(address, &flags.store.join.token()?)?, &flags.store, &candidate)
+    let advertised = config.kubernetes.as_ref().and_then(|it| it.listener.advertise_address);
+    advertised.inspect(|address| println!("{address}"));
+    let through = config.join.as_ref().and_then(|join| Some((join, join.through.as_ref()?)));
+    let Some((join, address)) = through else {
+        return former::check(config).map_err(ServeError::Cluster);
     };
+    let candidate = candidate(config, join)?;
+    let send_request =
+        || check_at(&Cluster::connect(address, &join.token.read()?)?, config, join, &candidate);
     send_request().map_err(ServeError::Cluster)?.inspect(|text| eprintln!("warning: {text}"));
     Ok(())
 }
@@ -53,15 +57,16 @@ pub(super) fn check() -> Result<(), ServeError> {
 /// warning if it lacks settings of the others.
 fn check_at(
     cluster: &Cluster<'_>,
-    flags: &StoreConfig,
+    config: &Member,
+    join: &Join,
     candidate: &Candidate,
 ) -> Result<Option<String>, String> {
     cluster.call::<()>(protocol::CHECK, candidate)?;
-    let addresses = flags.cluster.listen_peer_urls.iter().filter_map(|url| url.tcp());
+    let addresses = config.cluster.listeners.iter().filter_map(|url| url.tcp());
     let _listening: Vec<_> = addresses.map(TcpListener::bind).collect();
     let members: Vec<Vec<String>> = cluster.call_if_known(protocol::REACH, candidate)?;
     members.iter().try_for_each(|urls| check_reachable("this machine", urls))?;
-    Ok(settings::lacking(flags, cluster.call_if_known(protocol::FLAG_NAMES, &())?))
+    Ok(settings::lacking(&join.settings.given, cluster.call_if_known(protocol::FLAG_NAMES, &())?))
 }
 
 /// Fails unless one of a member's peer URLs accepts a connection. Blocks.
@@ -78,67 +83,62 @@ fn check_reachable(from: &str, urls: &[String]) -> Result<(), String> {
 }
 
 /// Describes this server. Fails if it could not listen, which is better known before it is added.
-fn candidate(
-    flags: &StoreConfig,
-    kubernetes: Option<&ServeConfig>,
-) -> Result<Candidate, ServeError> {
-    for address in
-        flags.cluster.listen_peer_urls.iter().map(|url| &url.address).chain(&port::address(flags))
-    {
+fn candidate(config: &Member, join: &Join) -> Result<Candidate, ServeError> {
+    for address in config.cluster.listeners.iter().map(|url| &url.address).chain(&join.port) {
         ports::check_free(address, &mut Default::default())?;
     }
     Ok(Candidate {
-        name: flags.name.clone(),
-        peer_urls: flags.cluster.initial_advertise_peer_urls.clone(),
-        settings: settings::compared(flags, kubernetes)?,
+        name: config.cluster.options.name.clone(),
+        peer_urls: config.cluster.options.peer_urls.clone(),
+        settings: join.settings.compared.clone(),
     })
 }
 
 /// Creates or joins the cluster if necessary, and issues this member's certificates. Returns how the
 /// store starts and the join port, or neither if etcd's flags decide.
 pub(super) fn prepare(
-    flags: &StoreConfig,
-    kubernetes: Option<&ServeConfig>,
+    config: &Member,
     opened: &Opened,
 ) -> Result<(Option<Initial>, Option<JoinPort>), ServeError> {
-    let data_dir = &flags.data_dir;
-    let failed = |error| ServeError::Store { data_dir: data_dir.clone(), error };
+    let data_dir = config.data_dir();
+    let failed = |error| ServeError::Store { data_dir: data_dir.to_owned(), error };
     let refuse = |reason| ServeError::Cluster(format!("{} {reason}", data_dir.display()));
     let was_clustered = opened.was_clustered().map_err(failed)?;
-    let has_peers = was_clustered && !flags.cluster.force_new_cluster;
+    let has_peers = was_clustered && !config.cluster.options.force_new_cluster;
     let has_data = opened.has_data().map_err(failed)?;
     if was_clustered || !has_data {
         Restored::remove(data_dir);
     }
-    if !flags.join.is_enabled() {
-        let lacks_certificate = has_peers && flags.cluster.peer_tls.peer_cert_file.is_none();
+    let Some(join) = &config.join else {
+        let lacks_certificate = has_peers && config.cluster.tls.certificate.is_none();
         return match lacks_certificate && MemberAuthority::read(data_dir)?.is_some() {
             true => Err(refuse(
                 "needs --cluster-init or --join, as at its first start, to reach its peers",
             )),
             false => Ok((None, None)),
         };
-    }
+    };
     // A sole member follows its machine to a new address.
-    if let Some(lost) = flags.join.lost_address.filter(|_| has_peers && flags.join.join.is_some()) {
+    if let Some(lost) = join.lost_address.filter(|_| has_peers && join.through.is_some()) {
         return Err(ServeError::Cluster(format!(
             "the cluster knows this member at {lost}, which is not an address of this machine. Bring that address back, or set --advertise-address"
         )));
     }
     // This comes before any port is opened, which a restored member elsewhere would take for a cluster.
-    let through = flags.join.join.as_ref().filter(|_| has_data);
+    let through = join.through.as_ref().filter(|_| has_data);
     let own =
-        through.map(|address| check_member(data_dir, address, flags.join.token().ok().as_ref()));
+        through.map(|address| check_member(data_dir, address, join.token.read().ok().as_ref()));
     let own = own.transpose().map_err(ServeError::Cluster)?;
-    let (candidate, mut initial) = (candidate(flags, kubernetes)?, Initial::Alone);
-    former::check(flags).map_err(ServeError::Cluster)?;
-    let authority = match (own, &flags.join.join) {
+    let (candidate, mut initial) = (candidate(config, join)?, Initial::Alone);
+    former::check(config).map_err(ServeError::Cluster)?;
+    let authority = match (own, &join.through) {
         (Some(own), _) => {
             tracing::info!("this server is already a member, and continues with its data");
             own
         }
         (None, Some(address)) => {
-            let admission = join(flags, address, &candidate).map_err(ServeError::Cluster)?;
+            let admission = ask_for_admission(config, join, address, &candidate)
+                .map_err(ServeError::Cluster)?;
             admission.authority.write(data_dir)?;
             initial = Initial::Join { peer_urls: admission.peer_urls };
             admission.authority
@@ -154,25 +154,32 @@ pub(super) fn prepare(
             None => MemberAuthority::create(data_dir, OffsetDateTime::now_utc())?,
         },
     };
-    let address = flags
+    let address = config
         .cluster
-        .initial_advertise_peer_urls
+        .options
+        .peer_urls
         .iter()
         .find_map(|url| url.strip_prefix("https://")?.parse::<SocketAddr>().ok());
-    let admitted = Admitted { name: flags.name.clone(), address: address.map(|it| it.ip()) };
+    let admitted =
+        Admitted { name: config.cluster.options.name.clone(), address: address.map(|it| it.ip()) };
     // A server on a full disk must still start.
     if let Err(error) = admitted.write(data_dir) {
         tracing::warn!(%error, "this member's name and address cannot be recorded");
     }
-    issue_certificates(flags)?;
-    let port = JoinPort::new(flags, authority, candidate.settings, kubernetes)?;
+    issue_certificates(config)?;
+    let port = JoinPort::new(config, join, authority)?;
     Ok((Some(initial), port))
 }
 
-fn join(flags: &StoreConfig, address: &str, candidate: &Candidate) -> Result<Admission, String> {
-    let token = flags.join.token()?;
+fn ask_for_admission(
+    config: &Member,
+    join: &Join,
+    address: &str,
+    candidate: &Candidate,
+) -> Result<Admission, String> {
+    let token = join.token.read()?;
     let cluster = Cluster::connect(address, &token)?;
-    check_at(&cluster, flags, candidate)?.inspect(|text| tracing::warn!("{text}"));
+    check_at(&cluster, config, join, candidate)?.inspect(|text| tracing::warn!("{text}"));
     let admission: Admission = cluster.call(protocol::MEMBERS, candidate)?;
     // A member's command, repeated on another machine, must not take that member's vote away.
     if let Some(url) = candidate.peer_urls.iter().find(|url| admission.has_run && is_listening(url))
@@ -194,16 +201,16 @@ fn is_listening(url: &str) -> bool {
 }
 
 /// Issues the certificates that are missing, lack one of this member's addresses or expire soon.
-pub(super) fn issue_certificates(flags: &StoreConfig) -> Result<(), PkiError> {
+pub(super) fn issue_certificates(config: &Member) -> Result<(), PkiError> {
     let urls =
-        client_urls(flags).into_iter().chain(flags.cluster.initial_advertise_peer_urls.clone());
+        config.etcd.client_urls().into_iter().chain(config.cluster.options.peer_urls.clone());
     let host = |url: String| {
         parse_name(url.parse::<http::Uri>().ok()?.host()?.trim_matches(['[', ']'])).ok()
     };
     let names: Vec<String> = urls.filter_map(host).collect();
     let issue =
-        |own: MemberAuthority| own.issue(&flags.data_dir, &names, OffsetDateTime::now_utc());
-    MemberAuthority::read(&flags.data_dir)?.map_or(Ok(()), issue)
+        |own: MemberAuthority| own.issue(config.data_dir(), &names, OffsetDateTime::now_utc());
+    MemberAuthority::read(config.data_dir())?.map_or(Ok(()), issue)
 }
 
 /// Returns once this member votes. It asks for that itself, and only when it serves, so a member that

@@ -15,13 +15,12 @@ use mainstay_engine::cluster::{MemberChange, MemberInfo};
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::{Core, blocking, run_blocking, timer};
 use mainstay_etcd::membership;
-use mainstay_join::protocol::{self, Admission, Candidate, Settings};
-use mainstay_join::recorded::{Flags, Record};
+use mainstay_flags::config::{Join, Member, SharedSettings};
+use mainstay_join::protocol::{self, Admission, Candidate};
 use mainstay_join::restored::Restored;
 use mainstay_join::token::Token;
 use mainstay_join::{admission, limits};
 use mainstay_machinery::release::Release;
-use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::listener::{self, ConnectionLimiter};
 use mainstay_net::pki::members::{self, MemberAuthority};
 use mainstay_net::serving::{Service, Serving};
@@ -31,7 +30,6 @@ use serde_json::{Value, json};
 use time::OffsetDateTime;
 
 use super::{check_reachable, names};
-use crate::cli::{ServeConfig, StoreConfig};
 use crate::serve::ServeError;
 use crate::serve::ports::Endpoint;
 
@@ -40,10 +38,7 @@ pub(in crate::serve) struct JoinPort {
     pub(in crate::serve) endpoint: Arc<Endpoint>,
     tls: Acceptor,
     authority: MemberAuthority,
-    compared: Settings,
-    defaults: Settings,
-    access: Flags,
-    given: Record,
+    settings: SharedSettings,
     data_dir: PathBuf,
     peer_urls: Vec<String>,
     serving: Arc<Serving>,
@@ -51,20 +46,14 @@ pub(in crate::serve) struct JoinPort {
 
 type Refusal = (StatusCode, String);
 
-pub(super) fn address(flags: &StoreConfig) -> Option<ListenAddress> {
-    let (peer, port) = (flags.cluster.listen_peer_urls.first()?.tcp()?, flags.join.join_port);
-    (port != 0).then(|| ListenAddress::Tcp(SocketAddr::new(peer.ip(), port)))
-}
-
 impl JoinPort {
     pub(super) fn new(
-        flags: &StoreConfig,
+        config: &Member,
+        join: &Join,
         authority: MemberAuthority,
-        compared: Settings,
-        kubernetes: Option<&ServeConfig>,
     ) -> Result<Option<JoinPort>, ServeError> {
-        let Some(address) = address(flags) else { return Ok(None) };
-        let directory = members::directory(&flags.data_dir);
+        let Some(address) = join.port.clone() else { return Ok(None) };
+        let directory = members::directory(config.data_dir());
         let files = Files {
             certificate: directory.join("peer.crt"),
             key: directory.join("peer.key"),
@@ -72,18 +61,15 @@ impl JoinPort {
             revoked: None,
             named: Vec::new(),
         };
-        let rules = Rules { policy: flags.tls.policy(), ..Rules::default() };
+        let rules = Rules { policy: config.cluster.tls.policy.clone(), ..Rules::default() };
         let tls = Acceptor::new(Reloading::new("join port", files, rules)?);
         Ok(Some(JoinPort {
             endpoint: Endpoint::new(address, 0),
             tls,
             authority,
-            compared,
-            defaults: super::settings::defaults(kubernetes),
-            access: super::settings::of_access(kubernetes),
-            given: kubernetes.map_or_else(|| flags.given.clone(), super::settings::chosen),
-            data_dir: flags.data_dir.clone(),
-            peer_urls: flags.cluster.initial_advertise_peer_urls.clone(),
+            settings: join.settings.clone(),
+            data_dir: config.data_dir().to_owned(),
+            peer_urls: config.cluster.options.peer_urls.clone(),
             serving: Arc::default(),
         }))
     }
@@ -96,7 +82,7 @@ impl JoinPort {
         release: Option<Release>,
         serving: Arc<Serving>,
     ) -> LocalBoxFuture<'static, ()> {
-        self.compared.extend(release.map(super::settings::of_release));
+        self.settings.compared.extend(release.map(SharedSettings::of_release));
         self.serving = serving;
         let port = Rc::new(self);
         let (server, store) =
@@ -157,10 +143,11 @@ impl JoinPort {
         let body = body::collect(body, limits::MESSAGE_BYTES).await.map_err(invalid)?;
         let candidate = || serde_json::from_slice::<Candidate>(&body).map_err(invalid);
         match path {
-            protocol::DEFAULTS => Ok(json!(self.defaults)),
-            protocol::ACCESS => Ok(json!(self.access)),
+            protocol::DEFAULTS => Ok(json!(self.settings.defaults)),
+            protocol::ACCESS => Ok(json!(self.settings.access)),
             protocol::FLAG_NAMES => {
-                let names = super::settings::names_in_use(store, &self.given).await;
+                let own = self.settings.chosen.as_ref().unwrap_or(&self.settings.given);
+                let names = super::settings::names_in_use(store, own).await;
                 Ok(json!(names.map_err(unavailable)?))
             }
             protocol::CLUSTER_ID => Ok(json!(store.cluster_id())),
@@ -180,7 +167,7 @@ impl JoinPort {
         if candidate.name.is_empty() {
             return Err(invalid("a member needs a --name"));
         }
-        admission::compare(&self.compared, &candidate.settings).map_err(invalid)?;
+        admission::compare(&self.settings.compared, &candidate.settings).map_err(invalid)?;
         self.serving.admit(Service::Joins).await.map_err(unavailable)?;
         let (mut members, _) = names::members(store, candidate).await.map_err(unavailable)?;
         let known = admission::find(&members, candidate).map_err(invalid)?.cloned();

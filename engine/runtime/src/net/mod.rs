@@ -197,6 +197,11 @@ impl Stream {
         Some(SocketAddr::new(address.ip().to_canonical(), address.port()))
     }
 
+    /// This end's address; `None` for a Unix socket.
+    pub fn local_address(&self) -> Option<SocketAddr> {
+        self.socket.socket().local_addr().ok()?.as_socket()
+    }
+
     /// Who may keep this connection, given how few descriptors were left.
     pub fn descriptor_class(&self) -> DescriptorClass {
         DescriptorClass::of(self.socket.socket())

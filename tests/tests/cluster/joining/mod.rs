@@ -138,6 +138,11 @@ fn three_commands_make_a_cluster_that_admits_only_its_own_certificates() {
         (two.start(&invitation), third.join().unwrap())
     });
     one.sees(3, 0);
+    let arguments = fs::read_to_string(format!("/proc/{}/cmdline", second.pid())).unwrap();
+    assert!(
+        arguments.contains("--join-token=x") && !arguments.contains("mainstay1."),
+        "{arguments}"
+    );
     let authorities = |machine: &Machine| {
         ["pki", "etcd-pki"].map(|name| fs::read(machine.data().join(name).join("ca.key")).unwrap())
     };

@@ -3,7 +3,7 @@
 use mainstay_tests::collector::{Collector, Span};
 use mainstay_tests::grpc::{self, Client};
 use mainstay_tests::kube::{Caller, TestServer};
-use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::process::{Directory, Mainstay, binary, refusal};
 use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Value, json};
@@ -105,20 +105,17 @@ fn etcd_calls_are_traced() {
 }
 
 #[test]
-fn invalid_settings_turn_tracing_off_and_do_not_stop_the_server() {
+fn invalid_settings_for_tracing_are_refused() {
     let directory = Directory::new();
     let file = directory.path().join("tracing.yaml");
     std::fs::write(&file, "samplingRate: 1\n").unwrap();
-    let server = TestServer::open(&[
-        &format!("--tracing-config-file={}", file.display()),
-        "--enable-distributed-tracing",
-        "--distributed-tracing-sampling-rate=all",
-    ]);
-    server.server.wait_for_log("unknown field \"samplingRate\"; tracing is off");
-    server
-        .server
-        .wait_for_log("sampling-rate: must be a whole number from 0 to 1000000; tracing is off");
-    assert_eq!(server.get(server.admin(), MAPS).code, 200);
+    let mut server = std::process::Command::new(binary());
+    server.args(["--secure-port=0", "--listen-client-urls=http://127.0.0.1:0"]);
+    server.args(["--enable-distributed-tracing", "--distributed-tracing-sampling-rate=all"]);
+    server.arg("--tracing-config-file").arg(&file).current_dir(directory.path());
+    let errors = refusal(server);
+    assert!(errors.contains("unknown field \"samplingRate\""), "{errors}");
+    assert!(errors.contains("sampling-rate: must be a whole number from 0 to 1000000"), "{errors}");
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::http;
 use mainstay_tests::kms::Vault;
-use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::process::{Directory, Mainstay, binary, refusal};
 use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
@@ -112,6 +112,31 @@ fn rewrite(administrator: &mut Connection, name: &str) {
     let secret = is_readable(administrator, name);
     let response = administrator.put(&format!("{SECRETS}/{name}"), &secret);
     assert_eq!(response.status, 200, "{}", response.text());
+}
+
+#[test]
+fn encrypted_secrets_are_not_served_without_their_configuration() {
+    let mut fixture = Fixture::new(&with_keys(&[ONE]), &[]);
+    create(&mut fixture.start(), "first");
+    let assert_refused = |flags: &[&str], data_dir: &str, directory: &Directory| {
+        let mut server = std::process::Command::new(binary());
+        server.args(flags).args(["--secure-port=0", "--cores=2", "--data-dir", data_dir]);
+        server.current_dir(directory.path());
+        let error = refusal(server);
+        assert!(
+            error.contains("stored secrets are encrypted by the provider secretbox"),
+            "{error}"
+        );
+    };
+    let etcd = format!("--etcd-servers=http://{}", fixture.server().etcd);
+    assert_refused(&["apiserver", &etcd], "keys", &fixture.directory);
+    fixture.stop();
+    assert_refused(
+        &["serve", "--listen-client-urls=http://127.0.0.1:0"],
+        "data",
+        &fixture.directory,
+    );
+    is_readable(&mut fixture.start(), "first");
 }
 
 #[test]
