@@ -54,8 +54,14 @@ show inside kubectl get configmap hello
 show inside systemctl stop mainstay
 [ "$(property Result)" = success ] || fail "the server did not stop cleanly"
 
+# An upgrade keeps an edited configuration, here that of 0.4.0, and asks nothing.
+inside sh -c 'echo "require-etcd-certificate: if-new" >>/etc/mainstay/mainstay.yaml'
+show inside dpkg --no-triggers --install "$package" </dev/null
+inside grep -q if-new /etc/mainstay/mainstay.yaml || fail "the upgrade replaced the configuration"
 show inside systemctl start mainstay
+show inside sh -ec '. /var/lib/mainstay/admin.env; kubectl get configmap hello; etcdctl endpoint health'
 show inside dpkg --no-triggers --purge mainstay
 [ "$(property SubState)" = dead ] || fail "the service was not stopped"
 inside test ! -e /usr/bin/mainstay || fail "the program was not removed"
+inside test ! -e /etc/mainstay/mainstay.yaml || fail "the configuration was not removed"
 inside test -d /var/lib/mainstay/member || fail "the purge removed the data"

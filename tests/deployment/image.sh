@@ -16,7 +16,7 @@ restricted=(--net-host --read-only --seccomp --seccomp-profile seccomp.json
     --mount "type=bind,src=$work/data,dst=/var/lib/mainstay,options=rbind:rw")
 admin() { on one kubectl --kubeconfig data/admin.kubeconfig "$@"; }
 start() {
-    show on one ctr run -d --log-uri "file://$work/one/log/$1.log" "${restricted[@]}" "$name" "$1"
+    show on one ctr run -d --log-uri "file://$work/one/log/$1.log" "${restricted[@]}" "$name" "$@"
     retry 60 admin get --raw /readyz
 }
 
@@ -28,7 +28,9 @@ show admin create configmap kept --from-literal=key=value
 show on one curl -sSf --cacert data/etcd-pki/ca.crt --cert data/etcd-pki/client.crt --key data/etcd-pki/client.key \
     https://127.0.0.1:2379/version
 on one ctr tasks delete --force first
-start second
+# These arguments replace the image's own.
+start second mainstay serve --tls-san=kubernetes.example.com
+! on one curl -ksf http://127.0.0.1:2379/version https://127.0.0.1:2379/version || fail "arguments open etcd's API"
 [ "$(admin get configmap kept -o 'jsonpath={.data.key}')" = value ] || fail "the object was lost"
 show admin get configmap kept
 show on one ctr run --rm "$name" version etcd --version

@@ -128,7 +128,9 @@ def build_deb(programs: Path, version: str, architecture: str, root: Path, outpu
         (root / "usr/lib/mainstay" / name).symlink_to("../../bin/mainstay")
     for unit in UNITS:
         put(root / "lib/systemd/system" / unit, (HERE / unit).read_bytes())
-    put(root / "etc/mainstay/mainstay.yaml", (HERE / "mainstay.yaml").read_bytes())
+    # Not a conffile, since `mainstayctl init` edits it, and dpkg would then stop an upgrade to ask.
+    (root / "etc/mainstay").mkdir(parents=True)
+    put(root / "usr/share/mainstay/mainstay.yaml", (HERE / "mainstay.yaml").read_bytes())
     notices = b"\n".join((PROJECT / name).read_bytes() for name in ["NOTICE", "LICENSE"])
     put(root / "usr/share/doc/mainstay/copyright", notices)
     put(root / "usr/share/doc/mainstay/CHANGELOG.md", (PROJECT / "CHANGELOG.md").read_bytes())
@@ -143,7 +145,6 @@ def build_deb(programs: Path, version: str, architecture: str, root: Path, outpu
     libc = platform.libc_ver()[1]
     control = control.format(version=version, architecture=architecture, size=size, libc=libc)
     put(root / "DEBIAN/control", control.encode())
-    put(root / "DEBIAN/conffiles", b"/etc/mainstay/mainstay.yaml\n")
     for script in ["postinst", "prerm", "postrm"]:
         put(root / "DEBIAN" / script, (HERE / "debian" / script).read_bytes(), 0o755)
     package = output / f"mainstay_{version}_{architecture}.deb"
@@ -207,13 +208,9 @@ def write_images(layer: bytes, architecture: str, variables: dict[str, list[str]
             "os": "linux",
             "config": {
                 "Entrypoint": ["mainstay"],
-                "Cmd": [
-                    "serve",
-                    "--data-dir=/var/lib/mainstay",
-                    "--bind-address=0.0.0.0",
-                    "--require-etcd-certificate=if-new",
-                ],
-                "Env": ["PATH=/usr/local/bin", *environment],
+                # A user's arguments replace all of Cmd, so nothing that keeps the data safe is in it.
+                "Cmd": ["serve", "--bind-address=0.0.0.0"],
+                "Env": ["PATH=/usr/local/bin", "MAINSTAY_DATA_DIR=/var/lib/mainstay", *environment],
                 "ExposedPorts": {"6443/tcp": {}},
                 "Volumes": {"/var/lib/mainstay": {}},
             },
