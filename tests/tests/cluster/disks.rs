@@ -264,6 +264,28 @@ fn server_starts_on_a_full_disk() {
     }
 }
 
+/// XFS keeps a small directory in its inode. A rename needs a block if the second name does not fit there.
+#[test]
+fn server_starts_on_a_full_disk_that_refuses_a_rename() {
+    let _exclusive = one_at_a_time();
+    for disk in SmallDisk::of_each_kind("a start on a full disk", 200 << 20) {
+        let data = disk.path().join("data");
+        let wal = data.join("member/wal");
+        Mainstay::store(&data, &[]).kill();
+        for round in 0..10 {
+            std::fs::write(wal.join(format!("{round:020}")), "").unwrap();
+            // A crash has come between the creation of a segment and the rename of this marker.
+            let mut files = std::fs::read_dir(&wal).unwrap().map(|entry| entry.unwrap().path());
+            if let Some(marker) = files.find(|it| it.to_string_lossy().ends_with(".newest.tmp")) {
+                std::fs::rename(marker, wal.join("0000000000000000.newest.tmp")).unwrap();
+            }
+            disk.fill();
+            Mainstay::store(&data, &[]).kill();
+            disk.empty();
+        }
+    }
+}
+
 #[test]
 fn tmpfs_without_a_size_is_not_full() {
     let disk = match SmallDisk::new(0) {

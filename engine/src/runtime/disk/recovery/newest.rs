@@ -32,19 +32,20 @@ fn read(wal: &Path) -> io::Result<Option<u64>> {
 
 /// Durably names `sequence` as the newest segment. That segment's name must be durable.
 pub(crate) fn record(wal: &Path, sequence: u64) -> io::Result<()> {
-    match read(wal)? {
+    let named = match read(wal)? {
         Some(recorded) if recorded == sequence => return Ok(()),
-        Some(recorded) => fs::rename(&path_of(wal, recorded), &path_of(wal, sequence))?,
-        None => match fs::open(&path_of(wal, sequence), Access::CREATE) {
-            // A WAL without a marker is valid, and a server must start on a full disk.
-            Err(error) if fs::is_full(&error) => return Ok(()),
-            created => drop(created?),
-        },
+        Some(recorded) => fs::rename(&path_of(wal, recorded), &path_of(wal, sequence)),
+        None => fs::open(&path_of(wal, sequence), Access::CREATE).map(drop),
+    };
+    match named {
+        // A WAL without a marker is valid, and a server must start on a full disk. On XFS, even a
+        // rename can need space.
+        Err(error) if fs::is_full(&error) => remove(wal),
+        named => named.and_then(|()| sync_directory(wal)),
     }
-    sync_directory(wal)
 }
 
-/// Durably removes the marker, before the whole WAL is removed.
+/// Durably removes the marker, as is due before the whole WAL is removed.
 pub(crate) fn remove(wal: &Path) -> io::Result<()> {
     let Some(recorded) = read(wal)? else { return Ok(()) };
     fs::remove_file(&path_of(wal, recorded))?;
