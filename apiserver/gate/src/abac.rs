@@ -138,8 +138,10 @@ impl Policy {
     }
 
     fn applies_to(&self, user: &User) -> bool {
-        let named = self.user == ALL || self.user == user.name;
-        let grouped = self.group == ALL || user.is_in(&self.group);
+        // Anonymous clients get only what names them.
+        let is_among_all = user.is_in(names::AUTHENTICATED_GROUP);
+        let named = if self.user == ALL { is_among_all } else { self.user == user.name };
+        let grouped = if self.group == ALL { is_among_all } else { user.is_in(&self.group) };
         match (self.user.is_empty(), self.group.is_empty()) {
             (true, true) => false,
             (false, true) => named,
@@ -239,7 +241,6 @@ mod tests {
             let policies = Policies::read(&text).expect(&text);
             assert_eq!(policies.allow(&alice, &request), expected, "{text} {request:?}");
         }
-        assert!(!Policies::read("{}").expect("fine").allow(&User::anonymous(), &pods));
     }
 
     #[test]

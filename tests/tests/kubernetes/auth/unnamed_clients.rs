@@ -19,7 +19,8 @@ fn file_flag(directory: &Directory, flag: &str, content: &str) -> String {
 fn authorizers(directory: &Directory, kind: &str) -> String {
     let content = format!(
         "apiVersion: apiserver.config.k8s.io/v1\nkind: AuthorizationConfiguration\n\
-         authorizers: [{{type: {kind}, name: one}}]\n"
+         authorizers: [{{type: {kind}, name: {}}}]\n",
+        kind.to_lowercase()
     );
     file_flag(directory, "authorization-config", &content)
 }
@@ -55,6 +56,29 @@ fn always_allow_admits_no_anonymous_client() {
     let api = TestServer::open(&[&in_file, &anonymous(", conditions: [{path: /livez}]")]);
     let codes = ["/livez", SECRETS].map(|path| api.get(&Caller::nobody(), path).code);
     assert_eq!(codes, [200, 401]);
+}
+
+#[test]
+fn an_abac_wildcard_admits_no_anonymous_client() {
+    let directory = Directory::new();
+    let versioned = |subject: &str| {
+        format!(
+            r#"{{"apiVersion":"abac.authorization.kubernetes.io/v1beta1","kind":"Policy","spec":{{{subject},"namespace":"*","resource":"*","apiGroup":"*"}}}}"#
+        )
+    };
+    for (policy, expected) in [
+        (versioned(r#""user":"*""#), [403, 200]),
+        (versioned(r#""group":"*""#), [403, 200]),
+        (versioned(r#""user":"*","group":"others""#), [403, 403]),
+        (versioned(r#""group":"system:unauthenticated""#), [200, 403]),
+        (r#"{"user":"*"}"#.to_owned(), [403, 200]),
+        ("{}".to_owned(), [403, 200]),
+    ] {
+        let file = file_flag(&directory, "authorization-policy-file", &policy);
+        let api = TestServer::open(&["--authorization-mode=ABAC", &file]);
+        let callers = [Caller::nobody(), api.user("alice", &[])];
+        assert_eq!(callers.map(|caller| api.get(&caller, SECRETS).code), expected, "{policy}");
+    }
 }
 
 #[test]
