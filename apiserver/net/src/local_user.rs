@@ -16,9 +16,16 @@ const REPLY_UID: usize = 80;
 const REPLY_INODE: usize = 84;
 
 /// Root, the user of this process, and the users that the operator has named.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LocalUsers {
     named: Arc<[u32]>,
+    unmapped: Option<u32>,
+}
+
+impl Default for LocalUsers {
+    fn default() -> LocalUsers {
+        LocalUsers::new(&[])
+    }
 }
 
 /// Why the other end of a connection is not admitted.
@@ -29,6 +36,11 @@ pub enum Refusal {
          Start the server with --allow-local-users={0} to admit that user"
     )]
     OtherUser(u32),
+    #[error(
+        "local user {0} is not admitted: in the server's user namespace, that ID stands for every \
+         user outside it. Connect as another user of the namespace, or use certificates"
+    )]
+    Unmapped(u32),
     /// It has been closed, or a listener has not accepted it yet.
     #[error("no process has the other end of the connection")]
     NoOwner,
@@ -38,7 +50,7 @@ pub enum Refusal {
 
 impl LocalUsers {
     pub fn new(named: &[u32]) -> LocalUsers {
-        LocalUsers { named: named.into() }
+        LocalUsers { named: named.into(), unmapped: unmapped_user() }
     }
 
     /// Checks the owner of the socket at `other` that is connected to `own`.
@@ -50,12 +62,23 @@ impl LocalUsers {
         match found.map_err(Refusal::Unknown)? {
             // The kernel reports root as the owner of a socket without an inode.
             (_, 0) => Err(Refusal::NoOwner),
+            (uid, _) if Some(uid) == self.unmapped => Err(Refusal::Unmapped(uid)),
             (uid, _) if uid == 0 || uid == geteuid().as_raw() || self.named.contains(&uid) => {
                 Ok(())
             }
             (uid, _) => Err(Refusal::OtherUser(uid)),
         }
     }
+}
+
+/// In a user namespace, the one ID that the kernel reports for all users outside it.
+fn unmapped_user() -> Option<u32> {
+    let map = std::fs::read_to_string("/proc/self/uid_map").ok()?;
+    if map.split_whitespace().eq(["0", "0", "4294967295"]) {
+        return None;
+    }
+    let id = std::fs::read_to_string("/proc/sys/kernel/overflowuid").unwrap_or_default();
+    Some(id.trim().parse().unwrap_or(65534))
 }
 
 /// Whether only processes of this machine reach `address`.

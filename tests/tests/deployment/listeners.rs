@@ -174,6 +174,20 @@ fn the_default_listener_closes_at_an_upgrade_and_refuses_the_clusters_ca() {
 }
 
 #[test]
+fn users_outside_a_user_namespace_do_not_pass_as_the_servers_user() {
+    let Some(machine) = Machine::new("a server in a user namespace") else { return };
+    for (id, expected) in [(1, &[OWNER][..]), (65534, NOBODY)] {
+        let mut command = machine.as_user(OWNER);
+        command.args(["unshare", "--user", &format!("--map-user={id}"), "--map-group=1"]);
+        command.arg(machine.directory.path().join("etcd"));
+        command.current_dir(machine.home(OWNER, &id.to_string()));
+        let _server = Mainstay::spawn(command);
+        let writes = |user: &u32| machine.writes(*user, "http://127.0.0.1:2379");
+        assert_eq!(Vec::from_iter(EVERYONE.iter().copied().filter(writes)), expected, "as {id}");
+    }
+}
+
+#[test]
 fn members_on_loopback_talk_only_to_those_whom_somebody_has_named() {
     let Some(machine) = Machine::new("the peers of each program") else { return };
     for (round, (program, scheme, more)) in [

@@ -38,7 +38,7 @@ pub enum PkiError {
     Make(#[from] rcgen::Error),
     #[error(
         "{path} is damaged: {reason}. Restore it, or move the directory away \
-         to regenerate all certificates (clients then need the new admin.kubeconfig)",
+         to regenerate all certificates (clients then need the new ones)",
         path = path.display()
     )]
     Damaged { path: PathBuf, reason: String },
