@@ -53,6 +53,18 @@ fn values_that_cannot_work_are_named() {
 }
 
 #[test]
+fn names_are_added_only_to_a_generated_serving_certificate() {
+    if !has("helm") {
+        return;
+    }
+    let directory = Directory::new();
+    for (more, expected) in [("", true), (",extraArgs={--tls-cert-file=a}", false)] {
+        let output = helm(directory.path(), "template", &format!("kubernetes.enabled=true{more}"));
+        assert_eq!(output.unwrap().contains("--tls-san="), expected, "{more}");
+    }
+}
+
+#[test]
 fn the_alerts_are_valid_and_apply_to_one_release() {
     if !has("helm") || !has("promtool") {
         return;

@@ -52,7 +52,9 @@ spec:
             - serve
             - --bind-address=0.0.0.0
             - {{ print "--service-cluster-ip-range=" .Values.kubernetes.serviceClusterIPRange | quote }}
+            {{- if not (.Values.extraArgs | default list | join " " | contains "-tls-cert-file") }}
             - {{ prepend (.Values.tls.extraAddresses | default list) (include "mainstay.serviceNames" .) | join "," | print "--tls-san=" | quote }}
+            {{- end }}
             {{- with .Values.kubernetes.release }}
             - --emulated-version={{ . }}
             {{- end }}
