@@ -42,8 +42,9 @@ fn of_etcd(etcd: &EtcdApi) -> Vec<String> {
         let lacking = needed.iter().zip(&files).filter(|(_, file)| file.is_none());
         unknown = lacking.map(|(variable, _)| *variable).collect();
     }
-    let is_usable = |url: &&ListenUrl| !url.tls || unknown.is_empty();
-    let Some(url) = etcd.urls().find(is_usable).or(etcd.urls().next()) else { return Vec::new() };
+    // Of the clients, only etcdctl can use a Unix socket.
+    let obstacles = |url: &&ListenUrl| (url.tls && !unknown.is_empty(), url.tcp().is_none());
+    let Some(url) = etcd.urls().min_by_key(obstacles) else { return Vec::new() };
     let mut lines = vec![format!("export ETCDCTL_ENDPOINTS={}", quoted(endpoint(url)))];
     // A shell may still have another server's variables.
     for (variable, file) in TLS_VARIABLES.into_iter().zip(files) {

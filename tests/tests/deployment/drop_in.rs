@@ -86,7 +86,10 @@ fn kwokctl_command_lines_work() {
          --etcd-servers=http://127.0.0.1:{etcd} --authorization-mode=Node,RBAC --bind-address=0.0.0.0 \
          --secure-port={port} --tls-cert-file=server.crt --tls-private-key-file=server.key \
          --client-ca-file=ca.crt --proxy-client-key-file=admin.key --proxy-client-cert-file=admin.crt \
-         --cors-allowed-origins=.* {ACCOUNTS}"
+         --requestheader-client-ca-file=ca.crt --requestheader-allowed-names=admin \
+         --requestheader-username-headers=X-Remote-User --requestheader-group-headers=X-Remote-Group \
+         --requestheader-extra-headers-prefix=X-Remote-Extra- --endpoint-reconciler-type=none \
+         --runtime-config=api/legacy=false,api/alpha=false --cors-allowed-origins=.* {ACCOUNTS}"
     );
     let _server = start(&path.join("bin/kube-apiserver"), path, &flags);
     // With ServiceAccount admission, the missing account would refuse this.

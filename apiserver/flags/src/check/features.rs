@@ -60,7 +60,8 @@ pub(super) fn api(
     if let Some(warning) = flags.api.emulated_version.warning() {
         findings.warn(format!("--emulated-version: {warning}"));
     }
-    let runtime_config = runtime_config(flags).map_err(|it| format!("--runtime-config: {it}"));
+    let runtime_config =
+        runtime_config(flags, findings).map_err(|it| format!("--runtime-config: {it}"));
     let runtime_config = findings.take(runtime_config);
     let gates = findings.take(gates_of_some_release(release, &feature_gates))?;
     let features = Features { gates, allow_privileged: flags.api.allow_privileged };
@@ -87,9 +88,12 @@ fn gates_of_some_release(release: Option<Release>, entries: &[String]) -> Result
     })
 }
 
-fn runtime_config(flags: &ServeFlags) -> Result<RuntimeConfig, String> {
-    let entries = &flags.api.runtime_config;
-    let config = RuntimeConfig::parse(entries)?;
+fn runtime_config(flags: &ServeFlags, findings: &mut Findings) -> Result<RuntimeConfig, String> {
+    let mut entries = flags.api.runtime_config.clone();
+    for entry in entries.extract_if(.., |entry| entry.split('=').next() == Some("api/legacy")) {
+        findings.warn(format!("--runtime-config: {entry} has no effect, as in kube-apiserver"));
+    }
+    let config = RuntimeConfig::parse(&entries)?;
     // The schema takes a while to load, which a start otherwise does beside the recovery.
     if entries.is_empty() {
         return Ok(config);
@@ -99,7 +103,7 @@ fn runtime_config(flags: &ServeFlags) -> Result<RuntimeConfig, String> {
             "{key:?} is no known API version or resource. Correct it, or remove it"
         ));
     }
-    if *entries == ["api/all=false"] {
+    if entries == ["api/all=false"] {
         return Err("api/all=false alone would serve nothing. Turn some versions on".to_owned());
     }
     let setting = |key: &str| entries.iter().rfind(|entry| entry.split('=').next() == Some(key));

@@ -178,9 +178,24 @@ fn service_addresses(
     let parsed =
         ServiceRanges::parse(&text).map_err(|it| format!("--service-cluster-ip-range: {it}"))?;
     // A loopback address is no endpoint for pods in either family.
-    if let Some((ip, range)) = advertised.filter(|ip| !ip.is_loopback()).zip(ranges.first())
-        && ip.to_canonical().is_ipv6() != range.network.is_ipv6()
-        && flags.api.endpoint_reconciler_type != "none"
+    let endpoint = advertised.filter(|ip| !ip.is_loopback()).map(|ip| ip.to_canonical());
+    let Some(ip) = endpoint.filter(|_| flags.api.endpoint_reconciler_type != "none") else {
+        return Ok(parsed);
+    };
+    let is_link_local = match ip {
+        IpAddr::V4(ip) => ip.is_link_local(),
+        IpAddr::V6(ip) => ip.is_unicast_link_local(),
+    };
+    if is_link_local || ip.is_multicast() {
+        return Err(format!(
+            "--advertise-address: pods cannot reach {ip}, which is link-local or multicast. Give another"
+        ));
+    }
+    // With a token, the range is yet to come from the cluster, or from `mainstayctl init`.
+    let is_final =
+        flags.store.given.has("service-cluster-ip-range") || !flags.store.join.is_enabled();
+    if let Some(range) =
+        ranges.first().filter(|it| is_final && it.network.is_ipv6() != ip.is_ipv6())
     {
         return Err(format!(
             "--service-cluster-ip-range: {range} and the advertised address {ip} are of different IP \

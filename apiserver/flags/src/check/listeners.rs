@@ -75,8 +75,19 @@ pub(super) fn etcd_api(
     let authority = client_authority(flags, requirement, closes_default);
     let listeners = listeners(flags, serve.is_some(), closes_default, authority);
     check_clients(flags, &listeners, authority, findings);
+    if closes_default
+        && let Some(url) = own.advertise_client_urls.iter().find(|url| url.starts_with("http://"))
+    {
+        findings.refuse(format!(
+            "--advertise-client-urls has {url}, but the default listener is https://. Correct the \
+             URL, or give --listen-client-urls"
+        ));
+    }
+    if serve.is_some() || authority != ClientAuthority::None {
+        warn_of_open_urls(&listeners, authority, findings);
+    }
     if let Some(serve) = serve {
-        warn_of_ways_around_kubernetes(serve, &listeners, authority, findings);
+        warn_of_kubernetes_authorities(serve, findings);
     }
     let has_tls = listeners.iter().any(|listener| listener.url.tls);
     let auth = EtcdAuth {
@@ -203,6 +214,16 @@ fn check_clients(
         }
         _ => {}
     }
+    // The kernel would share the connections out between the two.
+    for [one, other] in listeners.iter().flat_map(|one| listeners.iter().map(move |it| [one, it])) {
+        let differ = (one.url.tls, one.serves) != (other.url.tls, other.serves);
+        let shared = one.url.tcp().filter(|it| it.port() != 0 && Some(*it) == other.url.tcp());
+        if let Some(address) = shared.filter(|_| differ) {
+            findings.refuse(format!(
+                "two kinds of listener have {address}. Give each a port of its own"
+            ));
+        }
+    }
     if flags.given.has("unix-socket-mode") && listeners.iter().all(|it| it.url.tcp().is_some()) {
         findings.refuse(
             "--unix-socket-mode needs a unix:// or unixs:// URL. Give one, or remove the flag",
@@ -211,8 +232,7 @@ fn check_clients(
 }
 
 /// Warns of what the operator has opened by name, since it gives more than they may expect.
-fn warn_of_ways_around_kubernetes(
-    flags: &ServeFlags,
+fn warn_of_open_urls(
     listeners: &[EtcdListener],
     authority: ClientAuthority<'_>,
     findings: &mut Findings,
@@ -222,9 +242,12 @@ fn warn_of_ways_around_kubernetes(
     for url in urls.filter(is_open).filter(|url| is_on_network(url)) {
         findings.warn(format!(
             "{url}: unless etcd authentication is enabled, anyone who reaches this URL can read and \
-             write all Kubernetes objects; use https:// with --client-cert-auth, or unix://"
+             write all data; use https:// with --client-cert-auth, or unix://"
         ));
     }
+}
+
+fn warn_of_kubernetes_authorities(flags: &ServeFlags, findings: &mut Findings) {
     let admits_users = |file: &&Path| certificates::is_trusted_for_users(file, flags);
     let store = &flags.store;
     if store.tls.trusted_ca_file.as_deref().filter(admits_users).is_some() {

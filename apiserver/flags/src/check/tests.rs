@@ -72,6 +72,9 @@ fn a_protection_that_cannot_apply_is_refused() {
         --listen-peer-urls=https://127.0.0.1:1 PEER_PAIR --peer-client-cert-auth => --peer-trusted-ca-file
         --listen-peer-urls=https://127.0.0.1:1 --peer-auto-tls --peer-trusted-ca-file=@ca.crt => verifies no member
         --listen-peer-urls=https://0.0.0.0:1,http://0.0.0.0:2 PEER_PAIR --peer-trusted-ca-file=@ca.crt => does not protect
+        --require-etcd-certificate=auto --advertise-client-urls=http://127.0.0.1:2379 => default listener is https://
+        --listen-client-urls=https://127.0.0.1:1,http://127.0.0.1:1 => a port of its own
+        --listen-metrics-urls=http://127.0.0.1:2379 => a port of its own
         --tls-min-version=TLS1.3 --tls-max-version=TLS1.2 => version
         --allow-local-users=no-such-user => no such user
         ",
@@ -128,6 +131,8 @@ fn a_setting_of_kubernetes_without_effect_is_refused() {
         --feature-gates=NoSuchGate=true => unrecognized feature gate
         --feature-gates=ImageVolume=false --emulated-version=1.36 => locked
         --feature-gates=WatchList=false => changes nothing here
+        --advertise-address=169.254.0.1 => link-local or multicast
+        --advertise-address=ff02::1 --service-cluster-ip-range=fd00::/112 => link-local or multicast
         --runtime-config=aps/v1=false => no known API version
         --runtime-config=api/all=false => would serve nothing
         --runtime-config=api/all=false,api/v1=true => priority and fairness
@@ -159,6 +164,7 @@ fn ordinary_settings_cause_no_warning() {
         "mainstay store --auto-tls=false --client-cert-auth=false --peer-client-cert-auth=false --backup-archive=false",
         "mainstay store --allow-local-users=root,7 --listen-peer-urls=https://127.0.0.1:1 PEER_PAIR",
         "mainstay --kubelet-certificate-authority=@data/pki/ca.crt --service-account-key-file=@data/pki/sa.pub",
+        "mainstay --join=[fd00::1] --join-token-file=@token --advertise-address=fd00::2",
         "mainstay --feature-gates=InitialCorruptCheck=true,SidecarContainers=true --controllers=*,-deployment",
     ] {
         let config = files.check(line).unwrap_or_else(|error| panic!("{line}: {error}"));
@@ -174,6 +180,11 @@ fn what_the_operator_opens_by_name_causes_a_warning() {
         ("--listen-client-urls=https://0.0.0.0:1 PAIR", "anyone who reaches this URL"),
         ("--listen-peer-urls=http://0.0.0.0:1", "verifies no member"),
         ("--listen-peer-urls=https://0.0.0.0:1 --peer-auto-tls", "verifies no member"),
+        (
+            "store --require-etcd-certificate=auto --listen-client-urls=https://0.0.0.0:1,http://0.0.0.0:2",
+            "anyone who reaches this URL",
+        ),
+        ("--runtime-config=api/legacy=false,api/alpha=false", "has no effect"),
         ("--trusted-ca-file=@data/pki/ca.crt", "give etcd a CA of its own"),
         (
             "--listen-peer-urls=https://0.0.0.0:1 PEER_PAIR --peer-trusted-ca-file=@ca.crt --client-ca-file=@ca.crt",

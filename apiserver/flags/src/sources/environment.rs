@@ -48,7 +48,7 @@ pub(super) fn check_own(
                     "unknown environment variable {variable}; did you mean {own}?"
                 ));
             }
-            None => check_unknown(variable, &name, command, role)?,
+            None => refuse_if_meant(variable, near_miss::meant(&name, names(command)), role)?,
         }
     }
     Ok(())
@@ -63,7 +63,9 @@ pub(super) fn merge(
 ) -> Result<(), String> {
     for (variable, name, value) in with_prefix(environment, "ETCD_") {
         let Some(name) = settings::find(&STORE_FLAGS, &name).map(settings::canonical_name) else {
-            check_unknown(variable, &name, command, role)?;
+            let meant = near_miss::meant(&name, names(command));
+            let meant = meant.or_else(|| near_miss::reworded(&name, names(command)));
+            refuse_if_meant(variable, meant, role)?;
             // Images and scripts have their own, such as ETCD_VERSION.
             settings.notices.push(format!("unrecognized environment variable {variable}"));
             continue;
@@ -109,12 +111,15 @@ fn describes_a_service(variable: &str, value: &OsStr) -> bool {
         || variable.split("_PORT_").skip(1).any(has_number)
 }
 
-/// Fails if an unknown variable was meant to set one of the command's flags.
-fn check_unknown(variable: &str, name: &str, command: &Command, role: Role) -> Result<(), String> {
-    let names = command.get_arguments().flat_map(|flag| {
+fn names(command: &Command) -> impl Iterator<Item = &str> {
+    command.get_arguments().flat_map(|flag| {
         flag.get_long().into_iter().chain(flag.get_all_aliases().unwrap_or_default())
-    });
-    let Some(flag) = near_miss::meant(name, names) else { return Ok(()) };
+    })
+}
+
+/// Fails if an unknown variable was meant to set a flag.
+fn refuse_if_meant(variable: &str, flag: Option<&str>, role: Role) -> Result<(), String> {
+    let Some(flag) = flag else { return Ok(()) };
     let remedy = if role != Role::Apiserver && is_store_flag(flag) {
         let meant = flag.to_ascii_uppercase().replace('-', "_");
         format!("did you mean ETCD_{meant}? Correct it, or unset it")

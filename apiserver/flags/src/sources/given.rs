@@ -1,6 +1,6 @@
 //! What the flags' values do not tell: which of them the user has set.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -13,8 +13,8 @@ use super::settings::{self, Settings};
 pub(crate) struct Given {
     /// Without switches that are off, which ask for nothing.
     names: BTreeSet<String>,
-    /// The files that a start reads, each with a flag that names it.
-    pub(crate) files: BTreeMap<PathBuf, String>,
+    /// The files that a start reads, each with the flag that names it.
+    pub(crate) files: Vec<(PathBuf, String)>,
     /// The flags with their values, for a rebuild from a backup and for members that join.
     pub(crate) record: Record,
     /// Warnings about the sources.
@@ -34,7 +34,7 @@ impl Given {
                 given.names.insert(setting.name.clone());
             }
             if settings::names_input(flag) {
-                given.files.insert(setting.value.clone().into(), setting.name.clone());
+                given.files.push((setting.value.clone().into(), setting.name.clone()));
             }
         }
         given

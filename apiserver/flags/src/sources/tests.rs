@@ -104,12 +104,24 @@ fn a_misspelt_variable_is_refused() {
         ("ETCD_DATADIR", "did you mean ETCD_DATA_DIR?"),
         ("ETCD_CLIENT_CERTS_AUTH", "did you mean ETCD_CLIENT_CERT_AUTH?"),
         ("ETCD_CERT_CLIENT_AUTH", "did you mean ETCD_CLIENT_CERT_AUTH?"),
+        ("ETCD_CERT_AUTH", "did you mean ETCD_CLIENT_CERT_AUTH?"),
+        ("ETCD_CLIENT_CERT_AUTH_ENABLED", "did you mean ETCD_CLIENT_CERT_AUTH?"),
+        ("ETCD_CLIENT_CERTIFICATE_AUTH", "did you mean ETCD_CLIENT_CERT_AUTH?"),
+        ("ETCD_TRUSTED_CA", "did you mean ETCD_TRUSTED_CA_FILE?"),
+        ("ETCD_DATA_DIRECTORY", "did you mean ETCD_DATA_DIR?"),
         ("MAINSTAY_CLIENT_CERT_AUTH", "did you mean ETCD_CLIENT_CERT_AUTH?"),
         ("MAINSTAY_EMULATED_VERSON", "did you mean MAINSTAY_EMULATED_VERSION?"),
         ("ETCD_ANONYMOUS_AUTH", "--anonymous-auth has none"),
     ] {
         let error = read("mainstay", &[(variable, "true")]).unwrap_err();
         assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn the_variables_of_images_and_scripts_are_no_misspellings() {
+    for name in ["HOME", "DATA", "IMAGE", "HOST_NAME", "UNSUPPORTED_ARCH", "STATIC_POD_VERSION"] {
+        read("mainstay", &[(&format!("ETCD_{name}"), "a")]).unwrap();
     }
 }
 

@@ -45,15 +45,6 @@ pub(super) async fn warn(
 const REPLACING: &str = "; docs/reference/resources.md says how to replace a stored range";
 
 fn endpoint_problem(advertised: IpAddr, primary: AddressRange) -> Option<String> {
-    let is_link_local = match advertised {
-        IpAddr::V4(address) => address.is_link_local(),
-        IpAddr::V6(address) => address.is_unicast_link_local(),
-    };
-    if is_link_local || advertised.is_multicast() {
-        return Some(format!(
-            "{advertised} is link-local or multicast. Set another --advertise-address"
-        ));
-    }
     // A server on loopback is not meant for pods.
     (!advertised.is_loopback() && family_of(advertised) != primary.family()).then(|| {
         format!(
@@ -70,15 +61,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_endpoint_must_be_routable_and_of_the_primary_family() {
+    fn an_endpoint_must_be_of_the_primary_family() {
         let range = AddressRange::parse("fd00::/112").unwrap();
-        for (address, works) in [
-            ("2001:db8::1", true),
-            ("127.0.0.1", true),
-            ("192.0.2.1", false),
-            ("fe80::1", false),
-            ("ff02::1", false),
-        ] {
+        for (address, works) in [("2001:db8::1", true), ("127.0.0.1", true), ("192.0.2.1", false)] {
             assert_eq!(
                 endpoint_problem(address.parse().unwrap(), range).is_none(),
                 works,

@@ -254,7 +254,8 @@ fn an_interrupted_join_leaves_a_learner_and_can_be_repeated() {
     let [one, two, three] = Machine::all("store", ["one", "two", "three"]);
     let _first = one.start("--cluster-init");
     // This mistake shows only after the member has been added.
-    two.is_refused(&format!("{} --auth-token=none", one.invitation()), "--auth-token");
+    let mistake = "--listen-metrics-urls=unix://missing/socket";
+    two.is_refused(&format!("{} {mistake}", one.invitation()), "directory must exist");
     one.sees(1, 1);
     // This member ends with all data, and before its promotion.
     let replica = three.start(&format!("{} --join-as-replica", one.invitation()));

@@ -245,7 +245,7 @@ fn type_checks(server: &TestServer, is_new: bool) {
 
 #[test]
 fn alpha_fields_of_1_37_are_validated() {
-    let server = start(37, "AllAlpha=true");
+    let server = start(37, "AllAlpha=true,AllBeta=true");
     let directory = |mode: u32| json!({"volumes": [{"name": "v", "emptyDir": {"mode": mode}}]});
     let mount = |options: &[&str]| json!({"volumeMounts": [{"name": "v", "mountPath": "/v", "bindMountOptions": options}]});
     let probe = |kind: &str, mut action: Value| {

@@ -52,17 +52,16 @@ fn an_address_with_leading_zeros_is_allocated_where_it_is_accepted() {
 
 #[test]
 fn a_range_that_cannot_work_is_named_at_startup() {
-    let (family, overlap) = ("IP family", "an address of this server");
+    let (family, overlap, v4) = ("IP family", "an address of this server", "203.0.113.1");
     // The ranges at the first start and at the second, when the stored ones count.
-    for (ranges, address, expected) in [
-        (["198.51.100.0/24", "2001:db8:1::/112"], "2001:db8::1", Some(family)),
-        (["2001:db8:1::/112,198.51.100.0/24"; 2], "203.0.113.1", Some(family)),
-        (["203.0.113.0/24", "198.51.100.0/24"], "203.0.113.1", Some(overlap)),
-        (["127.0.0.0/24"; 2], "203.0.113.1", Some(overlap)),
-        (["198.51.100.0/24", "203.0.113.0/24"], "203.0.113.1", None),
+    for (ranges, addresses, expected) in [
+        (["198.51.100.0/24", "2001:db8:1::/112"], [v4, "2001:db8::1"], [None, Some(family)]),
+        (["203.0.113.0/24", "198.51.100.0/24"], [v4; 2], [Some(overlap); 2]),
+        (["127.0.0.0/24"; 2], [v4; 2], [Some(overlap); 2]),
+        (["198.51.100.0/24", "203.0.113.0/24"], [v4; 2], [None; 2]),
     ] {
         let directory = Directory::new();
-        for range in ranges {
+        for ((range, address), expected) in ranges.into_iter().zip(addresses).zip(expected) {
             let flags =
                 ["--cores=1", "--service-cluster-ip-range", range, "--advertise-address", address];
             let server = Mainstay::serve(directory.path(), &flags);

@@ -117,20 +117,19 @@ fn nothing_waits_for_a_disabled_resource() {
     assert_eq!(api.post("/api/v1/namespaces", &json!({"metadata": {"name": "a"}})).status, 201);
 }
 
+const WITHOUT_FLOW_CONTROL: &str = "--enable-priority-and-fairness=false";
+
 #[test]
 fn a_server_with_only_the_core_group_becomes_ready() {
     for core in ["api/v1=true", "/v1", " v1 = true"] {
         let directory = Directory::new();
-        let flag =
-            format!("--runtime-config=api/all=false,{core},api/v1/podtemplates=false,aps/v1");
-        let server = Mainstay::serve(directory.path(), &[&flag]);
+        let flag = format!("--runtime-config=api/all=false,{core},api/v1/podtemplates=false");
+        let server = Mainstay::serve(directory.path(), &[&flag, WITHOUT_FLOW_CONTROL]);
         let api = ApiServer::of(&server, directory.path());
         let paths = ["/api/v1/pods", "/api/v1/podtemplates", "/apis/apps/v1/deployments"];
         assert_eq!(paths.map(|path| api.get(path).status), [200, 404, 404], "{core}");
         api.until(|reply| reply.status == 200, |api| api.get("/readyz"));
         assert_eq!(api.connect_as("alice", &[]).get("/api/v1/pods").status, 403);
-        server.wait_for_log(r#"--runtime-config: "aps/v1" is no known"#);
-        assert_eq!(server.stderr().matches("is no known").count(), 1, "{}", server.stderr());
     }
 }
 
@@ -143,7 +142,7 @@ fn objects_of_disabled_resources_are_not_maintained() {
     let directory = Directory::new();
     let flag =
         "--runtime-config=flowcontrol.apiserver.k8s.io/v1=false,apiregistration.k8s.io/v1=false";
-    let without = Mainstay::serve(directory.path(), &[flag]);
+    let without = Mainstay::serve(directory.path(), &[flag, WITHOUT_FLOW_CONTROL]);
     let with = Server::start(&[]);
     let api = ApiServer::new(with.directory.path());
     let path = "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/probes";
