@@ -2,6 +2,7 @@
 
 use std::io::{self, Read as _};
 use std::net::{IpAddr, SocketAddr};
+use std::os::fd::{AsRawFd as _, FromRawFd as _, OwnedFd};
 use std::sync::Arc;
 
 use rustix::process::geteuid;
@@ -71,14 +72,25 @@ impl LocalUsers {
     }
 }
 
-/// In a user namespace, the one ID that the kernel reports for all users outside it.
+/// The one ID that the kernel reports for all users outside our user namespace, if they share our
+/// network.
 fn unmapped_user() -> Option<u32> {
     let map = std::fs::read_to_string("/proc/self/uid_map").ok()?;
-    if map.split_whitespace().eq(["0", "0", "4294967295"]) {
+    if map.split_whitespace().eq(["0", "0", "4294967295"]) || has_own_network() {
         return None;
     }
     let id = std::fs::read_to_string("/proc/sys/kernel/overflowuid").unwrap_or_default();
     Some(id.trim().parse().unwrap_or(65534))
+}
+
+/// The kernel hands out the owner of a network namespace only if that is not outside our user namespace.
+#[allow(unsafe_code)]
+fn has_own_network() -> bool {
+    let Ok(network) = std::fs::File::open("/proc/self/ns/net") else { return false };
+    // SAFETY: the descriptor is open, and this request takes no argument.
+    let owner = unsafe { libc::ioctl(network.as_raw_fd(), libc::NS_GET_USERNS) };
+    // SAFETY: a result that is not negative is a new descriptor, which nothing else owns.
+    (owner >= 0).then(|| unsafe { OwnedFd::from_raw_fd(owner) }).is_some()
 }
 
 /// Whether only processes of this machine reach `address`.

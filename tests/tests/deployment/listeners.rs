@@ -185,6 +185,11 @@ fn users_outside_a_user_namespace_do_not_pass_as_the_servers_user() {
         let writes = |user: &u32| machine.writes(*user, "http://127.0.0.1:2379");
         assert_eq!(Vec::from_iter(EVERYONE.iter().copied().filter(writes)), expected, "as {id}");
     }
+    // In a network of its own, nobody else has that ID.
+    let script = r#"unshare --user --map-user=65534 --map-group=1 --keep-caps --net --pid --kill-child sh -ec '
+        ip link set lo up; cd "$0"; ../etcd >log 2>&1 &
+        curl -qsf --retry 20 --retry-delay 1 --retry-connrefused -d "{\"key\":\"YQ==\"}" 127.0.0.1:2379/v3/kv/put' "$0""#;
+    assert!(machine.shell(OWNER, script, &machine.home(OWNER, "own")).is_some());
 }
 
 #[test]
