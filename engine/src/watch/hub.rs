@@ -35,7 +35,7 @@ pub enum Step {
     Batch(WatchBatch),
     /// The watcher is synced. [`WatchHub::publish`] returns it when that changes.
     Wait,
-    /// Read batches from this revision from the WAL and call [`WatchHub::deliver_from_log`].
+    /// Read batches from this revision from the WAL and call [`WatchHub::deliver_page`].
     Behind { from_revision: Revision },
     /// The next revision was compacted, so the watch ends.
     Compacted { compacted: Revision },

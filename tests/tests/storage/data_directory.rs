@@ -164,7 +164,7 @@ fn a_start_with_a_wrong_flag_begins_no_log_and_removes_none() {
     let empty = Directory::new();
     refused(&empty);
     // A leftover log would stop the member from joining a new cluster.
-    assert_eq!(std::fs::read_dir(empty.path().join("member/wal")).expect("a folder").count(), 0);
+    assert_eq!(std::fs::read_dir(empty.path()).expect("a folder").count(), 0);
     assert_eq!(count(empty.path()), 0);
 
     let filled = filled();

@@ -431,7 +431,7 @@ fn names_managers_after_user_agents() {
     for (agent, manager) in [
         ("kubectl/v1.36 (linux)", "kubectl"),
         ("Mozilla 5.0", "Mozilla 5.0"),
-        ("", ""),
+        ("", "unknown"),
         ("a\tb/1", "ab"),
         (long.as_str(), &long[..128]),
     ] {
