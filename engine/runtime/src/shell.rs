@@ -114,7 +114,7 @@ mod tests {
             hide_argument(SECRET).unwrap();
             // The harness takes the further arguments as names of tests.
             let output = Command::new(std::env::current_exe().unwrap())
-                .args(["a_secret_leaves_the_process_list", "t=s3cret,s3cret", "kept", SECRET])
+                .args(["a_secret_leaves_the_process_list", "t=s3cret,s3cret", "a=b", SECRET])
                 .output()
                 .unwrap();
             let report = String::from_utf8_lossy(&output.stdout);
@@ -124,6 +124,6 @@ mod tests {
         hide_argument("").unwrap();
         hide_argument(SECRET).unwrap();
         let listed = fs::read_to_string("/proc/self/cmdline").unwrap();
-        assert!(listed.ends_with("\0t=xxxxxx,xxxxxx\0kept\0xxxxxx\0"), "{listed:?}");
+        assert!(listed.ends_with("\0t=xxxxxx,xxxxxx\0a=b\0xxxxxx\0"), "{listed:?}");
     }
 }
