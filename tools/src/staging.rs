@@ -38,7 +38,9 @@ pub(crate) struct Staging {
     offers: KeyOffers,
     /// `None` once the data belongs to a cluster.
     restored: RefCell<Option<Restored>>,
-    member_authority: Option<MemberAuthority>,
+    etcd_authority: Option<MemberAuthority>,
+    /// Whether members with a token share that CA.
+    is_authority_shared: bool,
     trust: RefCell<StoredTrust>,
 }
 
@@ -85,7 +87,8 @@ impl Staging {
             owner: RefCell::new(Owner::of(target)),
             offers: KeyOffers::default(),
             restored: RefCell::new(Some(Restored::default())),
-            member_authority: None,
+            etcd_authority: None,
+            is_authority_shared: false,
             trust: RefCell::default(),
         }
     }
@@ -94,7 +97,8 @@ impl Staging {
     pub(crate) fn with_keys(mut self, source: &KeySource) -> Result<Staging, Failure> {
         self.offers = source.read()?;
         self.add_former_peers(source.peer_urls()?);
-        self.member_authority = source.member_authority()?;
+        self.etcd_authority = source.etcd_authority()?;
+        self.is_authority_shared = source.member_authority()?.is_some();
         Ok(self)
     }
 
@@ -163,7 +167,7 @@ impl Staging {
 
     /// Whether the data is known to be that of members with a token.
     pub(crate) fn has_member_authority(&self) -> bool {
-        self.member_authority.is_some()
+        self.is_authority_shared
     }
 
     /// Moves the finished log to `directory`, which must be absent or empty, and links to it.
@@ -188,8 +192,12 @@ impl Staging {
     /// Moves the content into place, protected against etcd and owned by the server's user.
     pub(crate) fn complete(mut self) -> Result<(), Failure> {
         let data = self.data();
-        if let Some(authority) = &self.member_authority {
-            authority.write(&data).map_err(Failure::other)?;
+        if let Some(authority) = &self.etcd_authority {
+            let written = match self.is_authority_shared {
+                true => authority.write(&data),
+                false => authority.write_unshared(&data),
+            };
+            written.map_err(Failure::other)?;
         }
         let offers = std::mem::take(&mut self.offers);
         let keys = offers.install(&self.trust.borrow(), (&data, &self.target))?;

@@ -117,6 +117,47 @@ fn certificates_in_variables_select_tls() {
 }
 
 #[test]
+fn the_applications_certificate_leaves_the_user_to_the_password_and_outlasts_a_restore() {
+    if !crate::support::has_etcdctl("the certificate of applications") {
+        return;
+    }
+    let work = Directory::new();
+    let variables = [("WORK", text(work.path()))];
+    let serve = |data: &str| {
+        let script = format!(
+            r#"exec mainstay serve --data-dir "$WORK/{data}" --secure-port=0 --listen-client-urls=https://127.0.0.1:0"#
+        );
+        Mainstay::spawn(runbook::shell(&script, &variables))
+    };
+    let run = |script: &str| runbook::run(&format!(r#"cd "$WORK"; {script}"#), &variables);
+    let old = serve("old");
+    run(". old/admin.env; etcdctl user add root:a; etcdctl user grant-role root root; etcdctl role add app
+         etcdctl role grant-permission app readwrite /app; etcdctl user add app:b
+         etcdctl user grant-role app app; etcdctl auth enable; mainstayctl backup backup")
+    .unwrap();
+    assert!(old.stop().success());
+    run("mainstayctl restore backup --data-dir new --keys old").unwrap();
+    let _new = serve("new");
+
+    let as_application = |command: &str| {
+        run(&format!(
+            ". new/admin.env; ETCDCTL_CACERT=old/etcd-pki/ca.crt
+             ETCDCTL_CERT=old/etcd-pki/application.crt ETCDCTL_KEY=old/etcd-pki/application.key; {command}"
+        ))
+    };
+    as_application("etcdctl --user app:b put /app value").unwrap();
+    for (flags, expected) in [("--user app:b", "permission denied"), ("", "user name is empty")] {
+        let said = as_application(&format!("etcdctl {flags} get /registry/namespaces/default"));
+        assert!(said.as_ref().is_err_and(|said| said.contains(expected)), "{said:?}");
+    }
+    as_application(
+        r#"curl -qsSf --noproxy '*' --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY \
+            $ETCDCTL_ENDPOINTS/v3/auth/authenticate -d '{"name":"app","password":"b"}'"#,
+    )
+    .unwrap();
+}
+
+#[test]
 fn admin_env_and_printed_commands_work_in_a_folder_with_a_space_and_a_quote() {
     let work = Directory::new();
     let data = work.path().join("it's my data");

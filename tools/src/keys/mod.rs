@@ -64,6 +64,12 @@ impl KeySource {
         read.map_err(|reason| Failure::other(format!("--keys: {reason}")))
     }
 
+    /// The CA of etcd clients, if the directory is that of any server that has one.
+    pub(crate) fn etcd_authority(&self) -> Result<Option<MemberAuthority>, Failure> {
+        let read = self.keys.as_deref().map_or(Ok(None), MemberAuthority::read_any);
+        read.map_err(|reason| Failure::other(format!("--keys: {reason}")))
+    }
+
     pub(crate) fn read(&self) -> Result<KeyOffers, Failure> {
         // A store without TLS has no keys, and the runbooks are the same for it.
         let has_none = |path: &Path| path.join("FORMAT").is_file() && !path.join("pki").exists();

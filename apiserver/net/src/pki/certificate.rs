@@ -94,7 +94,9 @@ fn parameters(
     if let Some(organization) = organization {
         parameters.distinguished_name.push(DnType::OrganizationName, organization);
     }
-    parameters.distinguished_name.push(DnType::CommonName, common_name);
+    if !common_name.is_empty() {
+        parameters.distinguished_name.push(DnType::CommonName, common_name);
+    }
     parameters.not_before = now - CLOCK_SKEW;
     parameters.not_after = now + lifetime;
     Ok(parameters)

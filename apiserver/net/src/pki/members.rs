@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::certificate::{CertificateSpec, Purpose};
-use super::{PkiError, authority, damaged, files, issuer, signed};
+use super::{PkiError, authority, damaged, files, issue_to_etcd_clients, issuer, signed};
 
 /// The common name of every member's certificate. No client's has it.
 pub const PEER: &str = "mainstay-peer";
@@ -30,13 +30,22 @@ pub struct MemberAuthority {
 impl MemberAuthority {
     /// `None` unless the data directory has started or joined such a cluster.
     pub fn read(data_dir: &Path) -> Result<Option<MemberAuthority>, PkiError> {
-        let directory = directory(data_dir);
+        let marker = files::read(&directory(data_dir).join(MARKER))?;
+        marker.map(|_| MemberAuthority::read_files(data_dir)).transpose()
+    }
+
+    /// Like [`read`](Self::read), but also the CA that a server has for its own listener.
+    pub fn read_any(data_dir: &Path) -> Result<Option<MemberAuthority>, PkiError> {
+        let certificate = files::read(&directory(data_dir).join("ca.crt"))?;
+        certificate.map(|_| MemberAuthority::read_files(data_dir)).transpose()
+    }
+
+    fn read_files(data_dir: &Path) -> Result<MemberAuthority, PkiError> {
         let read = |name| {
-            let path = directory.join(name);
+            let path = directory(data_dir).join(name);
             String::from_utf8(files::read_bytes(&path)?).map_err(|error| damaged(&path, &error))
         };
-        let both = |_| Ok(MemberAuthority { certificate: read("ca.crt")?, key: read("ca.key")? });
-        files::read(&directory.join(MARKER))?.map(both).transpose()
+        Ok(MemberAuthority { certificate: read("ca.crt")?, key: read("ca.key")? })
     }
 
     /// Generates the CA of a new cluster. A server that had one for its etcd clients keeps that.
@@ -49,16 +58,21 @@ impl MemberAuthority {
 
     /// Makes this the CA of a data directory, durably.
     pub fn write(&self, data_dir: &Path) -> Result<(), PkiError> {
+        self.write_unshared(data_dir)?;
+        mark(&directory(data_dir))
+    }
+
+    /// Like [`write`](Self::write), for a server without a token.
+    pub fn write_unshared(&self, data_dir: &Path) -> Result<(), PkiError> {
         let directory = directory(data_dir);
         files::create_subdirectory(&directory)?;
         files::remove(&directory.join(MARKER))?;
         files::remove(&directory.join("ca.crt"))?;
         files::write(&directory.join("ca.key"), &self.key, files::SECRET)?;
-        files::write(&directory.join("ca.crt"), &self.certificate, files::PUBLIC)?;
-        mark(&directory)
+        files::write(&directory.join("ca.crt"), &self.certificate, files::PUBLIC)
     }
 
-    /// Issues the `peer` and `client` certificates, unless they are current. The first is valid for
+    /// Issues the certificates of this peer and of etcd clients, unless they are current. The first is valid for
     /// loopback and `names`, and also serves etcd clients.
     pub fn issue(
         &self,
@@ -76,14 +90,7 @@ impl MemberAuthority {
             names,
         };
         signed(&directory, "peer", &peer, &issuer, now)?;
-        // With etcd's authentication enabled, the common name is the user.
-        let client = CertificateSpec {
-            common_name: "root",
-            purpose: Purpose::Client,
-            names: Vec::new(),
-            ..peer
-        };
-        signed(&directory, "client", &client, &issuer, now).map(drop)
+        issue_to_etcd_clients(&directory, &issuer, now)
     }
 }
 

@@ -180,17 +180,36 @@ pub fn prepare_for_etcd(
     files::create_subdirectory(directory)?;
     let (authority, key) = authority(directory, now)?;
     let issuer = issuer(directory, &authority, &key)?;
-    let spec = |common_name, purpose, names| CertificateSpec {
-        common_name,
+    let names = [&["localhost", "127.0.0.1", "::1"].map(str::to_owned), names].concat();
+    let server = CertificateSpec {
+        common_name: "etcd-server",
         organization: None,
-        purpose,
+        purpose: Purpose::Server,
         names,
     };
-    let names = [&["localhost", "127.0.0.1", "::1"].map(str::to_owned), names].concat();
-    let server = spec("etcd-server", Purpose::Server, names);
     signed(directory, "server", &server, &issuer, now)?;
-    // With etcd's authentication enabled, the common name is the user.
-    signed(directory, "client", &spec("root", Purpose::Client, Vec::new()), &issuer, now).map(drop)
+    issue_to_etcd_clients(directory, &issuer, now)
+}
+
+/// With etcd's authentication enabled, the common name is the user. So `client` is root, and
+/// `application`, which has none, needs a password too.
+fn issue_to_etcd_clients(
+    directory: &Path,
+    issuer: &Issuer<'_, KeyPair>,
+    now: OffsetDateTime,
+) -> Result<(), PkiError> {
+    for (name, common_name, organization) in
+        [("client", "root", None), ("application", "", Some("etcd applications"))]
+    {
+        let spec = CertificateSpec {
+            common_name,
+            organization,
+            purpose: Purpose::Client,
+            names: Vec::new(),
+        };
+        signed(directory, name, &spec, issuer, now)?;
+    }
+    Ok(())
 }
 
 fn issuer(directory: &Path, pem: &str, key: &str) -> Result<Issuer<'static, KeyPair>, PkiError> {
