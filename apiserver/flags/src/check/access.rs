@@ -88,7 +88,7 @@ fn providers(
     let mut given =
         flags.anonymous_auth.map(|enabled| Anonymous { enabled, paths: Default::default() });
     let Some(path) = &own.authentication_config else {
-        let provider = provider(own)?.map(Arc::new);
+        let provider = provider(own, &flags.service_account_issuer)?.map(Arc::new);
         let anonymous = anonymous(given, allows_all)?;
         return Ok((provider.into_iter().collect(), anonymous, IssuerSelections::new()));
     };
@@ -122,13 +122,24 @@ fn anonymous(given: Option<Anonymous>, allows_all: bool) -> Result<Anonymous, St
 }
 
 /// The OIDC authenticator described by the `--oidc-*` flags.
-fn provider(flags: &ProviderFlags) -> Result<Option<Authenticator>, String> {
+fn provider(
+    flags: &ProviderFlags,
+    own_issuers: &[String],
+) -> Result<Option<Authenticator>, String> {
     let (Some(issuer), Some(client)) = (&flags.oidc_issuer_url, &flags.oidc_client_id) else {
         return Ok(None);
     };
     if !issuer.starts_with("https://") {
         let reason = format!("--oidc-issuer-url: {issuer}: URL scheme must be https");
         return Err(reason);
+    }
+    if issuer.contains(['?', '#']) {
+        return Err(format!("--oidc-issuer-url: {issuer}: remove its query and fragment"));
+    }
+    if own_issuers.contains(issuer) {
+        return Err(format!(
+            "--oidc-issuer-url: {issuer} is also --service-account-issuer; change one"
+        ));
     }
     let authorities = flags
         .oidc_ca_file
@@ -250,6 +261,12 @@ pub(super) fn authorization(flags: &AuthorizationFlags) -> Result<authz::Setting
         })?,
         None => authorizers(flags, policies.as_ref())?,
     };
+    if policies.is_some() && !authorizers.iter().any(|it| matches!(it, Authorizer::Abac(_))) {
+        return Err(
+            "--authorization-policy-file needs the authorizer ABAC. Add that, or remove the flag"
+                .to_owned(),
+        );
+    }
     Ok(authz::Settings { authorizers, file, policies })
 }
 

@@ -44,6 +44,15 @@ pub(super) fn kubernetes(
     let serving = findings.take(serving(flags));
     let tracer = findings.take(tracing::tracer(flags.api.tracing_config_file.as_deref(), &egress));
     let generated = trust.generates_ca.then(|| pki::Files::of(&flags.store.data_dir));
+    for (flag, tls) in [
+        ("kubelet-client-certificate", kubelets(flags, None).tls),
+        ("proxy-client-cert-file", aggregation(flags, None).tls),
+    ] {
+        if tls.certificate.is_some() {
+            let check = || tls.read().map_err(|error| error.to_string())?.check();
+            findings.rehearse(|| check().map_err(|reason| format!("--{flag}: {reason}")));
+        }
+    }
     Some(Kubernetes {
         listener,
         trust,
@@ -191,12 +200,13 @@ fn service_addresses(
             "--advertise-address: pods cannot reach {ip}, which is link-local or multicast. Give another"
         ));
     }
-    // With a token, the range is yet to come from the cluster, or from `mainstayctl init`.
-    let is_final =
-        flags.store.given.has("service-cluster-ip-range") || !flags.store.join.is_enabled();
-    if let Some(range) =
-        ranges.first().filter(|it| is_final && it.network.is_ipv6() != ip.is_ipv6())
-    {
+    // A stored range counts, and only a running server can replace it. `mainstayctl init` chooses a range
+    // after this check, by the address.
+    let store = &flags.store;
+    let is_stored = store.data_dir.join("member").exists() || store.given.has("join");
+    let is_chosen = store.given.has("service-cluster-ip-range") || !store.join.is_enabled();
+    let new_range = ranges.first().filter(|_| is_chosen && !is_stored);
+    if let Some(range) = new_range.filter(|it| it.network.is_ipv6() != ip.is_ipv6()) {
         return Err(format!(
             "--service-cluster-ip-range: {range} and the advertised address {ip} are of different IP \
              families, so the `kubernetes` Service would lead nowhere. Change that flag or --advertise-address"

@@ -75,7 +75,8 @@ pub(super) fn etcd_api(
     let authority = client_authority(flags, requirement, closes_default);
     let listeners = listeners(flags, serve.is_some(), closes_default, authority);
     check_clients(flags, &listeners, authority, findings);
-    if closes_default
+    if !flags.given.has("listen-client-urls")
+        && of_clients(&listeners).all(|listener| listener.url.tls)
         && let Some(url) = own.advertise_client_urls.iter().find(|url| url.starts_with("http://"))
     {
         findings.refuse(format!(

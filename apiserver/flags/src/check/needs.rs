@@ -19,6 +19,7 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("distributed-tracing-", &["enable-distributed-tracing"]),
     ("join-port", &["cluster-init", "join"]),
     ("oidc-", &["oidc-issuer-url"]),
+    ("oidc-groups-prefix", &["oidc-groups-claim"]),
     ("requestheader-", &["requestheader-client-ca-file"]),
 ];
 

@@ -15,6 +15,10 @@ impl Files {
         pki::prepare_for_etcd(directory.path(), &[], now).unwrap();
         let policy = "apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: Metadata}]\n";
         std::fs::write(directory.path().join("policy"), policy).unwrap();
+        let authorizers = "apiVersion: apiserver.config.k8s.io/v1\nkind: AuthorizationConfiguration\n\
+                           authorizers: [{type: RBAC, name: rbac}]\n";
+        std::fs::write(directory.path().join("authorizers"), authorizers).unwrap();
+        std::fs::write(directory.path().join("abac"), "{}").unwrap();
         Files(directory)
     }
 
@@ -75,6 +79,7 @@ fn a_protection_that_cannot_apply_is_refused() {
         --require-etcd-certificate=auto --advertise-client-urls=http://127.0.0.1:2379 => default listener is https://
         --listen-client-urls=https://127.0.0.1:1,http://127.0.0.1:1 => a port of its own
         --listen-metrics-urls=http://127.0.0.1:2379 => a port of its own
+        --cluster-init --listen-peer-urls=https://127.0.0.1:1 --advertise-client-urls=http://a:1 => default listener is https://
         --tls-min-version=TLS1.3 --tls-max-version=TLS1.2 => version
         --allow-local-users=no-such-user => no such user
         ",
@@ -115,6 +120,12 @@ fn a_setting_of_kubernetes_without_effect_is_refused() {
         --audit-log-maxage=1 => needs --audit-log-path
         --audit-policy-file=@policy --audit-log-path=@log --audit-log-mode=batch --audit-log-batch-buffer-size=0 => positive
         --oidc-groups-claim=groups => needs --oidc-issuer-url
+        --oidc-issuer-url=https://a --oidc-client-id=b --oidc-groups-prefix=c => needs --oidc-groups-claim
+        --oidc-issuer-url=https://a?b=c --oidc-client-id=b => query
+        --oidc-issuer-url=https://a --oidc-client-id=b --service-account-issuer=https://a => is also
+        --proxy-client-cert-file=@client.crt --proxy-client-key-file=@ca.key => --proxy-client-cert-file: 
+        --kubelet-client-certificate=@client.crt --kubelet-client-key=@ca.key => --kubelet-client-certificate: 
+        --authorization-config=@authorizers --authorization-policy-file=@abac => needs the authorizer ABAC
         --requestheader-allowed-names=proxy => needs --requestheader-client-ca-file
         --requestheader-client-ca-file=@ca.crt --client-ca-file=@ca.crt => shares a CA
         --requestheader-client-ca-file=@ca.crt --requestheader-uid-headers=X-Id => X-Remote-Uid
@@ -164,7 +175,7 @@ fn ordinary_settings_cause_no_warning() {
         "mainstay store --auto-tls=false --client-cert-auth=false --peer-client-cert-auth=false --backup-archive=false",
         "mainstay store --allow-local-users=root,7 --listen-peer-urls=https://127.0.0.1:1 PEER_PAIR",
         "mainstay --kubelet-certificate-authority=@data/pki/ca.crt --service-account-key-file=@data/pki/sa.pub",
-        "mainstay --join=[fd00::1] --join-token-file=@token --advertise-address=fd00::2",
+        "mainstay --join=[fd00::1] --join-token-file=@token --advertise-address=fd00::2 --service-cluster-ip-range=10.96.0.0/16",
         "mainstay --feature-gates=InitialCorruptCheck=true,SidecarContainers=true --controllers=*,-deployment",
     ] {
         let config = files.check(line).unwrap_or_else(|error| panic!("{line}: {error}"));

@@ -227,10 +227,23 @@ fn fits(list: &[String], value: &str) -> bool {
 impl Rule {
     /// Fails on a name that no request can have. The requests that were meant would get a later rule's level.
     fn check_names(&self) -> Result<(), String> {
-        for (field, names) in [("verbs", &self.verbs), ("namespaces", &self.namespaces)] {
-            if names.iter().any(|name| name == "*") {
-                return Err(format!("{field}: \"*\" matches nothing; to match all, omit {field}"));
+        let lists = [
+            ("users", &self.users),
+            ("userGroups", &self.user_groups),
+            ("verbs", &self.verbs),
+            ("namespaces", &self.namespaces),
+        ];
+        let of_objects = self.resources.iter().map(|it| ("resourceNames", &it.resource_names));
+        for (field, names) in lists.into_iter().chain(of_objects) {
+            if let Some(name) = names.iter().find(|name| name.contains('*')) {
+                return Err(format!(
+                    "{field}: {name:?} matches nothing; list whole names, or to match all, omit {field}"
+                ));
             }
+        }
+        let is_in_label = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-';
+        if let Some(name) = self.namespaces.iter().find(|name| !name.chars().all(is_in_label)) {
+            return Err(format!("namespaces: {name:?} is no valid name of a namespace"));
         }
         // Policies also list verbs that are only authorized, such as `impersonate`, which does no harm.
         for verb in &self.verbs {

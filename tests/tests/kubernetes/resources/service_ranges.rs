@@ -56,6 +56,7 @@ fn a_range_that_cannot_work_is_named_at_startup() {
     // The ranges at the first start and at the second, when the stored ones count.
     for (ranges, addresses, expected) in [
         (["198.51.100.0/24", "2001:db8:1::/112"], [v4, "2001:db8::1"], [None, Some(family)]),
+        (["198.51.100.0/24"; 2], [v4, "2001:db8::1"], [None, Some(family)]),
         (["203.0.113.0/24", "198.51.100.0/24"], [v4; 2], [Some(overlap); 2]),
         (["127.0.0.0/24"; 2], [v4; 2], [Some(overlap); 2]),
         (["198.51.100.0/24", "203.0.113.0/24"], [v4; 2], [None; 2]),

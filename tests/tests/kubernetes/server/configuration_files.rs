@@ -60,6 +60,14 @@ fn a_mistake_in_the_audit_policy_stops_the_server() {
         ("[{users: [a]}]", "rules[0].level: Required value"),
         ("[{level: Request, resource: []}]", "unknown field \"rules[0].resource\""),
         ("[{level: None, resources: [{resources: [secret]}]}]", "did you mean \"secrets\""),
+        ("[{level: None, users: ['system:serviceaccount:*']}]", "matches nothing"),
+        ("[{level: None, userGroups: ['*']}]", "matches nothing"),
+        ("[{level: None, namespaces: ['kube-*']}]", "matches nothing"),
+        ("[{level: None, namespaces: [Default]}]", "no valid name"),
+        (
+            "[{level: None, resources: [{resources: [pods], resourceNames: ['*']}]}]",
+            "matches nothing",
+        ),
         ("[{level: None}]\n---\nrules: []", "follows the first document"),
     ] {
         let policy = format!("apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: {rules}\n");
