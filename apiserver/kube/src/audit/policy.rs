@@ -247,12 +247,20 @@ impl Rule {
         }
         // Policies also list verbs that are only authorized, such as `impersonate`, which does no harm.
         for verb in &self.verbs {
+            if ["post", "put"].contains(&verb.as_str()) && !self.resources.is_empty() {
+                return Err(format!(
+                    "verbs: no request for a resource has {verb:?}; use create or update"
+                ));
+            }
             let meant = spelling::nearest(verb, VERBS.split(' '), 1);
             if let Some(meant) = meant.filter(|meant| meant != verb) {
                 return Err(format!("verbs: there is no {verb:?}; did you mean {meant:?}?"));
             }
         }
         for (index, Resources { group, resources, .. }) in self.resources.iter().enumerate() {
+            if resources.iter().any(|name| name == "*/*") {
+                return Err(format!("resources[{index}]: \"*/*\" matches nothing; use \"*\""));
+            }
             let mut names = resources.iter().map(String::as_str).chain(["*"]);
             names
                 .try_for_each(|name| spelling::check_with_subresource(&[group], name))

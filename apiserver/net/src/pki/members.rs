@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::certificate::{CertificateSpec, Purpose};
-use super::{PkiError, authority, damaged, files, issue_to_etcd_clients, issuer, signed};
+use super::{
+    PkiError, authority, check_authority, damaged, files, issue_to_etcd_clients, issuer, signed,
+};
 
 /// The common name of every member's certificate. No client's has it.
 pub const PEER: &str = "mainstay-peer";
@@ -41,11 +43,14 @@ impl MemberAuthority {
     }
 
     fn read_files(data_dir: &Path) -> Result<MemberAuthority, PkiError> {
+        let directory = directory(data_dir);
         let read = |name| {
-            let path = directory(data_dir).join(name);
-            String::from_utf8(files::read_bytes(&path)?).map_err(|error| damaged(&path, &error))
+            let path = directory.join(name);
+            files::read(&path)?.ok_or_else(|| damaged(&path, &"it is missing"))
         };
-        Ok(MemberAuthority { certificate: read("ca.crt")?, key: read("ca.key")? })
+        let (certificate, key) = (read("ca.crt")?, read("ca.key")?);
+        check_authority(&certificate, &key).map_err(|reason| damaged(&directory, &reason))?;
+        Ok(MemberAuthority { certificate, key })
     }
 
     /// Generates the CA of a new cluster. A server that had one for its etcd clients keeps that.

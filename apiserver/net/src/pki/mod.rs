@@ -179,6 +179,7 @@ pub fn prepare_for_etcd(
 ) -> Result<(), PkiError> {
     files::create_subdirectory(directory)?;
     let (authority, key) = authority(directory, now)?;
+    check_authority(&authority, &key).map_err(|reason| damaged(directory, &reason))?;
     let issuer = issuer(directory, &authority, &key)?;
     let names = [&["localhost", "127.0.0.1", "::1"].map(str::to_owned), names].concat();
     let server = CertificateSpec {
@@ -210,6 +211,17 @@ fn issue_to_etcd_clients(
         signed(directory, name, &spec, issuer, now)?;
     }
     Ok(())
+}
+
+/// Fails unless the key can sign for the CA.
+fn check_authority(certificate: &str, key: &str) -> Result<(), String> {
+    let key =
+        KeyPair::from_pem(key).map_err(|error| format!("ca.key is not a private key: {error}"))?;
+    match bundle::first_public_key(certificate.as_bytes()) {
+        None => Err("ca.crt holds no certificate".to_owned()),
+        Some(public) if public == rcgen::PublicKeyData::subject_public_key_info(&key) => Ok(()),
+        Some(_) => Err("ca.key is not the key of the first certificate in ca.crt".to_owned()),
+    }
 }
 
 fn issuer(directory: &Path, pem: &str, key: &str) -> Result<Issuer<'static, KeyPair>, PkiError> {
@@ -346,6 +358,27 @@ mod tests {
             service_address: "10.0.0.1".parse().unwrap(),
             server_url: Some("https://127.0.0.1:6443".to_owned()),
             server_authority: None,
+        }
+    }
+
+    #[test]
+    fn a_damaged_ca_of_etcd_is_neither_served_nor_restored() {
+        let (now, other) = (OffsetDateTime::now_utc(), new_key().unwrap().serialize_pem());
+        for (name, content) in [
+            ("ca.key", None),
+            ("ca.key", Some("")),
+            ("ca.key", Some(&*other)),
+            ("ca.crt", Some("")),
+        ] {
+            let data = tempfile::tempdir().unwrap();
+            let directory = members::directory(data.path());
+            prepare_for_etcd(&directory, &[], now).unwrap();
+            std::fs::remove_file(directory.join(name)).unwrap();
+            content.inspect(|content| std::fs::write(directory.join(name), content).unwrap());
+            let read = members::MemberAuthority::read_any(data.path()).map(drop);
+            for result in [read, prepare_for_etcd(&directory, &[], now)] {
+                assert!(matches!(result, Err(PkiError::Damaged { .. })), "{name}: {result:?}");
+            }
         }
     }
 

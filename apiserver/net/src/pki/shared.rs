@@ -3,14 +3,14 @@
 
 use std::path::{Path, PathBuf};
 
-use rcgen::{KeyPair, PublicKeyData as _};
+use rcgen::KeyPair;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::key_rotation::KeyRotation;
 use super::rotation::Rotation;
-use super::{PkiError, bundle, certificate, damaged, files, write_public_keys};
+use super::{PkiError, certificate, damaged, files, write_public_keys};
 
 /// Hold the [`Rotation`] and the [`KeyRotation`], once there has been one.
 const ROTATION: &str = "ca-rotation.json";
@@ -111,16 +111,9 @@ impl Shared {
 
     /// Fails unless a server can sign with these keys.
     pub fn check(&self) -> Result<(), String> {
-        let parse = |name: &str, pem: &str| {
-            KeyPair::from_pem(pem).map_err(|error| format!("{name} is not a private key: {error}"))
-        };
-        parse("sa.key", &self.service_account_key)?;
-        let key = parse("ca.key", &self.authority_key)?;
-        match bundle::first_public_key(self.authority.as_bytes()) {
-            None => Err("ca.crt holds no certificate".to_owned()),
-            Some(public) if public == key.subject_public_key_info() => Ok(()),
-            Some(_) => Err("ca.key is not the key of the first certificate in ca.crt".to_owned()),
-        }
+        KeyPair::from_pem(&self.service_account_key)
+            .map_err(|error| format!("sa.key is not a private key: {error}"))?;
+        super::check_authority(&self.authority, &self.authority_key)
     }
 
     pub(super) fn read_files(directory: &Path) -> Result<Option<Shared>, PkiError> {

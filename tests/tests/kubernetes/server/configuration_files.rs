@@ -63,6 +63,8 @@ fn a_mistake_in_the_audit_policy_stops_the_server() {
         ("[{level: None, users: ['system:serviceaccount:*']}]", "matches nothing"),
         ("[{level: None, userGroups: ['*']}]", "matches nothing"),
         ("[{level: None, namespaces: ['kube-*']}]", "matches nothing"),
+        ("[{level: None, resources: [{resources: ['*/*']}]}]", "matches nothing"),
+        ("[{level: None, verbs: [post], resources: [{resources: [pods]}]}]", "use create"),
         ("[{level: None, namespaces: [Default]}]", "no valid name"),
         (
             "[{level: None, resources: [{resources: [pods], resourceNames: ['*']}]}]",
