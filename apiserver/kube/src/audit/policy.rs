@@ -247,9 +247,9 @@ impl Rule {
         }
         // Policies also list verbs that are only authorized, such as `impersonate`, which does no harm.
         for verb in &self.verbs {
-            if ["post", "put"].contains(&verb.as_str()) && !self.resources.is_empty() {
+            if ["post", "put"].contains(&verb.as_str()) && self.paths.is_empty() {
                 return Err(format!(
-                    "verbs: no request for a resource has {verb:?}; use create or update"
+                    "verbs: no request for a resource has {verb:?}; use create or update, or add nonResourceURLs"
                 ));
             }
             let meant = spelling::nearest(verb, VERBS.split(' '), 1);

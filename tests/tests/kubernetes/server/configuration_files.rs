@@ -65,6 +65,7 @@ fn a_mistake_in_the_audit_policy_stops_the_server() {
         ("[{level: None, namespaces: ['kube-*']}]", "matches nothing"),
         ("[{level: None, resources: [{resources: ['*/*']}]}]", "matches nothing"),
         ("[{level: None, verbs: [post], resources: [{resources: [pods]}]}]", "use create"),
+        ("[{level: None, verbs: [put]}]", "use create"),
         ("[{level: None, namespaces: [Default]}]", "no valid name"),
         (
             "[{level: None, resources: [{resources: [pods], resourceNames: ['*']}]}]",
