@@ -60,7 +60,7 @@ pub enum ServeError {
     #[error("{0}")]
     Flag(String),
     #[error("{0}")]
-    Door(String),
+    Startup(String),
 }
 
 /// A server that is ready.

@@ -54,7 +54,7 @@ impl Banner {
 
     /// How the server has ended.
     pub(super) fn result(&self) -> Result<(), ServeError> {
-        self.failure.get().cloned().map_or(Ok(()), |failure| Err(ServeError::Door(failure)))
+        self.failure.get().cloned().map_or(Ok(()), |failure| Err(ServeError::Startup(failure)))
     }
 }
 

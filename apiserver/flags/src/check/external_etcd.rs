@@ -13,7 +13,8 @@ use crate::config::{Apiserver, ExternalEtcd};
 use crate::remote::ServersOverride;
 
 pub(super) fn apiserver(flags: &ApiserverFlags, findings: &mut Findings) -> Checked<Apiserver> {
-    let (serve, store) = (&flags.serve, &flags.serve.store);
+    let serve = &flags.serve;
+    let store = &serve.store;
     let overridden = flags.etcd_servers_overrides.iter().flat_map(|one| &one.servers);
     if let Some(flag) = store.given.any_of(&["etcd-cafile", "etcd-certfile"])
         && flags.etcd_servers.iter().chain(overridden).all(|url| url.scheme_str() == Some("http"))

@@ -37,7 +37,8 @@ pub(super) fn tracer(file: Option<&Path>, egress: &Egress) -> Result<Option<Arc<
         Some(endpoint) => endpoint.parse().map_err(|it: String| invalid("endpoint", &it))?,
         None => default_collector().map_err(refuse)?,
     };
-    let (tunnel, instance) = (egress.tunnel(Selection::ControlPlane), host::name());
+    let tunnel = egress.tunnel(Selection::ControlPlane);
+    let instance = host::name();
     let (collector, instance) =
         ((collector, headers_of_environment()?), instance.unwrap_or_default());
     Ok(Some(Tracer::new(collector, tunnel, rate, "apiserver", &instance)))
