@@ -4,7 +4,7 @@
 
 use std::alloc::{GlobalAlloc, Layout};
 
-use mainstay_engine::runtime::timing::background::Kind;
+use mainstay_runtime::timing::background::Kind;
 use mimalloc::MiMalloc;
 
 /// A block of this size returns its memory to the kernel when it is freed. mimalloc would keep it for a

@@ -55,5 +55,8 @@ pub(crate) const MEMORY_RELEASE_GROWTH_BYTES: u64 = 4 << 20;
 pub(crate) const AUTHORITY_RETRY_INITIAL: Duration = Duration::from_millis(5);
 pub(crate) const AUTHORITY_RETRY_MAX: Duration = Duration::from_millis(200);
 
+/// How long an empty server waits for the list of its backups. A bucket that is up responds sooner.
+pub(crate) const BACKUP_LISTING_WAIT: Duration = Duration::from_secs(10);
+
 /// How often a member compares its key files with the cluster's keys.
 pub(crate) const AUTHORITY_SYNC_INTERVAL: Duration = Duration::from_secs(1);

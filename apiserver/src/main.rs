@@ -4,9 +4,9 @@ use std::process::ExitCode;
 
 use mainstay_apiserver::allocator::Mimalloc;
 use mainstay_apiserver::serve;
-use mainstay_engine::runtime::recycling::Recycling;
-use mainstay_engine::runtime::{barriers, huge_pages};
 use mainstay_net::log::{self, LogLevel};
+use mainstay_runtime::recycling::Recycling;
+use mainstay_runtime::{barriers, huge_pages};
 
 #[global_allocator]
 #[allow(unsafe_code)]

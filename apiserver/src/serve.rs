@@ -11,6 +11,7 @@ mod core_config;
 mod corruption;
 mod credentials;
 mod early_probes;
+mod empty_start;
 mod etcd_certificates;
 mod hold;
 mod join;
@@ -30,17 +31,17 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::mpsc::Sender;
 
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{StartError, io_backend};
+use mainstay_engine::driver::{StartError, io_backend};
 use mainstay_flags::config::{JoinToken, Server};
 use mainstay_flags::{Config, preflight};
 use mainstay_net::listener::PortError;
 use mainstay_net::peers::PeerNetworkError;
-use mainstay_net::pki::PkiError;
 use mainstay_net::request::latency;
 use mainstay_net::tls::TlsError;
 use mainstay_net::{log, open_files};
+use mainstay_pki::PkiError;
 use mainstay_runtime::shell;
+use mainstay_runtime::signal::Shutdown;
 
 /// Why the server could not start.
 #[derive(Debug, thiserror::Error)]
@@ -128,6 +129,7 @@ pub(crate) fn run(config: Config, on_ready: Option<Sender<Started>>) -> Result<(
     for warning in &config.warnings {
         tracing::warn!("{warning}");
     }
+    mainstay_runtime::test_switches::report();
     open_files::raise_limit();
     memory::set_budget(process);
     io_backend::select(process.io).map_err(|error| ServeError::Flag(error.to_string()))?;

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 
-use mainstay_engine::runtime::context::Context;
-use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_runtime::context::Context;
+use mainstay_runtime::signal::Shutdown;
 use tempfile::TempDir;
 
 use crate::serve::{self, ServeError, Started};
@@ -130,7 +130,8 @@ mod tests {
             let kubeconfig = std::fs::read_to_string(server.kubeconfig()).unwrap();
             assert!(kubeconfig.contains(server.kubernetes_url()));
             let address = server.etcd_url().trim_start_matches("http://").to_owned();
-            let (mut stream, mut response) = (TcpStream::connect(&address).unwrap(), String::new());
+            let mut stream = TcpStream::connect(&address).unwrap();
+            let mut response = String::new();
             stream
                 .write_all(b"GET /health HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
                 .unwrap();

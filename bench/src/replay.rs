@@ -47,7 +47,8 @@ pub(crate) fn execute(args: &ReplayArgs) -> Result<ExitCode, String> {
     let plan = plan(args, length)?;
     let costs = cost_source(&args.run.server_pids, &args.run.metrics_urls, &plan.endpoints)?;
     let catalog = catalog(&plan, &survey, &args.allow_writes)?;
-    let (names, impersonates) = (Names::random(), args.identity == Identity::Impersonation);
+    let names = Names::random();
+    let impersonates = args.identity == Identity::Impersonation;
     let server = Endpoint::urls(&plan.endpoints);
     mainstay_generator::claim::announce(format_args!(
         "namespaces and nodes named {}* at {server}",
@@ -62,7 +63,8 @@ pub(crate) fn execute(args: &ReplayArgs) -> Result<ExitCode, String> {
         );
     }
     let translator = Translator { names, catalog, survey, impersonates, speed: args.speed };
-    let (tally, stored) = (Mutex::default(), Mutex::default());
+    let tally = Mutex::default();
+    let stored = Mutex::default();
     let replay = Arc::new(Replay { log, end, translator, tally, stored });
     let outcome = prepare(&plan, &replay).and_then(|requests| {
         let rate = (requests.max(1) as f64 / length.as_secs_f64()).min(limits::RATE_MAX);

@@ -30,18 +30,21 @@ const SETTLING: Duration = Duration::from_secs(1);
 /// # Errors
 /// When the server does not start, refuses the Leases, or lacks any after a start.
 pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
-    let (name, path) = ("mainstay".to_owned(), options.mainstay_bin.clone());
+    let name = "mainstay".to_owned();
+    let path = options.mainstay_bin.clone();
     let peer = Peer { name, kind: PeerKind::Mainstay, path, arguments: Vec::new(), store: None }
         .locate()?;
     output::check_writable([&options.json])?;
-    let (facts, info) = (MachineInfo::collect(&options.directory), api_server_info(&peer));
+    let facts = MachineInfo::collect(&options.directory);
+    let info = api_server_info(&peer);
     println!("{}", info.version);
     let mut document =
         json!({"facts": facts, "peer": info, "leases": options.leases, "starts": []});
     let mut measure = |kind: &str, host: HostMeter, server: &ApiServer| -> Result<Start, String> {
         let start = Start::of(server, host)?;
         let mut entry = json!(start);
-        (entry["kind"], entry["logs"]) = (json!(kind), json!(server.logs()));
+        entry["kind"] = json!(kind);
+        entry["logs"] = json!(server.logs());
         let address = server.target().at(&server.target().endpoint);
         entry["metrics"] = json!(FirstMetrics::before_start(vec![address]).changes());
         document["starts"].as_array_mut().expect("it is a list").push(entry);

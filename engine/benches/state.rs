@@ -101,7 +101,8 @@ fn fill(what: &str, keys: usize, order: impl Iterator<Item = usize>) -> Mvcc {
         mvcc.install(record);
         mvcc.settle(revision);
     });
-    let (live, held) = (mvcc.usage().live_bytes, resident_bytes().saturating_sub(before));
+    let live = mvcc.usage().live_bytes;
+    let held = resident_bytes().saturating_sub(before);
     println!(
         "    {:.1} B per key beside key and value: {:.3} times the live bytes",
         (held as f64 - live as f64) / keys as f64,
@@ -209,7 +210,8 @@ fn subscribe(
 }
 
 fn watchers(keys: usize) {
-    let (mut hub, part) = (WatchHub::new(1, 0), keys / 10);
+    let mut hub = WatchHub::new(1, 0);
+    let part = keys / 10;
     subscribe(&mut hub, "watch a key each", keys, (0..keys).map(|n| KeyRange::Single(key(n))));
     let prefix = |n| KeyRange::prefix(format!("/registry/pods/namespace-{n:07}/").as_bytes());
     subscribe(&mut hub, "watch a prefix each", part, (0..part).map(prefix));

@@ -9,11 +9,12 @@ use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use mainstay_engine::driver::{Core, Options, run};
 use mainstay_engine::request::{
     DeleteRange, KeyRange, Operation, OperationResponse, Put, RangeRequest, Transaction,
 };
-use mainstay_engine::runtime::{Core, Options, run, spawn_local, timer};
 use mainstay_engine::{Record, Store};
+use mainstay_runtime::{spawn_local, timer};
 
 /// Concurrent writers, and each one's pause between writes.
 const WRITERS: usize = 4;
@@ -27,7 +28,8 @@ fn main() {
     let directory = PathBuf::from(arguments.next().expect("a directory to use"));
     let mut number =
         |default| arguments.next().map_or(default, |text| text.parse().expect("a number"));
-    let (keys, cores) = (number(1_000_000), number(2));
+    let keys = number(1_000_000);
+    let cores = number(2);
     std::fs::remove_dir_all(&directory).ok();
     let options = Options { data_dir: directory.clone(), cores, ..Options::default() };
     run(&options, move |core: Core| async move {
@@ -82,7 +84,8 @@ async fn fill(store: &Store, keys: usize) {
             timer::sleep(Duration::from_micros(100)).await;
         }
         open.set(open.get() + 1);
-        let (store, open) = (store.clone(), Rc::clone(&open));
+        let store = store.clone();
+        let open = Rc::clone(&open);
         spawn_local(async move {
             put(&store, format!("/registry/bulk/default/object-{number:010}")).await;
             open.set(open.get() - 1);
@@ -99,7 +102,9 @@ async fn measure(store: &Store, keys: usize) {
     let phase = Rc::new(Cell::new("before"));
     let waits = Rc::new(RefCell::new(Vec::<(&str, Duration)>::new()));
     for writer in 0..WRITERS {
-        let (store, phase, waits) = (store.clone(), Rc::clone(&phase), Rc::clone(&waits));
+        let store = store.clone();
+        let phase = Rc::clone(&phase);
+        let waits = Rc::clone(&waits);
         spawn_local(async move {
             for number in 0_u64.. {
                 if phase.get() == "end" {

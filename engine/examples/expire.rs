@@ -10,8 +10,9 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use mainstay_engine::Store;
+use mainstay_engine::driver::{Core, Options, run};
 use mainstay_engine::request::{KeyRange, Operation, Put, RangeRequest, Transaction};
-use mainstay_engine::runtime::{Core, Options, run, spawn_local, timer};
+use mainstay_runtime::{spawn_local, timer};
 
 /// Seconds; long enough to grant all leases first.
 const TTL: i64 = 60;
@@ -26,7 +27,8 @@ fn main() {
     let directory = PathBuf::from(arguments.next().expect("a directory to use"));
     let mut number =
         |default| arguments.next().map_or(default, |text| text.parse().expect("a number"));
-    let (leases, cores) = (number(100_000), number(2));
+    let leases = number(100_000);
+    let cores = number(2);
     std::fs::remove_dir_all(&directory).ok();
     let options = Options { data_dir: directory.clone(), cores, ..Options::default() };
     run(&options, move |core: Core| async move {
@@ -66,7 +68,8 @@ async fn measure(store: &Store, leases: i64) {
             timer::sleep(Duration::from_micros(100)).await;
         }
         open.set(open.get() + 1);
-        let (store, open) = (store.clone(), Rc::clone(&open));
+        let store = store.clone();
+        let open = Rc::clone(&open);
         spawn_local(async move {
             store.lease_grant(TTL, id).await.expect("a lease");
             put(&store, format!("/leased/{id:08}"), id).await;
@@ -84,7 +87,9 @@ async fn measure(store: &Store, leases: i64) {
     let phase = Rc::new(Cell::new("before"));
     let waits = Rc::new(RefCell::new(Vec::<(&str, Duration)>::new()));
     for writer in 0..WRITERS {
-        let (store, phase, waits) = (store.clone(), Rc::clone(&phase), Rc::clone(&waits));
+        let store = store.clone();
+        let phase = Rc::clone(&phase);
+        let waits = Rc::clone(&waits);
         spawn_local(async move {
             while phase.get() != "end" {
                 let started = Instant::now();

@@ -15,11 +15,11 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 use std::time::{Duration, Instant};
 
+use mainstay_engine::driver::disk::{DataDirectory, Durability, LogOptions, LogWriter};
 use mainstay_engine::effect::{Batch, Change, Effect, Item};
 use mainstay_engine::log::encode::encode;
 use mainstay_engine::log::replay::Commitment;
 use mainstay_engine::record::Record;
-use mainstay_engine::runtime::disk::{DataDirectory, Durability, LogOptions, LogWriter};
 
 /// Entries retained when segments are released, as if by a snapshot.
 const ENTRIES_KEPT: u64 = 20_000;
@@ -71,7 +71,9 @@ fn write(
     // The start time of each waiting committer, and the frames in flight.
     let mut queue: Vec<Instant> = vec![Instant::now(); committers];
     let mut frames: VecDeque<(u64, Vec<Instant>)> = VecDeque::new();
-    let (mut durable, mut index, mut revision) = (0, 0, 1);
+    let mut durable = 0;
+    let mut index = 0;
+    let mut revision = 1;
     let started = Instant::now();
     while started.elapsed() < duration {
         if !queue.is_empty() && frames.len() < writer.depth() {

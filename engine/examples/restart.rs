@@ -15,9 +15,10 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures_util::future::join_all;
 use mainstay_engine::Store;
+use mainstay_engine::driver::{Options, Tuning, open};
 use mainstay_engine::request::{KeyRange, Operation, Put, RangeRequest, Transaction};
-use mainstay_engine::runtime::{Options, Tuning, open, timer};
 use mainstay_engine::snapshot::policy::SnapshotPolicy;
+use mainstay_runtime::timer;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

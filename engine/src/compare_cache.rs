@@ -175,14 +175,16 @@ mod tests {
 
     /// A path that ends in a slash is a directory.
     fn range(path: &str) -> KeyRange {
-        match path.ends_with('/') {
-            true => KeyRange::prefix(path.as_bytes()),
-            false => KeyRange::Single(path.to_owned().into()),
+        if path.ends_with('/') {
+            KeyRange::prefix(path.as_bytes())
+        } else {
+            KeyRange::Single(path.to_owned().into())
         }
     }
 
     fn compare(path: &str, revision: Revision) -> Compare {
-        let (comparison, target) = (Comparison::Equal, CompareTarget::Mod(revision));
+        let comparison = Comparison::Equal;
+        let target = CompareTarget::Mod(revision);
         Compare { range: range(path), comparison, target }
     }
 
@@ -217,7 +219,8 @@ mod tests {
             ("/own/key", 0, false),
             ("/own/", 0, false),
         ] {
-            let (cache, compare) = (CompareCache::default(), compare(path, revision));
+            let cache = CompareCache::default();
+            let compare = compare(path, revision);
             fill(&cache, &compare);
             assert_eq!(cache.read().confirm(&compare), is_confirmed, "{path}");
         }
@@ -227,7 +230,8 @@ mod tests {
     fn a_write_drops_exactly_the_copies_that_it_overlaps() {
         let paths = ["k", "/k", "/k/", "/k/l", "/k/l/", "/k/l/m", "/k/l/m/", "/k/l/m/n", "/k/m"];
         for (copied, written) in paths.iter().flat_map(|one| paths.map(|other| (one, other))) {
-            let (cache, compare) = (CompareCache::default(), compare(copied, 0));
+            let cache = CompareCache::default();
+            let compare = compare(copied, 0);
             fill(&cache, &compare);
             cache.invalidate(&delete(written));
             let is_kept = !range(copied).overlaps(&range(written));

@@ -47,9 +47,10 @@ pub(crate) fn of_range(range: &KeyRange) -> impl Iterator<Item = &[u8]> {
 fn slots<'a>(directories: impl Iterator<Item = &'a [u8]>) -> impl Iterator<Item = usize> {
     directories.take(LEVELS).enumerate().map(|(level, directory)| {
         let hash = placement::hash(directory) as usize;
-        match level < UPPER_LEVELS {
-            true => hash % UPPER_SLOTS,
-            false => UPPER_SLOTS + hash % (SLOTS - UPPER_SLOTS),
+        if level < UPPER_LEVELS {
+            hash % UPPER_SLOTS
+        } else {
+            UPPER_SLOTS + hash % (SLOTS - UPPER_SLOTS)
         }
     })
 }
@@ -105,7 +106,8 @@ impl ShardDirectories {
         self.last.extend_from_slice(of_key(key).last().unwrap_or_default());
         self.used.resize(SLOTS / 64, 0);
         for slot in slots(of_key(key)) {
-            let (word, bit) = (&mut self.used[slot / 64], 1 << (slot % 64));
+            let word = &mut self.used[slot / 64];
+            let bit = 1 << (slot % 64);
             if let Some((owners, core)) = self.published.as_ref().filter(|_| *word & bit == 0) {
                 owners.slots[slot].fetch_or(*core, Ordering::SeqCst);
             }

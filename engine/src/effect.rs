@@ -137,7 +137,7 @@ pub enum Control {
         id: LeaseId,
         ttl: i64,
     },
-    /// The deletion of the attached keys is a separate effect just before it in the same batch.
+    /// The deletion of the attached keys is a separate item before it.
     LeaseRevoke {
         id: LeaseId,
     },

@@ -1,20 +1,21 @@
 //! Mainstay's storage engine: write-ahead log, MVCC, leases, watch, sharding and replication.
 //!
-//! Everything outside [`runtime`] is a pure state machine, without clock, I/O or threads. Only
-//! `runtime` uses io_uring, files, sockets and the clock. [`Store`] is the handle through
+//! Everything outside [`driver`] is a pure state machine, without clock, I/O or threads. Only
+//! `driver` uses io_uring, files, sockets and the clock. [`Store`] is the handle through
 //! which the API layers send requests.
 
-mod admission;
 pub mod alarms;
 pub mod auth_version;
 pub mod catch_up;
 pub mod cluster;
 mod compare_cache;
 mod directories;
+pub mod driver;
 pub mod durability;
 pub mod effect;
 pub mod error;
 mod hash_index;
+mod leader_gate;
 pub mod lease;
 pub mod limits;
 pub mod log;
@@ -30,7 +31,7 @@ pub mod record;
 pub mod replica;
 pub mod request;
 pub mod restored;
-pub mod runtime;
+mod revision_jump;
 pub mod sequencer;
 pub mod shard;
 pub mod shared;
@@ -40,7 +41,7 @@ pub mod snapshot;
 mod space;
 pub mod watch;
 
+pub use driver::store::{Store, Watcher};
 pub use error::StoreError;
 pub use mainstay_runtime::counters::durations;
 pub use record::{LeaseId, Record, Revision};
-pub use runtime::store::{Store, Watcher};

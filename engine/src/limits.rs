@@ -126,6 +126,10 @@ pub(crate) const REPLAY_GROWTH_SHARE: u64 = 64;
 /// Milliseconds between a core's ticks, at which leases expire: etcd's interval.
 pub(crate) const TICK_MS: u64 = 500;
 
+/// How long the installation of a snapshot waits for the cores to free the old state, which each does at its
+/// next tick, and then for them to return its pages, which each does within a second.
+pub(crate) const INSTALL_ROOM_WAIT_MS: u64 = 4 * TICK_MS;
+
 /// A core whose tick is this many milliseconds late was blocked. Timers are far more exact.
 pub(crate) const LATE_TICK_MS: u64 = TICK_MS / 2;
 
@@ -146,6 +150,17 @@ pub(crate) const CONTROLS: usize = 16_384;
 
 /// The same limit in bytes; only documents are large.
 pub(crate) const CONTROL_BYTES: usize = 64 << 20;
+
+/// The largest payload in which recovery looks for a flipped bit. The checksum of a torn one matches
+/// some bit by chance, at this size once in 8,000 times, and the start is then refused needlessly.
+pub const BIT_SEARCH_BYTES: usize = 64 << 10;
+
+/// The least by which a new history's revision rises if the clock is of no use. It is more than the
+/// writes of a day at 10,000 a second.
+pub(crate) const REVISION_JUMP_MIN: i64 = 1_000_000_000;
+
+/// The pause before a member asks again for that jump. It is short, since the member serves nothing until then.
+pub(crate) const REVISION_JUMP_RETRY: Duration = Duration::from_millis(100);
 
 /// Revisions by which the ceiling of relaxed writes is raised, and so the most that a crash may
 /// skip.
@@ -250,7 +265,7 @@ pub(crate) const DISK_RESERVE_BYTES: u64 = 64 << 20;
 /// What a snapshot needs for each key and lease besides the live bytes.
 pub(crate) const SNAPSHOT_ROW_BYTES: u64 = 80;
 
-/// How often a member reports its full disk, and how long the others believe a report.
+/// How often a member reports its full or stalled disk, and how long the others believe a report.
 pub(crate) const DISK_REPORT_MS: u64 = 1_000;
 pub(crate) const DISK_REPORT_LIFETIME_MS: u64 = 3_500;
 
@@ -321,12 +336,6 @@ pub(crate) const DELETION_STOP_MS: u64 = 1_000;
 
 /// The time without a read for a peer after which it counts as having caught up.
 pub(crate) const CATCH_UP_IDLE: Duration = Duration::from_secs(1);
-
-/// How long a leader may hold a commit notice, which is how much older a serializable read can be.
-pub(crate) const NOTICE_DELAY_MS: u64 = 10;
-
-/// How long a follower's permission for that lasts, in case its revocation is lost.
-pub(crate) const NOTICE_PERMISSION_MS: u64 = 2_000;
 
 /// The highest rate at which segments and snapshots are reread for damage: a few percent of a slow disk.
 pub(crate) const SCRUB_BYTES_PER_SECOND: u64 = 8 << 20;

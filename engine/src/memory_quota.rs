@@ -80,7 +80,8 @@ mod tests {
     use crate::shard::Shard;
 
     fn put(key: &'static str, bytes: usize) -> Operation {
-        let (key, value) = (key.into(), vec![0; bytes].into());
+        let key = key.into();
+        let value = vec![0; bytes].into();
         let (previous, ignore_value, ignore_lease) = Default::default();
         Operation::Put(Put { key, value, lease: 0, previous, ignore_value, ignore_lease })
     }

@@ -15,7 +15,7 @@ use crate::request::{
     HashKv, KeyRange, LeaseStatus, PrefixUsage, RangeRequest, RangeResponse, Transaction,
     TransactionResponse,
 };
-use crate::shard::Shard;
+use crate::shard::{DeletedKeys, Shard};
 use crate::snapshot::{self, Part};
 
 /// Identifies a pending request on one core.
@@ -34,7 +34,7 @@ impl Hasher for RequestIdHasher {
     }
 
     fn write(&mut self, _bytes: &[u8]) {
-        unreachable!("a token is a number");
+        unreachable!("a request ID is a number");
     }
 
     fn write_u64(&mut self, request_id: u64) {
@@ -146,7 +146,7 @@ pub struct ReleaseCondition {
     /// Everything up to this revision is committed.
     pub visible_at: Revision,
     /// The member must still be in the leadership epoch in which it evaluated the request.
-    pub reign: LeadershipEpoch,
+    pub epoch: LeadershipEpoch,
     /// A quorum must confirm its leadership, because the request has no effect whose commit would.
     pub confirm: bool,
 }
@@ -154,7 +154,7 @@ pub struct ReleaseCondition {
 impl ReleaseCondition {
     #[inline]
     pub(crate) fn epoch(&self) -> LeadershipEpoch {
-        self.reign
+        self.epoch
     }
 
     #[inline]
@@ -205,35 +205,28 @@ impl Gathered {
     }
 }
 
-/// The deletion, at one revision, of all live keys in some frozen ranges.
-#[derive(Debug, Clone)]
-pub struct RangeDeletion {
-    pub revision: Revision,
-    pub ranges: Vec<KeyRange>,
-}
-
 /// A message between cores.
 #[derive(Debug)]
 pub enum Message {
     /// To the owner of all keys of the transaction.
     Evaluate {
-        token: RequestId,
+        request_id: RequestId,
         transaction: Transaction,
-        reign: LeadershipEpoch,
+        epoch: LeadershipEpoch,
     },
     Evaluated {
-        token: RequestId,
+        request_id: RequestId,
         outcome: Outcome,
         due: ReleaseCondition,
     },
 
     /// To core 0: a request that it handles for all cores.
     Forward {
-        token: RequestId,
+        request_id: RequestId,
         request: Request,
     },
     Forwarded {
-        token: RequestId,
+        request_id: RequestId,
         outcome: Outcome,
         due: ReleaseCondition,
     },
@@ -241,40 +234,40 @@ pub enum Message {
     /// To core 0: an effect to be ordered and logged.
     Effect {
         effect: Effect,
-        reign: LeadershipEpoch,
+        epoch: LeadershipEpoch,
     },
     /// To every core: the next committed batch.
     Committed(SharedBatch),
 
     /// To a shard: records for a read in progress.
     ReadSlice {
-        token: RequestId,
+        request_id: RequestId,
         slice: Slice,
     },
     SliceRead {
-        token: RequestId,
+        request_id: RequestId,
         result: Result<Chunk, StoreError>,
     },
     /// To a shard: one slice of counting the live keys of the range at the revision.
     Count {
-        token: RequestId,
+        request_id: RequestId,
         range: KeyRange,
         revision: Revision,
         /// Where the slice before ended.
         resume_from: Option<Bytes>,
     },
     Counted {
-        token: RequestId,
+        request_id: RequestId,
         result: Result<CountChunk, StoreError>,
     },
 
     /// From core 0 to a shard: a slice for a snapshot.
     TakeSlice {
-        token: RequestId,
+        request_id: RequestId,
         part: Part,
     },
     SliceTaken {
-        token: RequestId,
+        request_id: RequestId,
         slice: snapshot::Slice,
     },
 
@@ -292,7 +285,8 @@ pub enum Message {
     /// Like `Install`, for a bulk deletion. The keys stay frozen until each has its tombstone.
     End {
         job: u64,
-        ended: Box<RangeDeletion>,
+        revision: Revision,
+        keys: Box<DeletedKeys>,
     },
     /// Response to Install and End: reads on this shard see the job's changes.
     Installed {
@@ -317,15 +311,15 @@ pub enum Message {
     },
     /// To every core: this member leads, and requests may be evaluated.
     TakeLead {
-        reign: LeadershipEpoch,
+        epoch: LeadershipEpoch,
     },
     /// To every core: leadership is lost; roll back uncommitted changes.
     StepDown {
-        reign: LeadershipEpoch,
+        epoch: LeadershipEpoch,
     },
     /// To core 0: the rollback is complete.
     SteppedDown {
-        reign: LeadershipEpoch,
+        epoch: LeadershipEpoch,
     },
     /// To core 0: a read index request.
     Confirm {

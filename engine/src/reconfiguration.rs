@@ -91,9 +91,10 @@ pub(crate) fn check_change(
                 return Err(StoreError::PeerUrlExists);
             }
             let learners = situation.members.iter().filter(|member| member.is_learner).count();
-            match *is_learner && learners >= situation.rules.learners_max {
-                true => Err(StoreError::TooManyLearners),
-                false => Ok(()),
+            if *is_learner && learners >= situation.rules.learners_max {
+                Err(StoreError::TooManyLearners)
+            } else {
+                Ok(())
             }
         }
         MemberChange::Remove { id } => {
@@ -123,9 +124,10 @@ pub(crate) fn check_update(
         return Err(StoreError::MemberNotFound(update.id));
     }
     let urls = update.peer_urls.as_deref().unwrap_or_default();
-    match situation.has_peer_url(urls, Some(update.id)) {
-        true => Err(StoreError::PeerUrlExists),
-        false => Ok(()),
+    if situation.has_peer_url(urls, Some(update.id)) {
+        Err(StoreError::PeerUrlExists)
+    } else {
+        Ok(())
     }
 }
 
@@ -140,9 +142,10 @@ fn check_quorum_of_addition(situation: &Situation<'_>, learner: bool) -> Result<
     if !learner && started < quorum(voters + 1) {
         return Err(StoreError::NotEnoughStartedMembers);
     }
-    match situation.connected_voters() < quorum(voters + 1) {
-        true => Err(StoreError::UnhealthyCluster),
-        false => Ok(()),
+    if situation.connected_voters() < quorum(voters + 1) {
+        Err(StoreError::UnhealthyCluster)
+    } else {
+        Ok(())
     }
 }
 
@@ -162,9 +165,10 @@ fn check_quorum_of_removal(situation: &Situation<'_>, id: u64) -> Result<(), Sto
         return Ok(());
     }
     let voters = situation.voters().count();
-    match situation.connected_voters() - 1 < quorum(voters - 1) {
-        true => Err(StoreError::UnhealthyCluster),
-        false => Ok(()),
+    if situation.connected_voters() - 1 < quorum(voters - 1) {
+        Err(StoreError::UnhealthyCluster)
+    } else {
+        Ok(())
     }
 }
 
@@ -172,9 +176,10 @@ fn check_quorum_of_removal(situation: &Situation<'_>, id: u64) -> Result<(), Sto
 fn check_quorum_of_promotion(situation: &Situation<'_>) -> Result<(), StoreError> {
     let voters = situation.voters().count() + 1;
     let started = situation.voters().filter(|member| has_started(member)).count() + 1;
-    match situation.rules.strict && started < quorum(voters) {
-        true => Err(StoreError::NotEnoughStartedMembers),
-        false => Ok(()),
+    if situation.rules.strict && started < quorum(voters) {
+        Err(StoreError::NotEnoughStartedMembers)
+    } else {
+        Ok(())
     }
 }
 

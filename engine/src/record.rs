@@ -39,7 +39,8 @@ impl Eq for Record {}
 
 impl fmt::Debug for Record {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (key, value) = (self.key().escape_ascii(), self.value().escape_ascii());
+        let key = self.key().escape_ascii();
+        let value = self.value().escape_ascii();
         write!(formatter, "Record(\"{key}\" = \"{value}\", {:?})", self.0.metadata())
     }
 }

@@ -136,7 +136,8 @@ impl Rest {
     /// Core 0's state for a restarting member, clustered or not.
     pub(crate) fn into_member(self, cores: usize, restart: Restart) -> StoreController {
         let Restart { config, revision, pending } = restart;
-        let (applied, seed) = (config.applied, config.seed);
+        let applied = config.applied;
+        let seed = config.seed;
         let damaged: Vec<u64> = config.damaged.iter().map(|damage| damage.index).collect();
         let node = Node::new(config);
         let alone = node.is_single_node();

@@ -336,7 +336,8 @@ impl Sequencer {
         {
             self.next_revision += 1;
             let batch = self.next_batch(deletion.revision - 1, vec![Item::Deletion(deletion)]);
-            let (control_ids, class) = (Vec::new(), Class::Fsync);
+            let control_ids = Vec::new();
+            let class = Class::Fsync;
             return Some(Contents {
                 batch,
                 payload,
@@ -366,7 +367,8 @@ impl Sequencer {
     }
 
     fn next_batch(&self, revision_before: Revision, items: Vec<Item>) -> SharedBatch {
-        let (index, term) = (self.node.last_index() + 1, self.node.term());
+        let index = self.node.last_index() + 1;
+        let term = self.node.term();
         let revision_after = self.next_revision - 1;
         Arc::new(Batch { index, term, revision_before, revision_after, items })
     }
@@ -376,7 +378,8 @@ impl Sequencer {
     fn take_items(&mut self) -> (Packing, Vec<u64>, Class, Option<Revision>) {
         // The batch stays in the watch ring, so its capacity must not be that of a whole backlog.
         let ready = self.effects.iter().take(PREALLOCATED_ITEMS).take_while(|slot| slot.is_some());
-        let (mut packing, mut control_ids) = (Packing::with_capacity(ready.count()), Vec::new());
+        let mut packing = Packing::with_capacity(ready.count());
+        let mut control_ids = Vec::new();
         self.take_controls(&mut packing, &mut control_ids);
         // If no batch is pending, relaxed effects get a batch of their own ahead of stricter ones.
         let relaxed_first = packing.is_empty() && self.in_flight.len() == self.committed;

@@ -11,6 +11,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bulk_deletion::BulkDeletion;
+pub use bulk_deletion::DeletedKeys;
 pub(crate) use footprint::Footprint;
 use footprint::LeaseView;
 use freeze::{Access, FreezeTable, Waiting};
@@ -345,7 +346,8 @@ impl Shard {
         take: TakeRevision<'_>,
     ) -> Vec<Resumed> {
         self.freezes.release(freeze_id);
-        let (mut resumed, mut index) = (Vec::new(), 0);
+        let mut resumed = Vec::new();
+        let mut index = 0;
         loop {
             let lease_view = LeaseView { mvcc: &self.mvcc, attachments: &self.attachments };
             let Some((access, waiting)) = self.freezes.next_unblocked(&mut index, &lease_view)

@@ -71,9 +71,10 @@ impl Space {
         // Only a later snapshot can release these entries, so they leave room for one while there is any.
         // The present segments do not count then, because filling one allocates the next.
         let with_another = owed + self.snapshot.whole_bytes;
-        let room = match self.fits_snapshot(with_another, true) {
-            true => in_new_segments(with_another),
-            false => in_new_segments(owed).max(in_present_ones),
+        let room = if self.fits_snapshot(with_another, true) {
+            in_new_segments(with_another)
+        } else {
+            in_new_segments(owed).max(in_present_ones)
         };
         room.saturating_sub(self.queued)
     }

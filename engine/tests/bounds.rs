@@ -8,12 +8,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use mainstay_engine::driver::{Options, Recovered, open};
 use mainstay_engine::placement::{hash, shard_of};
 use mainstay_engine::request::{
     DeleteRange, KeyRange, Operation, Put, RangeRequest, Transaction, WatchRequest,
 };
-use mainstay_engine::runtime::{Options, Recovered, memory, open, timer};
 use mainstay_engine::{Revision, Store, StoreError, Watcher};
+use mainstay_runtime::{memory, timer};
 use mainstay_test_support::wait::Wait;
 
 const MIB: usize = 1 << 20;
@@ -127,7 +128,8 @@ fn watchers_of_a_large_deletion_share_the_room() {
         let mut ended = watch(&store, revision, true).await;
         let _refused = ended.next(MIB).await;
         store.transact(Transaction::of(put(key(0), 1))).await.expect("written");
-        let (synced, next) = (ended.synced_revision(), ended.next(MIB).await);
+        let synced = ended.synced_revision();
+        let next = ended.next(MIB).await;
         drop(ended);
         assert_eq!(synced, None);
         assert_no_room(next.map(|batch| batch.events.len()));
@@ -227,7 +229,8 @@ fn small_pages_counts_and_hashes_of_large_deleted_values_need_no_room() {
 
 #[test]
 fn writes_are_refused_while_a_core_reads_no_commits() {
-    let (scratch, is_held) = (Scratch::new("commits"), Arc::new(AtomicBool::new(false)));
+    let scratch = Scratch::new("commits");
+    let is_held = Arc::new(AtomicBool::new(false));
     let ran = support::on_every_core(scratch.open(2), move |core| {
         let is_held = Arc::clone(&is_held);
         async move {

@@ -18,18 +18,19 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use mainstay_engine::driver::disk::{DataDirectory, Identity, LogOptions, LogWriter};
+use mainstay_engine::driver::{Options, Tuning, open};
 use mainstay_engine::effect::{Batch, Change, Effect, Item};
 use mainstay_engine::log::encode::encode;
 use mainstay_engine::log::replay::{Commitment, LogPosition, Voter};
 use mainstay_engine::log::{EntryKind, HardState, Membership};
 use mainstay_engine::mvcc::{Settled, SettledChunk};
 use mainstay_engine::request::{DeleteRange, KeyRange, Operation, Put, RangeRequest, Transaction};
-use mainstay_engine::runtime::disk::{DataDirectory, Identity, LogOptions, LogWriter};
-use mainstay_engine::runtime::{Options, Tuning, open, timer};
 use mainstay_engine::sequencer::LogEntry;
 use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_engine::snapshot::{End, Header, Slice};
 use mainstay_engine::{Record, Store};
+use mainstay_runtime::timer;
 use mainstay_test_support::wait::Wait;
 
 /// The lease of some keys.
@@ -66,7 +67,8 @@ where
 async fn describe(store: &Store) -> String {
     let status = store.status();
     let mut text = String::new();
-    let (revision, compacted) = (status.revision, status.compacted_revision);
+    let revision = status.revision;
+    let compacted = status.compacted_revision;
     writeln!(text, "revision {revision} compacted {compacted}").expect("memory");
     for revision in compacted.max(1)..=revision {
         let all = KeyRange::From(Bytes::from_static(b"\0"));
@@ -231,10 +233,12 @@ fn describe_member(directory: &Path) -> String {
     let Identity { cluster_id, member_id, incarnation, voters, .. } = &identity;
     writeln!(text, "{cluster_id:x} {member_id:x} {incarnation} {voters:?}").expect("memory");
     let folder = opened.snapshots().expect("they can be read");
-    let (mut memberships, mut behind) = (Vec::new(), LogPosition::default());
+    let mut memberships = Vec::new();
+    let mut behind = LogPosition::default();
     for index in folder.newest_first().expect("they can be listed") {
         let file = folder.read(index).expect("it is whole");
-        let (header, end) = (file.layout().header, file.layout().footer.end);
+        let header = file.layout().header;
+        let end = file.layout().footer.end;
         let membership = file.layout().membership(&file).expect("it is whole").expect("members");
         let begin = (header.index, header.term, header.revision, header.cluster_id);
         let members = (&membership.voters, &membership.learners);
@@ -316,8 +320,10 @@ fn append(
     to: LogPosition,
     payload: Bytes,
 ) {
-    let (revision_before, revision_after) = (from.revision, to.revision);
-    let (index, term) = (to.index, to.term);
+    let revision_before = from.revision;
+    let revision_after = to.revision;
+    let index = to.index;
+    let term = to.term;
     let entry =
         LogEntry { index, term, kind, revision_before, revision_after, payload, staged: None };
     writer.append_entry(entry).expect("it is written");
@@ -356,7 +362,9 @@ fn write_members_fixture() {
     writer.wait_blocking(writer.appended()).expect("it is written");
     // A snapshot from another member replaces all of that.
     reached = LogPosition { index: 100, term: 3, revision: 500 };
-    let (index, term, revision) = (reached.index, reached.term, reached.revision);
+    let index = reached.index;
+    let term = reached.term;
+    let revision = reached.revision;
     let header = Header { index, term, revision, runs: 1, cluster_id: 0xc1, ..Header::default() };
     let mut draft = folder.draft(&header).expect("it is begun");
     let entries = (0..5).map(|number| settled(95 + number, 490 + number as i64)).collect();

@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
+use mainstay_engine::driver::disk::LogOptions;
+use mainstay_engine::driver::{Options, Tuning, open};
 use mainstay_engine::request::{
     DeleteRange, KeyRange, Operation, OperationResponse, Put, RangeRequest, Transaction,
     WatchRequest,
 };
-use mainstay_engine::runtime::disk::LogOptions;
-use mainstay_engine::runtime::{Options, Tuning, open};
 use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_engine::{Record, Revision, Store, StoreError};
 

@@ -8,13 +8,14 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use mainstay_engine::driver::disk::LogOptions;
+use mainstay_engine::driver::{Options, StartError, Tuning, open};
 use mainstay_engine::request::{
     DeleteRange, KeyRange, Operation, Put, RangeRequest, Transaction, WatchRequest,
 };
-use mainstay_engine::runtime::disk::LogOptions;
-use mainstay_engine::runtime::{Options, StartError, Tuning, open, timer};
 use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_engine::{Record, Store};
+use mainstay_runtime::timer;
 use mainstay_test_support::wait::Wait;
 
 /// Long enough for a busy machine.
@@ -446,7 +447,9 @@ fn lease_traffic_is_released_without_a_compaction() {
             assert_eq!(current.value(), b"new");
             assert_eq!(store.leases().await.expect("leases"), [current.lease()]);
             let range = KeyRange::prefix(b"/");
-            let (previous, no_put, no_delete) = (false, false, false);
+            let previous = false;
+            let no_put = false;
+            let no_delete = false;
             let request = WatchRequest { range, start_revision: 2, previous, no_put, no_delete };
             let mut watcher = store.watch(request).await.expect("nothing is compacted");
             assert_eq!(watcher.next(1 << 20).await.expect("events").events.len(), 2);

@@ -12,13 +12,14 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use mainstay_engine::driver::{Core, Options, Recovered, Settings, open};
 use mainstay_engine::durability::Classes;
 use mainstay_engine::request::{
     Compare, CompareTarget, Comparison, DeleteRange, KeyRange, Operation, OperationResponse, Put,
     RangeRequest, Transaction, TransactionResponse, WatchRequest,
 };
-use mainstay_engine::runtime::{Core, Options, Recovered, Settings, open, spawn_local, timer};
 use mainstay_engine::{Store, StoreError};
+use mainstay_runtime::{spawn_local, timer};
 
 /// A directory that is removed at the end.
 struct Scratch(PathBuf);
@@ -51,7 +52,8 @@ where
     let ran = Arc::new(AtomicUsize::new(0));
     let counter = Arc::clone(&ran);
     support::on_every_core(recover(directory, cores, Settings::default()), move |core| {
-        let (work, counter) = (work.clone(), Arc::clone(&counter));
+        let work = work.clone();
+        let counter = Arc::clone(&counter);
         async move {
             work(core).await;
             counter.fetch_add(1, Ordering::SeqCst);
@@ -115,7 +117,8 @@ fn the_serial_core_runs_no_server() {
         let (sender, served) = std::sync::mpsc::channel();
         let done = Arc::new(AtomicUsize::new(0));
         let server = move |core: Core| {
-            let (sender, done) = (sender.clone(), Arc::clone(&done));
+            let sender = sender.clone();
+            let done = Arc::clone(&done);
             async move {
                 write(&core.store, &format!("/{cores}/{}", core.number), "").await;
                 let thread = std::thread::current().name().map(str::to_owned);
@@ -182,7 +185,9 @@ fn writers_on_all_cores_take_every_revision_once() {
         async move {
             let mine = Rc::new(RefCell::new(Vec::new()));
             for task in 0..8 {
-                let (store, mine, number) = (core.store.clone(), Rc::clone(&mine), core.number);
+                let store = core.store.clone();
+                let mine = Rc::clone(&mine);
+                let number = core.number;
                 spawn_local(async move {
                     for write_number in 0..WRITES {
                         let key = format!("/{number}/{task}/{}", write_number % 7);
@@ -224,8 +229,8 @@ fn an_optimistic_update_succeeds_once() {
         // Both are on their way before either is committed.
         let (first, second) =
             futures_util::join!(store.transact(update("1")), store.transact(update("2")));
-        let (first, second): (TransactionResponse, _) =
-            (first.expect("a transaction"), second.expect("a transaction"));
+        let first: TransactionResponse = first.expect("a transaction");
+        let second = second.expect("a transaction");
         assert_eq!((first.succeeded, second.succeeded), (true, false));
         let OperationResponse::Range(found) = &second.responses[0] else { panic!("a range") };
         assert_eq!(found.records[0].value(), b"1");
@@ -403,13 +408,15 @@ fn very_many_leases_end_together() {
     const TTL_SECONDS: i64 = 15;
     let directory = Scratch::new("many-leases");
     on_core_0(&directory, 2, |store| async move {
-        let (open, begun) = (Rc::new(RefCell::new(0)), Instant::now());
+        let open = Rc::new(RefCell::new(0));
+        let begun = Instant::now();
         for id in 1..=LEASES {
             while *open.borrow() >= 256 {
                 timer::sleep(Duration::from_millis(1)).await;
             }
             *open.borrow_mut() += 1;
-            let (store, open) = (store.clone(), Rc::clone(&open));
+            let store = store.clone();
+            let open = Rc::clone(&open);
             spawn_local(async move {
                 store.lease_grant(TTL_SECONDS, id).await.expect("a lease");
                 store.transact(with_lease(&format!("/l/{id}"), id)).await.expect("a put");
@@ -501,7 +508,8 @@ fn very_many_keys_end_at_one_revision_while_others_go_on() {
                     timer::sleep(Duration::from_micros(200)).await;
                 }
                 *open.borrow_mut() += 1;
-                let (store, open) = (store.clone(), Rc::clone(&open));
+                let store = store.clone();
+                let open = Rc::clone(&open);
                 spawn_local(async move {
                     write(&store, &format!("/bulk/{number:050}"), "x").await;
                     *open.borrow_mut() -= 1;
@@ -512,7 +520,9 @@ fn very_many_keys_end_at_one_revision_while_others_go_on() {
             }
             let done = Rc::new(RefCell::new(false));
             let others = Rc::new(RefCell::new(0));
-            let (writer, stop, counter) = (store.clone(), Rc::clone(&done), Rc::clone(&others));
+            let writer = store.clone();
+            let stop = Rc::clone(&done);
+            let counter = Rc::clone(&others);
             spawn_local(async move {
                 while !*stop.borrow() {
                     write(&writer, "/other", "x").await;
@@ -536,10 +546,12 @@ fn very_many_keys_end_at_one_revision_while_others_go_on() {
             assert_eq!(deleted, KEYS);
             assert!(*others.borrow() > 1, "others went on");
             // While the shards still mark the keys.
-            let (before, after) = (response.revision - 1, response.revision);
+            let before = response.revision - 1;
+            let after = response.revision;
             for (revision, expected) in [(after, 0), (before, KEYS)] {
                 let mut request = RangeRequest::new(bulk());
-                (request.revision, request.count_only) = (revision, true);
+                request.revision = revision;
+                request.count_only = true;
                 assert_eq!(store.range(request).await.expect("a count").count, expected);
             }
             let events = watcher.next(1 << 20).await.expect("events");

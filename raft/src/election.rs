@@ -121,7 +121,8 @@ impl Node {
 
     fn request_votes(&mut self, pre: bool, transfer: bool) {
         let term = self.hard_state.term + u64::from(pre);
-        let (last_index, last_term) = (self.log.last_index, self.log.last_term);
+        let last_index = self.log.last_index;
+        let last_term = self.log.last_term;
         let membership = self.history.membership();
         let all = membership.members().into_iter();
         let voters: Vec<u64> = all.filter(|id| membership.is_voter(*id)).collect();
@@ -234,12 +235,11 @@ impl Node {
         (last_index, last_term): (u64, u64),
     ) {
         let current = (last_term, last_index) >= (self.log.last_term, self.log.last_index);
-        let free = match pre {
-            true => term > self.hard_state.term,
-            false => {
-                let vote = self.hard_state.vote;
-                vote == from || (vote == 0 && self.leader == 0)
-            }
+        let free = if pre {
+            term > self.hard_state.term
+        } else {
+            let vote = self.hard_state.vote;
+            vote == from || (vote == 0 && self.leader == 0)
         };
         let granted = current && free;
         if granted && !pre {

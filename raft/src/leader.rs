@@ -143,7 +143,8 @@ impl Node {
 
     /// Stops tracking removed peers that have learned of their removal or have timed out.
     fn drop_departed(&mut self) {
-        let (commit, now) = (self.hard_state.commit, self.now);
+        let commit = self.hard_state.commit;
+        let now = self.now;
         let timeout_ticks = 2 * u64::from(self.options.election_ticks);
         self.leading.peers.retain(|_, progress| match progress.departed {
             None => true,
@@ -177,7 +178,8 @@ impl Node {
     }
 
     fn send_heartbeats(&mut self) {
-        let (round, tick) = (self.reads.next_round(), self.now);
+        let round = self.reads.next_round();
+        let tick = self.now;
         let commit = self.hard_state.commit;
         let known = |(id, progress): (&u64, &Progress)| (*id, progress.matched);
         let peers: Vec<(u64, u64)> = self.leading.peers.iter().map(known).collect();
@@ -190,9 +192,13 @@ impl Node {
     /// campaigning, and a follower's counts for check-quorum. They confirm no read, extend no lease
     /// and commit nothing. Like any message, they may be delivered late and many times.
     pub fn signs_of_life(&self) -> Vec<Message> {
-        let (from, term, incarnation) = (self.id, self.hard_state.term, self.incarnation);
+        let from = self.id;
+        let term = self.hard_state.term;
+        let incarnation = self.incarnation;
         let message = |to, body| Message { from, to, term, incarnation, body };
-        let (round, tick, verified) = (NO_RESPONSE_ROUND, 0, self.verified);
+        let round = NO_RESPONSE_ROUND;
+        let tick = 0;
+        let verified = self.verified;
         let heartbeat = |to: &u64| message(*to, Body::Heartbeat { round, tick, commit: 0 });
         match self.role {
             _ if !self.hard_state_is_durable() || self.has_lost_entries() => Vec::new(),
@@ -221,7 +227,8 @@ impl Node {
         tick: u64,
         verified: u64,
     ) {
-        let (last_index, now) = (self.log.last_index, self.now);
+        let last_index = self.log.last_index;
+        let now = self.now;
         let timeout_ticks = u64::from(self.options.election_ticks);
         let newest_round = self.reads.newest_round();
         let Some(progress) = self.leading.peers.get_mut(&from) else { return };

@@ -263,8 +263,11 @@ impl Membership {
             let list: Vec<u64> = numbers(1)?;
             (list.len() <= MEMBERS && list.is_sorted_by(|left, right| left < right)).then_some(list)
         };
-        let (voters, outgoing, learners) = (list()?, list()?, list()?);
-        let (learners_next, returning) = (list()?, list()?);
+        let voters = list()?;
+        let outgoing = list()?;
+        let learners = list()?;
+        let learners_next = list()?;
+        let returning = list()?;
         let pairs: Vec<u64> = numbers(2)?;
         let incarnations =
             pairs.as_chunks().0.iter().map(|&[id, incarnation]| (id, incarnation)).collect();

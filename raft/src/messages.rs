@@ -105,14 +105,6 @@ pub enum RepairResult {
 }
 
 impl Body {
-    /// Whether a leader's message only tells a follower how far it can commit.
-    pub fn is_commit_notice(&self) -> bool {
-        matches!(
-            self,
-            Body::AppendResponse { .. } | Body::Heartbeat { round: NO_RESPONSE_ROUND, .. }
-        )
-    }
-
     /// Whether only a leader sends this kind of message.
     pub(crate) fn is_from_leader(&self) -> bool {
         matches!(self, Body::Append { .. } | Body::Heartbeat { .. } | Body::SnapshotPart(_))

@@ -77,9 +77,10 @@ impl Node {
         let base = (config.base_index, config.base_term);
         let last = (config.last_index, config.last_term);
         let log = Log::new(base, config.terms, last, config.options.cache_bytes);
-        let memberships = match config.memberships.is_empty() {
-            true => vec![(0, Membership::of_voters(&config.voters))],
-            false => config.memberships,
+        let memberships = if config.memberships.is_empty() {
+            vec![(0, Membership::of_voters(&config.voters))]
+        } else {
+            config.memberships
         };
         let mut hard_state = config.hard_state;
         hard_state.commit = hard_state.commit.max(config.base_index).max(config.applied);
@@ -96,9 +97,10 @@ impl Node {
             applied: config.applied,
             now: u64::from(config.options.election_ticks) + 1,
             // A leader may still hold a lease that this member granted before it stopped.
-            ticks_since_leader: match config.options.lease_reads && hard_state.term > 0 {
-                true => 0,
-                false => config.options.election_ticks,
+            ticks_since_leader: if config.options.lease_reads && hard_state.term > 0 {
+                0
+            } else {
+                config.options.election_ticks
             },
             elapsed: 0,
             timeout: 0,
@@ -340,7 +342,11 @@ impl Node {
     /// Removes the entries from `index` on, which conflict with the leader's (Raft paper, 5.3).
     pub(crate) fn truncate(&mut self, index: u64) {
         assert_ne!(self.role, Role::Leader, "a leader only appends");
-        assert!(index > self.hard_state.commit, "a committed entry would be replaced");
+        assert!(
+            index > self.hard_state.commit,
+            "a committed entry would be replaced, so this member has another history than its leader. If it is left from \
+             an earlier restore, replace it"
+        );
         self.log.truncate(index);
         self.writes.truncate(index);
         self.cut_repairs(index);
@@ -389,7 +395,8 @@ impl Node {
     /// A sole voter commits the addition of a second by writing it, and must know that after a
     /// restart: it cannot be elected without the new voter, which joins once the change is applied.
     fn commit_addition_by_sole_voter(&mut self) {
-        let (change, membership) = (self.history.index(), self.history.membership());
+        let change = self.history.index();
+        let membership = self.history.membership();
         let was_sole_voter = |previous: &Membership| {
             previous.voters == [self.id]
                 && self.votes_in(previous)
@@ -412,6 +419,8 @@ impl Node {
 
     /// The leader's progress for each peer, by id.
     pub fn peers(&self) -> BTreeMap<u64, Peer> {
-        self.leading.peers.iter().map(|(id, progress)| (*id, progress.summary())).collect()
+        let election_ticks = u64::from(self.options.election_ticks);
+        let peers = self.leading.peers.iter();
+        peers.map(|(id, progress)| (*id, progress.summary(self.now, election_ticks))).collect()
     }
 }

@@ -114,7 +114,7 @@ impl Progress {
         }
     }
 
-    pub(crate) fn summary(&self) -> Peer {
+    pub(crate) fn summary(&self, now: u64, election_ticks: u64) -> Peer {
         Peer {
             state: match self.state {
                 State::Probe { .. } => PeerState::Probe,
@@ -125,6 +125,7 @@ impl Progress {
             next: self.next,
             in_flight: self.in_flight.len(),
             caught_up: self.catch_up.done,
+            responds: now - self.tick < election_ticks,
         }
     }
 

@@ -101,7 +101,9 @@ mod tests {
 
     #[test]
     fn votes_are_counted_in_each_set() {
-        let (yes, no, open) = (Some(true), Some(false), None);
+        let yes = Some(true);
+        let no = Some(false);
+        let open = None;
         for (voters, outgoing, votes, expected) in [
             (&[1, 2, 3][..], &[][..], [yes, open, open], Tally::Open),
             (&[1, 2, 3], &[], [yes, yes, open], Tally::Won),

@@ -126,7 +126,8 @@ impl Node {
         } else if self.is_sole_voter() || self.holds_lease() || self.is_confirmed_by(requester) {
             self.respond_to_read(requester, self.visible_index());
         } else {
-            let (index, round) = (self.visible_index(), self.reads.round + 1);
+            let index = self.visible_index();
+            let round = self.reads.round + 1;
             self.reads.pending.push_back(Pending { requester, index, round });
             self.leading.heartbeat_due = true;
         }

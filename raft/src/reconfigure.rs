@@ -39,10 +39,7 @@ impl Node {
         if index > self.hard_state.commit {
             return Err(ChangeError::Pending { index });
         }
-        match self.has_committed_in_term() {
-            true => Ok(()),
-            false => Err(ChangeError::TermNotStarted),
-        }
+        if self.has_committed_in_term() { Ok(()) } else { Err(ChangeError::TermNotStarted) }
     }
 
     /// A learner that lags would hold up commitment as a voter (dissertation, 4.2.1).
@@ -50,12 +47,11 @@ impl Node {
         let Some(progress) = self.leading.peers.get(&id) else {
             return Err(ChangeError::NotLearner { id });
         };
-        match progress.catch_up.done && progress.active {
-            true => Ok(()),
-            false => {
-                let behind = self.log.last_index - progress.matched;
-                Err(ChangeError::NotCaughtUp { id, behind })
-            }
+        if progress.catch_up.done && progress.active {
+            Ok(())
+        } else {
+            let behind = self.log.last_index - progress.matched;
+            Err(ChangeError::NotCaughtUp { id, behind })
         }
     }
 

@@ -17,7 +17,8 @@ impl Node {
     /// Sends one append, or requests its entries from the owner. Returns whether another could
     /// follow.
     fn send_next(&mut self, peer: u64) -> bool {
-        let (messages, bytes) = (self.options.inflight_messages, self.options.inflight_bytes);
+        let messages = self.options.inflight_messages;
+        let bytes = self.options.inflight_bytes;
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return false };
         if !progress.may_send(messages, bytes) {
             return false;
@@ -73,7 +74,8 @@ impl Node {
 
     fn send_entries(&mut self, peer: u64, entries: Vec<Entry>) {
         let (Some(first), Some(last)) = (entries.first(), entries.last()) else { return };
-        let (prev_index, last_index) = (first.index - 1, last.index);
+        let prev_index = first.index - 1;
+        let last_index = last.index;
         let bytes = entries.iter().map(|entry| entry.data.len() + self.options.entry_bytes).sum();
         let commit = self.hard_state.commit;
         let prev_term = self.log.term_at(prev_index).expect("not before the base");
@@ -102,7 +104,8 @@ impl Node {
     /// Sends the commit index to an otherwise idle peer. It gets no response, which would wake the
     /// leader once more per write of a single client.
     pub(crate) fn send_commit(&mut self, peer: u64) {
-        let (tick, commit) = (self.now, self.hard_state.commit);
+        let tick = self.now;
+        let commit = self.hard_state.commit;
         let announced = if self.forms_quorum_with(peer) { self.leading.announced } else { 0 };
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
         let known_commit = commit.min(progress.next - 1);
@@ -208,13 +211,15 @@ impl Node {
     ) -> Result<Vec<(u64, Membership)>, StepError> {
         let malformed = StepError::Malformed { from };
         let mut memberships = Vec::new();
-        let (mut index, mut term) = (prev_index, prev_term);
+        let mut index = prev_index;
+        let mut term = prev_term;
         for entry in entries {
             let follows = Some(entry.index) == index.checked_add(1) && entry.term >= term;
             if !follows || entry.term > self.hard_state.term {
                 return Err(malformed);
             }
-            (index, term) = (entry.index, entry.term);
+            index = entry.index;
+            term = entry.term;
             if entry.kind == EntryKind::Membership {
                 let membership = Membership::decode(&entry.data).ok_or(malformed)?;
                 memberships.push((entry.index, membership));
@@ -299,7 +304,8 @@ impl Node {
     }
 
     fn handle_accepted(&mut self, from: u64, verified: u64, durable: u64) {
-        let (last_index, now) = (self.log.last_index, self.now);
+        let last_index = self.log.last_index;
+        let now = self.now;
         if verified > last_index || durable > verified {
             return;
         }

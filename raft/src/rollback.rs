@@ -56,8 +56,8 @@ impl Node {
     pub fn expected_disk(&self, message: &Message) -> Option<ExpectedDisk> {
         let Body::HeartbeatResponse { verified, .. } = message.body else { return None };
         let progress = self.leading.peers.get(&message.from)?;
-        let (incarnation, acknowledged) =
-            (progress.incarnation, progress.matched.min(self.commit()));
+        let incarnation = progress.incarnation;
+        let acknowledged = progress.matched.min(self.commit());
         // Heartbeats suffice for a member's first disk.
         let is_in_doubt =
             incarnation > 0 && (message.incarnation, verified) < (incarnation, acknowledged);

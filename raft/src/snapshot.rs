@@ -42,7 +42,8 @@ pub(crate) struct Receiving {
 
 impl Receiving {
     pub(crate) fn resumed((snapshot, received): (Snapshot, u64)) -> Receiving {
-        let (queued, durable) = (received, received);
+        let queued = received;
+        let durable = received;
         Receiving { snapshot, queued, durable, complete: false, last_write: 0, installing: false }
     }
 }
@@ -123,7 +124,8 @@ impl Node {
 
     /// Probes the peers whose part got no response for an election timeout.
     pub(crate) fn retry_snapshots(&mut self) {
-        let (now, timeout_ticks) = (self.now, u64::from(self.options.election_ticks));
+        let now = self.now;
+        let timeout_ticks = u64::from(self.options.election_ticks);
         let peers = self.leading.peers.iter();
         let late = peers.filter(|(_, progress)| match &progress.state {
             State::Snapshot(transfer) => now - transfer.tick >= timeout_ticks,
@@ -141,8 +143,10 @@ impl Node {
         let Some(snapshot) = transfer.snapshot.clone().filter(|_| !transfer.part_requested) else {
             return self.request_part(peer);
         };
-        (transfer.is_probing, transfer.tick) = (true, self.now);
-        let (offset, done) = (transfer.sent, transfer.end.is_some());
+        transfer.is_probing = true;
+        transfer.tick = self.now;
+        let offset = transfer.sent;
+        let done = transfer.end.is_some();
         let part = SnapshotPart { snapshot, offset, data: Bytes::new(), done };
         self.send(peer, Body::SnapshotPart(part));
     }
@@ -212,7 +216,8 @@ impl Node {
             Some(receiving) if receiving.snapshot == *snapshot => {
                 // After a restart, every byte may be here without the notice that it is the last.
                 if part.done && part.offset + part.data.len() as u64 == receiving.queued {
-                    (part.offset, part.data) = (receiving.queued, Bytes::new());
+                    part.offset = receiving.queued;
+                    part.data = Bytes::new();
                 }
                 let is_next = part.offset == receiving.queued;
                 if is_next && !receiving.complete && (part.done || !part.data.is_empty()) {
@@ -245,7 +250,8 @@ impl Node {
 
     fn send_snapshot_response(&mut self) {
         let Some(receiving) = &self.receiving else { return };
-        let (snapshot, received) = (receiving.snapshot.clone(), receiving.durable);
+        let snapshot = receiving.snapshot.clone();
+        let received = receiving.durable;
         if self.leader != 0 {
             self.send(self.leader, Body::SnapshotResponse { snapshot, received });
         }
@@ -288,7 +294,8 @@ impl Node {
         assert!(self.is_installing(), "no snapshot was to be installed");
         let Some(Receiving { snapshot, .. }) = self.receiving.take() else { return };
         self.writes.forget_snapshot();
-        let (index, term) = (snapshot.index, snapshot.term);
+        let index = snapshot.index;
+        let term = snapshot.term;
         if self.log.term_at(index) == Some(term) {
             self.log.durable = self.log.durable.max(index);
             self.log.compact(index);

@@ -116,6 +116,8 @@ pub struct Peer {
     pub in_flight: usize,
     /// The peer catches up within an election timeout, so it may be promoted.
     pub caught_up: bool,
+    /// It has acknowledged a heartbeat of the last election timeout, so both directions of the link work.
+    pub responds: bool,
 }
 
 /// Identifies a snapshot of the state machine by its log position and content.

@@ -159,10 +159,7 @@ impl Node {
     }
 
     fn write_of_hard_state(&self) -> u64 {
-        match self.writes.hard_state_changed {
-            true => self.writes.newest + 1,
-            false => self.writes.hard_state,
-        }
+        if self.writes.hard_state_changed { self.writes.newest + 1 } else { self.writes.hard_state }
     }
 
     pub(crate) fn hard_state_is_durable(&self) -> bool {

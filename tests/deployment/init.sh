@@ -83,17 +83,19 @@ restore copy
 mv tokens elsewhere
 refuses "token-auth-file"
 mv elsewhere tokens
-show mainstayctl init
+refuses "not restored"
+show mainstayctl init --accept-loss
 ! grep ^backup $config || fail "a drill on a copy writes to the original's backups"
 
 cp -a backups second
 restore second
 echo "backup-dir: $work/second/" >>$config
+printf '%s\n' "event-ttl: 2h" "backup-retention: 5" >>$config
 show mainstayctl init
 grep ^backup-include-keys $config
 
 restore backups
-mainstayctl init 2>warnings
+mainstayctl init --accept-loss 2>warnings
 grep "not restored.*: event-ttl$" warnings
 grep -Fx 'service-account-issuer: ["https://new.example","https://old.example"]' $config
 grep -Fx 'oidc-required-claim: ["a=b,c","d=e"]' $config

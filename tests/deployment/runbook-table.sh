@@ -145,8 +145,23 @@ time_before_a_mistake() {
     value=$kept
 }
 
+# The rows after which the store has a new history.
+losing=("Go back to a backup" "Go back to a time" "A majority is lost" "The only copy is damaged" "All machines are lost")
+
+# old_client_fails VERSION: of a client that saw the ConfigMap `seen` at this resourceVersion.
+old_client_fails() {
+    local maps=/api/v1/namespaces/default/configmaps
+    first delete configmap seen --ignore-not-found
+    first create configmap seen
+    { first get --raw "$maps?watch=1&resourceVersion=$1&timeoutSeconds=5" 2>&1 || true; } | grep -E '"code":410|Expired' ||
+        fail "a watch of the old history goes on"
+    { first patch configmap seen -p "{\"metadata\": {\"resourceVersion\": \"$1\"}}" 2>&1 || true; } | grep Conflict ||
+        fail "an update by a version of the old history succeeds"
+    first delete configmap seen
+}
+
 run_column() {
-    local row
+    local row version
     diff <(printf '%s\n' "${rows[@]}" | sort) <(cells | cut -f1 | sort) || fail "the table has other rows than this script"
     new_kubeconfig >admin.yaml
     retry 120 first create configmap state --from-literal=value=first
@@ -156,8 +171,13 @@ run_column() {
     for row in "${rows[@]}"; do
         select_row "$row" || { echo "== $row: does not apply"; continue; }
         echo "== [$SECONDS s] $row: $page#$anchor"
+        version=
+        if printf '%s\n' "${losing[@]}" | grep -xF "$row" >/dev/null; then
+            version=$(first create configmap seen -o 'jsonpath={.metadata.resourceVersion}')
+        fi
         "$(tr 'A-Z ' 'a-z_' <<<"$row")"
         verify
+        [ -z "$version" ] || old_client_fails "$version"
     done
     echo "== [$SECONDS s] Done"
 }

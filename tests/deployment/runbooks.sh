@@ -236,7 +236,8 @@ restore_one_by_mistake() {
 go_back_to_a_backup() {
     if [ "$column" != Standalone ]; then
         restore_one_by_mistake
-        restore_one_by_mistake --keys /var/lib/aside
+        # The member may have a write that the archive lacks so far, which the others keep.
+        restore_one_by_mistake --keys /var/lib/aside --accept-loss
     fi
     set_value lost
     value=$first_value

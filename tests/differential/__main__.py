@@ -6,7 +6,6 @@ Run it from the `tests` directory as `python3 -m differential`. It exits with 1 
 
 import argparse
 import contextlib
-import glob
 import gzip
 import itertools
 import os
@@ -20,12 +19,13 @@ from .compare import Comparison
 from .recording import Recorder, Replay
 from .report import Report
 from .schema import Schema
-from .seeds import NAMESPACES, RESOURCES
+from .seeds import NAMESPACES, RESOURCES, unseeded
 from .sequence import Sequence
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+TABLES = os.path.join(ROOT, "apiserver/kube/machinery/src/schema")
 # The minor version of Kubernetes whose descriptions of fields Mainstay has.
-DESCRIBED_MINOR = 36
+DESCRIBED_MINOR = 37
 
 
 def arguments():
@@ -61,9 +61,8 @@ def resource_of(resources, seed, number):
 
 
 def load_schema(reference, minor):
-    (table,) = glob.glob(os.path.join(ROOT, "apiserver/**/schema/table.txt"), recursive=True)
-    schema = Schema(os.path.dirname(table), minor)
-    for version in sorted({resource.api_version for resource in RESOURCES}):
+    schema = Schema(TABLES, minor)
+    for version in sorted({resource.api_version for resource in RESOURCES if resource.since_minor <= minor}):
         document = reference.call("GET", "/openapi/v3/api/v1" if version == "v1" else f"/openapi/v3/apis/{version}")
         schema.restrict_to(document.json()["components"]["schemas"])
     return schema
@@ -92,6 +91,9 @@ def open_reference(stack, directory, options):
 
 def main():
     options = arguments()
+    with open(os.path.join(TABLES, "resources.txt")) as table:
+        if missing := unseeded(table.read()):
+            raise SystemExit(f"seeds.py has no seed for: {', '.join(missing)}")
     print(f"seed {options.seed}", flush=True)
     # Stop the servers on SIGTERM, too.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
@@ -107,7 +109,7 @@ def main():
         schema = load_schema(reference, minor)
         for server in targets:
             create_namespaces(server, options.no_token_volumes)
-        report = Report(options.log, Comparison(is_older=int(version["minor"]) < DESCRIBED_MINOR, is_exact=options.exact))
+        report = Report(options.log, Comparison(has_other_descriptions=int(version["minor"]) != DESCRIBED_MINOR, is_exact=options.exact))
         stack.callback((lambda: print(f"{report.requests} requests recorded")) if options.record else report.print)
         if not (options.record or options.replay or options.sequence or options.resource):
             surface.compare(targets, report)

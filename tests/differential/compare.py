@@ -79,8 +79,8 @@ def is_reordered(*causes):
 
 @dataclass(frozen=True)
 class Comparison:
-    is_older: bool
-    """The reference is older than the release whose descriptions of fields Mainstay has."""
+    has_other_descriptions: bool
+    """The reference is not the release whose descriptions of fields Mainstay has."""
     is_exact: bool
     """Causes and warnings must also agree in order and repetition, and in the Go structures that they quote."""
 
@@ -103,14 +103,17 @@ class Comparison:
         """The differences between two JSON values. Only the parts that differ are masked."""
         if reference == ours:
             return
-        if key == "managedFields" and isinstance(reference, list) and isinstance(ours, list):
+        if key in ("resourceRules", "nonResourceRules") and path.startswith(".status") and isinstance(reference, list) and isinstance(ours, list):
+            # The order of a user's rules is that of a Go map.
+            yield from set_differences("rule", *([brief(rule) for rule in rules] for rules in (reference, ours)))
+        elif key == "managedFields" and isinstance(reference, list) and isinstance(ours, list):
             yield from self.values(by_manager(reference), by_manager(ours), path)
         elif isinstance(reference, dict) and isinstance(ours, dict):
             if reference.keys() != ours.keys():
                 reference, ours = ({self.mask(name): one for name, one in both.items()} for both in (reference, ours))
             for name in sorted({*reference, *ours}):
                 # Descriptions of table columns are documentation, which changes with the version.
-                if not (self.is_older and (key, name) == ("columnDefinitions", "description")):
+                if not (self.has_other_descriptions and (key, name) == ("columnDefinitions", "description")):
                     yield from self.values(reference.get(name, ABSENT), ours.get(name, ABSENT), f"{path}.{name}", name)
         elif isinstance(reference, list) and isinstance(ours, list) and len(reference) == len(ours):
             for index, pair in enumerate(zip(reference, ours)):
@@ -156,3 +159,13 @@ class Comparison:
         if causes[0]:
             reference, ours = ({**body, "message": "", "details": {**body["details"], "causes": []}} for body in bodies)
         return found + list(self.values(reference, ours))
+
+    def differ_only_in_wording(self, responses, bodies):
+        """Whether the codes agree, and either the objects, or the reasons of the refusals and the reasons and fields of their causes."""
+        def outline(status):
+            causes = status.get("details", {}).get("causes", [])
+            return status.get("reason"), {(cause.get("reason"), self.mask(cause.get("field", ""))) for cause in causes}
+
+        if responses[0].code != responses[1].code:
+            return False
+        return outline(bodies[0]) == outline(bodies[1]) if responses[0].code >= 400 else not any(self.values(*bodies))

@@ -39,7 +39,7 @@ class Report:
     def __init__(self, log, comparison):
         self.known = read_known()
         self.log, self.comparison = log, comparison
-        self.requests = self.identical = self.failed = 0
+        self.requests = self.identical = self.failed = self.agreeing = self.unexplained_acceptance = 0
         self.codes, self.explained, self.categories = (collections.Counter() for _ in range(3))
         self.unexplained = {}
 
@@ -59,9 +59,12 @@ class Report:
         context = json.dumps(request) if differences else ""
         reasons = {line: self.explain(f"{label}: {line}", context) for line in differences}
         unexplained = [line for line, reason in reasons.items() if not reason]
+        is_upstreams = [not reason or reason.category != "vendor" for reason in reasons.values()]
+        self.agreeing += request.get("is_wording", False) or not any(is_upstreams)
         self.explained.update({reason for reason in reasons.values() if reason})
         if unexplained:
             self.failed += 1
+            self.unexplained_acceptance += len({code < 300 for code in request.get("codes", [])}) > 1
         elif differences:
             self.categories[min(reason.category for reason in reasons.values())] += 1
         for key, line in {signature(line): line for line in unexplained}.items():
@@ -82,3 +85,4 @@ class Report:
 
         known = "".join(f", {share(count)} {category}" for category, count in sorted(self.categories.items()))
         print(f"{self.requests} requests: {share(self.identical)} identical{known}, {share(self.failed)} unexplained")
+        print(f"{share(self.agreeing)} agree in codes, causes and objects; {self.unexplained_acceptance} unexplained differences in acceptance")

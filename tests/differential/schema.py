@@ -5,6 +5,9 @@ import os
 import re
 from dataclasses import dataclass, field
 
+JSON_SCHEMA = "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps"
+NOT_EDITED = re.compile(r"JSONSchemaProps$|schemaor|double")
+
 
 @dataclass
 class Field:
@@ -38,14 +41,17 @@ class Schema:
     def __init__(self, directory, minor):
         self.minor = minor
         self.types, self.kinds = {}, {}
-        for name in ("table.txt", "extra.txt", "additions.txt"):
-            with open(os.path.join(directory, name)) as file:
-                self.read(file.read().splitlines()[1:])
+        with open(os.path.join(directory, "table.txt")) as file:
+            self.read(file.read().splitlines())
+        # Edits stay at the top of a CRD's schema, whose type is recursive.
+        self.types[JSON_SCHEMA] = {name: one for name, one in self.types[JSON_SCHEMA].items() if not NOT_EDITED.search(one.kind)}
         # A kube-apiserver that emulates an older release still publishes its own fields.
         with open(os.path.join(directory, "lifetimes.txt")) as file:
-            for owner, name, fact, releases in map(str.split, file.read().splitlines()[1:]):
+            for owner, name, fact, releases, *kind in map(str.split, file.read().splitlines()[1:]):
                 if fact == "exists" and not contains(releases, minor):
                     del self.types[owner][name]
+                elif fact == "holds" and contains(releases, minor):
+                    self.types[owner][name].kind = kind[0]
 
     def read(self, lines):
         for line in lines:

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from .values import CERTIFICATE_REQUEST
+from .values import AUTHORITY, CERTIFICATE_REQUEST, POD_REQUEST
 
 
 @dataclass
@@ -17,6 +17,8 @@ class Resource:
     name: str = "x{n}"
     dry_run_only: bool = False
     """Only the seed is stored, because other values would change how the server treats later requests."""
+    create_only: bool = False
+    """It is only created, in dry runs: a review, or an object that would change the API."""
     written_by_nodes: bool = False
     has_controller: bool = False
     """A controller inside the server writes a status condition soon after the object is created."""
@@ -98,6 +100,8 @@ EVENT_TIME = {"eventTime": "2020-01-02T03:04:05.000006Z"}
 ABOUT = {"kind": "Pod", "namespace": "work", "name": "a"}
 ADMISSION, FLOW_CONTROL = "admissionregistration.k8s.io/v1", "flowcontrol.apiserver.k8s.io/v1"
 NETWORKING, RBAC, STORAGE, DRA = (f"{group}.k8s.io/v1" for group in ("networking", "rbac.authorization", "storage", "resource"))
+AUTHENTICATION, AUTHORIZATION = "authentication.k8s.io/v1", "authorization.k8s.io/v1"
+ACCESS = {"namespace": "work", "verb": "get", "resource": "pods"}
 
 RESOURCES = [
     Resource("v1", "Pod", "pods", specs(
@@ -194,10 +198,36 @@ RESOURCES = [
     Resource(FLOW_CONTROL, "PriorityLevelConfiguration", "prioritylevelconfigurations", specs(
         {"type": "Limited", "limited": {"limitResponse": {"type": "Queue", "queuing": {}}}},
     ), "", STATUS, weight=0.5, dry_run_only=True),
+    Resource("certificates.k8s.io/v1", "ClusterTrustBundle", "clustertrustbundles", specs({"trustBundle": AUTHORITY}), "", since_minor=37),
+    Resource("certificates.k8s.io/v1", "PodCertificateRequest", "podcertificaterequests", specs({
+        "signerName": "example.com/a", "podName": "a", "podUID": "a", "serviceAccountName": "a", "serviceAccountUID": "a",
+        "nodeName": "node-1", "nodeUID": "a", "stubPKCS10Request": POD_REQUEST,
+    }), subresources=STATUS, written_by_nodes=True, since_minor=37),
+    Resource(DRA, "DeviceTaintRule", "devicetaintrules", specs(
+        {"deviceSelector": {"driver": "a.example.com"}, "taint": {"key": "a", "effect": "NoSchedule"}},
+    ), "", STATUS, since_minor=37),
+    Resource("storagemigration.k8s.io/v1", "StorageVersionMigration", "storageversionmigrations", specs(
+        {"resource": {"group": "none.example.com", "resource": "a"}},
+    ), "", STATUS, since_minor=37),
+    Resource("apiextensions.k8s.io/v1", "CustomResourceDefinition", "customresourcedefinitions", specs({
+        "group": "a.example.com", "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"},
+        "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}],
+    }), "", name="things.a.example.com", create_only=True),
+    *(Resource(AUTHORIZATION, kind, f"{kind.lower()}s", specs(spec), namespace, weight=0.3, name="", create_only=True) for kind, namespace, spec in (
+        ("SubjectAccessReview", "", {"user": "a", "resourceAttributes": ACCESS}),
+        ("LocalSubjectAccessReview", "work", {"user": "a", "resourceAttributes": ACCESS}),
+        ("SelfSubjectAccessReview", "", {"resourceAttributes": ACCESS}),
+        ("SelfSubjectRulesReview", "", {"namespace": "work"}),
+    )),
+    Resource(AUTHENTICATION, "TokenReview", "tokenreviews", specs({"token": "a"}), "", weight=0.3, name="", create_only=True),
+    Resource(AUTHENTICATION, "SelfSubjectReview", "selfsubjectreviews", [{}], "", weight=0.1, name="", create_only=True),
 ]
+# The served kinds without a seed. Bindings are sent to pods, and component statuses are probes of the server's own host.
+WITHOUT_SEED = {"v1 bindings", "v1 componentstatuses"}
 
 # A status to start from, where random edits would rarely reach a valid one.
 RUNNING = {"running": {"startedAt": "2020-01-02T03:04:05Z"}}
+CONDITION = {"status": "True", "reason": "A", "message": "", "lastTransitionTime": "2020-01-02T03:04:05Z"}
 STATUS_SEEDS = {
     "Pod": [
         {"phase": "Running", "podIP": "192.0.2.1", "hostIP": "192.0.2.2", "containerStatuses": [{"name": "a", "state": RUNNING, "resources": {}}]},
@@ -211,8 +241,17 @@ STATUS_SEEDS = {
         {"startTime": "2020-01-02T03:04:05Z", "completionTime": "2021-01-02T03:04:05Z",
          "conditions": [{"type": kind, "status": "True"} for kind in ("SuccessCriteriaMet", "Complete")]},
     ],
+    "PodCertificateRequest": [{"conditions": [{**CONDITION, "type": kind}]} for kind in ("Denied", "Failed", "Issued")],
+    "StorageVersionMigration": [{"resourceVersion": "1", "conditions": [{**CONDITION, "type": kind}]} for kind in ("Running", "Succeeded")],
     "ResourceClaim": [{
         "allocation": {"devices": {"results": [{"request": "a", "driver": "a.example.com", "pool": "a", "device": "a"}]}},
         "devices": [{"driver": "a.example.com", "pool": "a", "device": "a"}],
     }],
 }
+
+
+def unseeded(table):
+    """The resources that some release serves by default, and that have no seed. `table` is the text of `resources.txt`."""
+    rows = [line.split() for line in table.splitlines() if line[0] not in " #"]
+    served = {f"{words[0].lstrip('/')} {words[1]}" for words in rows if "off" not in words}
+    return sorted(served - {f"{one.api_version} {one.plural}" for one in RESOURCES} - WITHOUT_SEED)

@@ -123,6 +123,8 @@ class Sequence:
         label = f"{self.resource.plural}{path.removeprefix(self.path) if path.startswith(self.path) else ''} {action}{user}"
         self.report.record(self.number, label, responses[0].code, found, {
             **self.facts,
+            "codes": [one.code for one in responses],
+            "is_wording": bool(found) and self.report.comparison.differ_only_in_wording(responses, decoded),
             "responses": [one.get("message", "") for one in decoded],
             "repeats_a_manager": repeats_a_manager(decoded[:1]) if found else False,
             "method": method, "path": url, "headers": headers, "body": bodies[0], "stored": self.stored and self.stored[0],
@@ -154,7 +156,7 @@ class Sequence:
         body = edited(self.manifest, edits)
         malformed = self.malformed_edits(body)
         bodies = [edited(body, malformed)] * 2
-        request = ("create by update", "PUT", self.path) if self.chance(0.08) else ("create", "POST", self.resource.collection)
+        request = ("create by update", "PUT", self.path) if self.chance(0.08) and self.name else ("create", "POST", self.resource.collection)
         self.exchange(*request, bodies, self.user_headers(), self.write_options(True), bool(malformed))
 
     def create(self):
@@ -303,7 +305,7 @@ class Sequence:
 
     def clean_up(self):
         patch = {"Content-Type": PATCH_TYPES["merge patch"]}
-        for server in [one for one in self.servers if one.is_running]:
+        for server in [one for one in self.servers if one.is_running and not self.resource.create_only]:
             for _ in range(2):
                 reply = server.call("DELETE", self.path, {"gracePeriodSeconds": 0, "propagationPolicy": "Background"})
                 if reply.code != 200 or not reply.json()["metadata"].get("finalizers"):
@@ -314,6 +316,8 @@ class Sequence:
         try:
             for _ in range(self.random.randint(2, 6)):
                 self.try_create()
+            if self.resource.create_only:
+                return
             self.create()
             if not self.stored:
                 return

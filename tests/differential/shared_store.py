@@ -120,7 +120,7 @@ def main(mainstay, kube_apiserver):
             servers[0].call("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
             servers[0].call("POST", f"/api/v1/namespaces/{namespace}/serviceaccounts", {"metadata": {"name": "default"}})
         minor = int(servers[0].call("GET", "/version").json()["gitVersion"].split(".")[1])
-        served = [one for one in RESOURCES if one.since_minor <= minor]
+        served = [one for one in RESOURCES if one.since_minor <= minor and not one.create_only]
         for writer, reader in (servers, servers[::-1]):
             for resource in [*served, *custom_resources(f"{writer.name.lower()}.example.com")]:
                 # Before 1.36 the gate of this field is off, and both servers refuse a slice that depends on it.

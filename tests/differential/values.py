@@ -15,11 +15,14 @@ def pools(text):
 
 
 def fixture(name):
-    with open(os.path.join(os.path.dirname(__file__), name), "rb") as file:
-        return base64.b64encode(file.read()).decode()
+    with open(os.path.join(os.path.dirname(__file__), name)) as file:
+        return file.read()
 
 
-CERTIFICATE, CERTIFICATE_REQUEST = fixture("certificate.pem"), fixture("request.pem")
+CERTIFICATE, CERTIFICATE_REQUEST = (base64.b64encode(fixture(name).encode()).decode() for name in ("certificate.pem", "request.pem"))
+AUTHORITY = fixture("certificate.pem")
+# In DER, which is what the lines between the markers of a PEM file encode.
+POD_REQUEST = "".join(fixture("pod_request.pem").splitlines()[1:-1])
 
 NAMES = ["a", "b", "c"]
 

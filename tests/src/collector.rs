@@ -97,7 +97,8 @@ impl Collector {
             listener.set_nonblocking(true)?;
             let listener = TcpListener::from_std(listener)?;
             loop {
-                let (stream, spans) = (listener.accept().await?.0, received.clone());
+                let stream = listener.accept().await?.0;
+                let spans = received.clone();
                 let call = move |requests, responses| export(requests, responses, spans.clone());
                 tokio::spawn(serve_grpc(stream, EXPORT, call));
             }

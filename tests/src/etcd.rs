@@ -55,7 +55,9 @@ impl Etcd {
     }
 
     fn launch(directory: &Path, scheme: &str, flags: &[String]) -> Etcd {
-        let (client, peer, health) = (free_port(), free_port(), free_port());
+        let client = free_port();
+        let peer = free_port();
+        let health = free_port();
         let client_url = format!("{scheme}://127.0.0.1:{client}");
         let peer_url = format!("http://127.0.0.1:{peer}");
         let mut child = Command::new("etcd")
@@ -75,7 +77,8 @@ impl Etcd {
             .spawn()
             .expect("etcd starts");
         let stderr_text = Arc::new(Mutex::new(String::new()));
-        let (mut errors, text) = (child.stderr.take().expect("piped"), stderr_text.clone());
+        let mut errors = child.stderr.take().expect("piped");
+        let text = stderr_text.clone();
         std::thread::spawn(move || {
             let mut buffer = [0; 4096];
             while let Ok(length @ 1..) = errors.read(&mut buffer) {

@@ -18,20 +18,35 @@ pub const GROUP: &str = "things.test";
 /// Starts the server for the rest of the test. `client_authority` (PEM) is the CA of the front
 /// proxy.
 pub fn start(identity: &Identity, client_authority: &str) -> SocketAddr {
+    start_with(identity, client_authority, document)
+}
+
+/// Like [`start`], with the test's own response to each request. `None` is a 404.
+pub fn start_with(
+    identity: &Identity,
+    client_authority: &str,
+    document: impl Fn(&Head) -> Option<Value> + Send + Sync + 'static,
+) -> SocketAddr {
+    let document = Arc::new(document);
     let config = Arc::new(server_config(identity, client_authority));
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = listener.local_addr().expect("bound");
     thread::spawn(move || {
         for stream in listener.incoming().flatten() {
             let config = config.clone();
+            let document = document.clone();
             // A disconnect ends only that connection.
-            thread::spawn(move || serve(stream, config));
+            thread::spawn(move || serve(stream, config, &*document));
         }
     });
     address
 }
 
-fn serve(stream: TcpStream, config: Arc<ServerConfig>) -> io::Result<()> {
+fn serve(
+    stream: TcpStream,
+    config: Arc<ServerConfig>,
+    document: &dyn Fn(&Head) -> Option<Value>,
+) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let session = ServerConnection::new(config).map_err(io::Error::other)?;
     let mut stream = StreamOwned::new(session, stream);

@@ -167,7 +167,9 @@ impl Client {
             data.extend_from_slice(&chunk);
         }
         let trailers = body.trailers().await.ok().flatten().unwrap_or_default();
-        let (http_status, headers, data) = (parts.status, parts.headers, data.freeze());
+        let http_status = parts.status;
+        let headers = parts.headers;
+        let data = data.freeze();
         Some(Response { http_status, headers, data, trailers })
     }
 

@@ -71,7 +71,8 @@ pub struct Service {
 
 impl Vault {
     pub fn new(key_id: &str) -> Vault {
-        let (key_id, healthz) = (key_id.to_owned(), "ok".to_owned());
+        let key_id = key_id.to_owned();
+        let healthz = "ok".to_owned();
         Vault(Arc::new(Mutex::new(State { key_id, healthz, ..State::default() })))
     }
 
@@ -151,7 +152,8 @@ impl Vault {
         let key_id = state.key_id.clone();
         match method {
             "/v2.KeyManagementService/Status" => {
-                let (version, healthz) = ("v2".to_owned(), state.healthz.clone());
+                let version = "v2".to_owned();
+                let healthz = state.healthz.clone();
                 Ok(Status { version, healthz, key_id }.encode_to_vec())
             }
             "/v2.KeyManagementService/Encrypt" => {

@@ -99,9 +99,10 @@ impl TestServer {
         path: &str,
         body: &str,
     ) -> io::Result<Response> {
-        let kind = match who.lines.to_lowercase().contains("content-type:") {
-            true => "",
-            false => "content-type: application/json\r\n",
+        let kind = if who.lines.to_lowercase().contains("content-type:") {
+            ""
+        } else {
+            "content-type: application/json\r\n"
         };
         let lines = format!("{kind}{}", who.lines);
         let response = self.api.exchange(who.identity.as_ref(), method, path, &lines, body)?;

@@ -365,7 +365,8 @@ fn is_paused(child: &Child) -> bool {
 /// Writes a program that runs the server after some shell commands. Another process writes it,
 /// because a file that this one has open may be inherited, and could not be executed then.
 pub fn wrapped_server(directory: &Path, commands: &str) -> PathBuf {
-    let (path, server) = (directory.join("wrapper"), binary().display());
+    let path = directory.join("wrapper");
+    let server = binary().display();
     let script = format!("#!/bin/sh\nset -e\n{commands}\nexec '{server}' \"$@\"\n");
     let write = r#"printf %s "$1" > "$0" && chmod +x "$0""#;
     assert!(

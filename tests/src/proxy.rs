@@ -199,7 +199,8 @@ async fn pump(
 ) -> Option<()> {
     let (sender, mut in_flight) = mpsc::channel(PIECES_IN_FLIGHT);
     let reading = async {
-        let (mut piece, mut carried) = (vec![0; PIECE_BYTES], 0);
+        let mut piece = vec![0; PIECE_BYTES];
+        let mut carried = 0;
         loop {
             // Treat a reset like an end of stream, which a cut holds back too.
             let most = links.borrow().rates.get(&link).map_or(PIECE_BYTES, |(rate, _)| rate / 50);

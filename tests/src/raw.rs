@@ -167,7 +167,8 @@ impl Raw {
         let head = self.buffer.get(..9)?;
         let length = u32::from_be_bytes([0, head[0], head[1], head[2]]) as usize;
         let stream = u32::from_be_bytes(head[5..9].try_into().expect("four bytes"));
-        let (kind, flags) = (head[3], head[4]);
+        let kind = head[3];
+        let flags = head[4];
         let payload = self.buffer.get(9..9 + length)?.to_vec();
         self.buffer.drain(..9 + length);
         Some(Frame { kind, flags, stream, payload })
@@ -242,7 +243,8 @@ impl Bystander {
 
     fn run(address: &str) -> (Arc<AtomicBool>, JoinHandle<Vec<Duration>>) {
         let stop = Arc::new(AtomicBool::new(false));
-        let (address, stopping) = (address.to_owned(), stop.clone());
+        let address = address.to_owned();
+        let stopping = stop.clone();
         let thread = std::thread::spawn(move || {
             grpc::block_on(async {
                 let client = Client::connect(&address).await;

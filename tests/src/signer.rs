@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
-use mainstay_gate::signer::Signer;
+use mainstay_credentials::signer::Signer;
 use prost::Message;
 use rcgen::PublicKeyData as _;
 use serde_json::json;
@@ -57,7 +57,8 @@ pub struct Key(PublicKey, Signer);
 impl Key {
     pub fn new(id: &str, is_published: bool) -> Key {
         let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
-        let (id, encoded) = (id.to_owned(), pair.subject_public_key_info());
+        let id = id.to_owned();
+        let encoded = pair.subject_public_key_info();
         let signer = Signer::from_pem(pair.serialize_pem().as_bytes()).expect("a usable key");
         Key(PublicKey { id, encoded, is_unpublished: !is_published }, signer)
     }
@@ -78,7 +79,8 @@ impl ExternalSigner {
             listener.set_nonblocking(true)?;
             let listener = UnixListener::from_std(listener)?;
             loop {
-                let (stream, keys) = (listener.accept().await?.0, shared.clone());
+                let stream = listener.accept().await?.0;
+                let keys = shared.clone();
                 let call = move |requests, responses| serve(requests, responses, keys.clone());
                 tokio::spawn(serve_grpc(stream, "/v1.ExternalJWTSigner/", call));
             }

@@ -115,7 +115,8 @@ fn matches(expected: &[String], actual: &[&str]) -> bool {
 
 /// Whether a line is as expected, with `[..]` for any text. Behind the indentation, widths don't count.
 fn line_matches(expected: &str, actual: &str) -> bool {
-    let (expected, actual) = (squeezed(expected), squeezed(actual));
+    let expected = squeezed(expected);
+    let actual = squeezed(actual);
     let mut pieces = expected.split("[..]");
     let Some(mut rest) = actual.strip_prefix(pieces.next().unwrap_or("")) else { return false };
     let mut pieces: Vec<&str> = pieces.collect();

@@ -62,10 +62,8 @@ impl Tunnel {
 
 fn listen_tls(stem: &Path, shared: Shared) -> (Value, Background) {
     let authority = Authority::new("tunnel");
-    let (own, client) = (
-        authority.sign("tunnel", &["tunnel.test"], 1),
-        authority.sign_user("apiserver", &[], 2090),
-    );
+    let own = authority.sign("tunnel", &["tunnel.test"], 1);
+    let client = authority.sign_user("apiserver", &[], 2090);
     let file = |extension: &str, content: &str| {
         std::fs::write(stem.with_extension(extension), content).expect("a file");
         stem.with_extension(extension)
@@ -83,7 +81,8 @@ fn listen_tls(stem: &Path, shared: Shared) -> (Value, Background) {
         listener.set_nonblocking(true)?;
         let listener = TcpListener::from_std(listener)?;
         loop {
-            let (stream, shared) = (listener.accept().await?.0, shared.clone());
+            let stream = listener.accept().await?.0;
+            let shared = shared.clone();
             stream.set_nodelay(true)?;
             let accepting = acceptor.accept(stream.compat());
             tokio::spawn(async move { shared.http_connect(accepting.await?.compat()).await });
@@ -99,7 +98,8 @@ fn listen_unix(protocol: Protocol, stem: &Path, shared: Shared) -> (Value, Backg
         listener.set_nonblocking(true)?;
         let listener = UnixListener::from_std(listener)?;
         loop {
-            let (stream, shared) = (listener.accept().await?.0, shared.clone());
+            let stream = listener.accept().await?.0;
+            let shared = shared.clone();
             tokio::spawn(async move {
                 if protocol == Protocol::ConnectUnix {
                     return shared.http_connect(stream).await;

@@ -41,7 +41,8 @@ pub fn set_up(etcdctl: &Etcdctl) {
 }
 
 pub async fn log_in(client: &Client, name: &str, password: &str) -> Result<String, Failure> {
-    let (name, password) = (name.to_owned(), password.to_owned());
+    let name = name.to_owned();
+    let password = password.to_owned();
     let request = proto::AuthenticateRequest { name, password };
     let response: proto::AuthenticateResponse =
         client.unary("/etcdserverpb.Auth/Authenticate", &request).await?;
@@ -54,7 +55,8 @@ pub async fn auth<Q: Message>(client: &Client, method: &str, request: &Q) -> Res
 }
 
 pub fn user(name: &str, password: &str) -> proto::AuthUserAddRequest {
-    let (name, password) = (name.to_owned(), password.to_owned());
+    let name = name.to_owned();
+    let password = password.to_owned();
     proto::AuthUserAddRequest { name, password, ..Default::default() }
 }
 
@@ -63,13 +65,15 @@ pub fn grant(user: &str, role: &str) -> proto::AuthUserGrantRoleRequest {
 }
 
 pub fn permission(kind: i32, key: &str, range_end: &str) -> proto::AuthRoleGrantPermissionRequest {
-    let (key, range_end) = (key.to_owned().into(), range_end.to_owned().into());
+    let key = key.to_owned().into();
+    let range_end = range_end.to_owned().into();
     let permission = Some(proto::Permission { kind, key, range_end });
     proto::AuthRoleGrantPermissionRequest { name: "half".to_owned(), permission }
 }
 
 pub fn revocation(key: &str, range_end: &str) -> proto::AuthRoleRevokePermissionRequest {
-    let (key, range_end) = (key.to_owned().into(), range_end.to_owned().into());
+    let key = key.to_owned().into();
+    let range_end = range_end.to_owned().into();
     proto::AuthRoleRevokePermissionRequest { role: "half".to_owned(), key, range_end }
 }
 

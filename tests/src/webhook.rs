@@ -61,13 +61,16 @@ impl Webhook {
         let asked = Arc::new(Mutex::new(Vec::new()));
         let stopped = Arc::new(AtomicBool::new(false));
         let decide: Arc<Decide> = Arc::new(decide);
-        let (reviews, stop) = (asked.clone(), stopped.clone());
+        let reviews = asked.clone();
+        let stop = stopped.clone();
         std::thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                let (config, decide, reviews) = (config.clone(), decide.clone(), reviews.clone());
+                let config = config.clone();
+                let decide = decide.clone();
+                let reviews = reviews.clone();
                 std::thread::spawn(move || {
                     // A client that goes away is no failure of the webhook.
                     let _gone = serve(stream, config, &*decide, &reviews);
@@ -107,7 +110,8 @@ fn serve(
     let mut first = String::new();
     stream.read_line(&mut first)?;
     let path = first.split(' ').nth(1).unwrap_or_default().to_owned();
-    let (mut length, mut headers) = (0, Vec::new());
+    let mut length = 0;
+    let mut headers = Vec::new();
     loop {
         let mut line = String::new();
         stream.read_line(&mut line)?;

@@ -90,11 +90,13 @@ fn dropped_servers_leave_no_descriptor_thread_or_memory() {
         |cores| exercise(&TestServer::with_flags([format!("--cores={cores}")]).expect("it starts"));
     // The first one starts what the process shares, such as the schema.
     run(1);
-    let (before, bytes_before) = (resources(), HEAP.0.load(Relaxed));
+    let before = resources();
+    let bytes_before = HEAP.0.load(Relaxed);
     let left_by_each = || HEAP.0.load(Relaxed).saturating_sub(bytes_before) / SERVERS;
     (0..SERVERS).for_each(|number| run(1 + number % 2));
     wait_for("everything is released", || {
-        let (after, bytes) = (resources(), left_by_each());
+        let after = resources();
+        let bytes = left_by_each();
         (after.len() <= before.len() && bytes <= 32 << 10)
             .then_some(())
             .ok_or_else(|| format!("before: {before:?}, after: {after:?} and {bytes} bytes each"))

@@ -19,6 +19,8 @@ tests:
         values: '0x70'
       - series: 'mainstay_memory_used_bytes{job="mainstay",instance="a"}'
         values: '50x70'
+      - series: 'mainstay_memory_shortages{job="mainstay",instance="a",owner="rbac"}'
+        values: '0x70'
       - series: 'mainstay_memory_budget_bytes{job="mainstay",instance="a"}'
         values: '100x70'
       - series: 'mainstay_store_live_bytes{job="mainstay",instance="a"}'
@@ -86,6 +88,8 @@ tests:
         values: '0x70'
       - series: 'mainstay_memory_used_bytes{job="mainstay",instance="a"}'
         values: '85x70'
+      - series: 'mainstay_memory_shortages{job="mainstay",instance="a",owner="rbac"}'
+        values: '1x70'
       - series: 'mainstay_memory_budget_bytes{job="mainstay",instance="a"}'
         values: '100x70'
       - series: 'mainstay_store_live_bytes{job="mainstay",instance="a"}'
@@ -143,6 +147,7 @@ tests:
           - {labels: '{alertname="MainstayWritesRefused"}', value: 1}
           - {labels: '{alertname="MainstayQuotaNearlyReached"}', value: 1}
           - {labels: '{alertname="MainstayMemoryNearlyFull"}', value: 1}
+          - {labels: '{alertname="MainstayMemoryShortage"}', value: 1}
           - {labels: '{alertname="MainstayDiskFilling"}', value: 1}
           - {labels: '{alertname="MainstayBackupOverdue"}', value: 1}
           - {labels: '{alertname="MainstayBackupsOfAnotherHistory"}', value: 1}

@@ -48,6 +48,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses over 82% of its memory budget, and refuses to grow at 88%."
+      - alert: MainstayMemoryShortage
+        expr: mainstay_memory_shortages{job="mainstay"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no room for {{ $labels.owner }}: objects are left out, or a controller has stopped."
       - alert: MainstayDiskFilling
         expr: predict_linear(mainstay_disk_available_bytes{job="mainstay"}[1h], 4 * 3600) < 0
         for: 30m

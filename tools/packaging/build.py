@@ -169,8 +169,9 @@ def image_layer(programs: Path, root: Path) -> bytes:
     for name in ["LICENSE", "NOTICE"]:
         put(root / "usr/share/doc/mainstay" / name, (PROJECT / name).read_bytes())
     (root / "var/lib/mainstay").mkdir(parents=True)
-    (root / "tmp").mkdir()
-    (root / "tmp").chmod(0o1777)
+    for name in ["tmp", "var/tmp"]:
+        (root / name).mkdir()
+        (root / name).chmod(0o1777)
     return tar_of(root)
 
 
@@ -181,7 +182,7 @@ def build_image(programs: Path, version: str, architecture: str, root: Path, out
 
 def build_kubeadm(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
     """An image for each release of Kubernetes. kubeadm names a release only in a tag, which a container cannot see."""
-    table = (PROJECT / "apiserver/machinery/src/release.rs").read_text()
+    table = (PROJECT / "apiserver/kube/machinery/src/release.rs").read_text()
     releases = re.findall(r'\(\d+, "v(1\.\d+)\.\d+"\)', table)
     if not releases:
         sys.exit("release.rs lists no releases of Kubernetes")

@@ -9,6 +9,7 @@ use crate::export;
 use crate::failure::Failure;
 use crate::location::Encoding;
 use crate::remote::Access;
+use crate::report::Losses;
 use crate::stopped::Stopped;
 
 #[derive(Args)]
@@ -17,8 +18,8 @@ pub(crate) struct Backup {
     /// Backup file to create, s3://BUCKET/KEY, or - for standard output; it must not exist
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// URLs of running members, separated by commas, such as https://127.0.0.1:2379. They need no
-    /// quorum [env: ETCDCTL_ENDPOINTS]
+    /// URLs of running members, separated by commas, such as https://127.0.0.1:2379. Without a
+    /// quorum, this needs --accept-loss [env: ETCDCTL_ENDPOINTS]
     #[arg(long, value_name = "URL", group = "origin")]
     endpoints: Option<String>,
     /// Data directory of a stopped server. With --endpoints, the server may be running: only its keys are
@@ -41,7 +42,7 @@ pub(crate) struct Backup {
 }
 
 impl Backup {
-    pub(crate) fn run(self) -> Result<(), Failure> {
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
         let mut file = self.encoding.location(&self.file)?;
         if let (Some(_), Some(running)) = (&self.endpoints, &self.data_dir) {
             file = file.beside_store(running);
@@ -58,8 +59,10 @@ impl Backup {
             None => Keys::default(),
         };
         match (&self.endpoints, &self.data_dir) {
-            (Some(endpoint), _) => export::download(endpoint, &self.access, &keys, &file),
-            (None, Some(directory)) => export::write(self.stopped.read(directory)?, &keys, &file),
+            (Some(endpoint), _) => export::download(endpoint, &self.access, &keys, &file, losses),
+            (None, Some(directory)) => {
+                export::write(self.stopped.read(directory, losses)?, &keys, &file)
+            }
             (None, None) => Err(Failure::other("give --data-dir or --endpoints")),
         }
     }

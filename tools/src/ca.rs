@@ -5,11 +5,11 @@
 use std::path::PathBuf;
 
 use clap::{Subcommand, ValueEnum};
-use mainstay_net::pki::Shared;
-use mainstay_net::pki::bundle::Expiry;
-use mainstay_net::pki::fingerprints::{Fingerprints, overlap};
-use mainstay_net::pki::repair::{Repair, Report};
-use mainstay_net::pki::rotation::Step;
+use mainstay_pki::Shared;
+use mainstay_pki::bundle::Expiry;
+use mainstay_pki::fingerprints::{Fingerprints, overlap};
+use mainstay_pki::repair::{Repair, Report};
+use mainstay_pki::rotation::Step;
 use time::OffsetDateTime;
 
 use crate::credentials::DataDir;
@@ -64,7 +64,8 @@ impl Ca {
 }
 
 fn status(directory: &DataDir) -> Result<(), Failure> {
-    let (secrets, report) = (directory.secrets()?, report(directory)?);
+    let secrets = directory.secrets()?;
+    let report = report(directory)?;
     let own = secrets.fingerprints();
     print_keys(&secrets);
     match &report.cluster {
@@ -167,7 +168,8 @@ fn report(directory: &DataDir) -> Result<Report, Failure> {
 }
 
 fn print_keys(secrets: &Shared) {
-    let (own, expiries) = (secrets.fingerprints(), Expiry::of(secrets.authority().as_bytes()));
+    let own = secrets.fingerprints();
+    let expiries = Expiry::of(secrets.authority().as_bytes());
     for (index, (expiry, fingerprint)) in expiries.iter().zip(&own.authorities).enumerate() {
         let role = if index == 0 { "signs and is trusted" } else { "is trusted" };
         println!("{:?} {role} until {}", expiry.subject, expiry.not_after.date());

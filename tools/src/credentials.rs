@@ -2,19 +2,21 @@
 
 use std::path::PathBuf;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use clap::Args;
-use mainstay_machinery::codec::yaml;
-use mainstay_net::pki::kubeconfig::{self, Credential};
-use mainstay_net::pki::signing::Signer;
-use mainstay_net::pki::{PROXY_CLIENT, Shared};
+use mainstay_credentials::kubeconfig::{Endpoint, Kubeconfig as KubeconfigFile, read_file};
+use mainstay_pki::bundle;
+use mainstay_pki::kubeconfig::{self, Credential};
+use mainstay_pki::signing::Signer;
+use mainstay_pki::{PROXY_CLIENT, Shared};
 use mainstay_runtime::shell::quoted;
 use time::{Duration, OffsetDateTime};
 
 use crate::failure::Failure;
 
 pub(crate) const DEFAULT_DATA_DIR: &str = "./mainstay-data";
+
+/// The context that a server writes into its `admin.kubeconfig`.
+const ADMIN_CONTEXT: &str = "kubernetes-admin@mainstay";
 
 /// The data directory of the server whose CA is used.
 #[derive(Args)]
@@ -45,17 +47,33 @@ impl DataDir {
         })
     }
 
-    pub(crate) fn server(&self) -> Result<Server, Failure> {
+    /// This directory's server and administrator, whatever kubectl has added to their kubeconfig or made current.
+    pub(crate) fn admin(&self) -> Result<Endpoint, Failure> {
         let path = self.data_dir.join("admin.kubeconfig");
-        let text = std::fs::read_to_string(&path).map_err(Failure::file("reading", &path))?;
+        let text = mainstay_text::read(&path).map_err(Failure::file("reading", &path))?;
         let parse = || {
-            let document = yaml::parse_untyped(text.as_bytes()).ok()?;
-            let cluster = &document["clusters"][0]["cluster"];
-            let authority =
-                STANDARD.decode(cluster["certificate-authority-data"].as_str()?).ok()?;
-            Some(Server { url: cluster["server"].as_str()?.to_owned(), authority })
+            let file = KubeconfigFile::parse(&text, &self.data_dir)?;
+            let endpoint = file.context(Some(ADMIN_CONTEXT))?.endpoint(&read_file)?;
+            // All clusters use the same names, so a merge can put another in this one's place.
+            let authority = read_file(&self.data_dir.join("pki/ca.crt"))?;
+            if !bundle::is_issued_by(&endpoint.certificate, authority.as_bytes()) {
+                return Err(format!("its context {ADMIN_CONTEXT} is another cluster's"));
+            }
+            Ok(endpoint)
         };
-        parse().ok_or_else(|| Failure::other(format!("{} is not a kubeconfig", path.display())))
+        parse().map_err(|reason: String| {
+            Failure::other(format!(
+                "{}: {reason}. The server writes it anew when it starts",
+                path.display()
+            ))
+        })
+    }
+
+    pub(crate) fn server(&self) -> Result<Server, Failure> {
+        let Endpoint { url, authorities, .. } = self.admin()?;
+        let authority =
+            authorities.ok_or_else(|| Failure::other("admin.kubeconfig names no CA"))?;
+        Ok(Server { url, authority })
     }
 }
 

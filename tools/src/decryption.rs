@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use mainstay_encryption::config::{EncryptionConfiguration, Service};
 use mainstay_encryption::providers::{ENCRYPTED, Opened, Providers};
-use mainstay_encryption::{kms, plugin};
+use mainstay_encryption::{compression, kms, plugin};
 use mainstay_engine::Record;
 use mainstay_machinery::codec::{cbor, yaml};
 use mainstay_machinery::value::PROTOBUF_PREFIX;
@@ -58,8 +58,8 @@ impl Decryptor<'_> {
 }
 
 fn load(path: &Path) -> Result<Loaded, String> {
-    let text = std::fs::read(path).map_err(|error| error.to_string())?;
-    let document = yaml::parse_untyped(&text).map_err(|error| error.to_string())?;
+    let text = mainstay_text::read(path).map_err(|error| error.to_string())?;
+    let document = yaml::parse_untyped(text.as_bytes()).map_err(|error| error.to_string())?;
     let configuration: EncryptionConfiguration =
         mainstay_json::from_value(document).map_err(|error| error.to_string())?;
     let plan = configuration.plan()?;
@@ -91,5 +91,7 @@ fn learn_key(service: &Service, request: kms::DecryptRequest) -> Result<(), Stri
 
 /// Whether a decrypted value looks like an object. `aescbc` does not always notice a wrong key.
 fn is_encoded(value: &[u8]) -> bool {
-    [&b"{\""[..], PROTOBUF_PREFIX, &cbor::PREFIX].iter().any(|prefix| value.starts_with(prefix))
+    [&b"{\""[..], PROTOBUF_PREFIX, &cbor::PREFIX, compression::PREFIX]
+        .iter()
+        .any(|prefix| value.starts_with(prefix))
 }

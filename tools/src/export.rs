@@ -4,16 +4,17 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::Args;
+use mainstay_backup::location::Location;
 use mainstay_bbolt::etcd::write::{Contents, DatabaseMetadata, KeyVersion};
 use mainstay_bbolt::etcd::{Auth, Lease, document};
 use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Record;
-use mainstay_location::Location;
 
 use crate::failure::Failure;
 use crate::files;
 use crate::progress::{Progress, rate};
 use crate::remote::{self, Access};
+use crate::report::{Losses, note};
 use crate::state::State;
 use crate::stopped::Stopped;
 
@@ -43,12 +44,12 @@ pub(crate) struct Export {
 }
 
 impl Export {
-    pub(crate) fn run(self) -> Result<(), Failure> {
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
         let Export { source, access, to, stopped } = self;
         let to = Location::parse(&to).map_err(Failure::Other)?;
         match (source.data_dir, source.endpoints) {
-            (Some(directory), _) => write(stopped.read(&directory)?, &Keys::default(), &to),
-            (None, Some(endpoint)) => download(&endpoint, &access, &Keys::default(), &to),
+            (Some(directory), _) => write(stopped.read(&directory, losses)?, &Keys::default(), &to),
+            (None, Some(endpoint)) => download(&endpoint, &access, &Keys::default(), &to, losses),
             (None, None) => Err(Failure::other("give --data-dir or --endpoints")),
         }
     }
@@ -60,22 +61,24 @@ pub(crate) fn download(
     access: &Access,
     keys: &Keys,
     to: &Location,
+    losses: &Losses,
 ) -> Result<(), Failure> {
     let progress = Progress::new("");
-    let bytes = remote::snapshot(endpoint, access, keys, to)?;
+    let bytes = remote::snapshot(endpoint, access, keys, to, losses)?;
     report(to, &rate(bytes, progress.end()));
     Ok(())
 }
 
 fn report(to: &Location, text: &str) {
-    if to.is_pipe() { eprintln!("{text}") } else { println!("{to}: {text}") }
+    if to.is_pipe() { note(text) } else { println!("{to}: {text}") }
 }
 
 /// Saves a stopped server's data.
 pub(crate) fn write(state: State, key_files: &Keys, to: &Location) -> Result<(), Failure> {
     let progress = Progress::new("");
     let (metadata, keys, bytes) = save(state, key_files, to)?;
-    let (leases, rate) = (metadata.leases.len(), rate(bytes, progress.end()));
+    let leases = metadata.leases.len();
+    let rate = rate(bytes, progress.end());
     report(
         to,
         &format!("{keys} keys and {leases} leases at revision {}, {rate}", metadata.revision),

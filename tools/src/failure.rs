@@ -4,11 +4,9 @@ use std::fmt::Display;
 use std::io;
 use std::path::Path;
 
-use mainstay_engine::runtime::disk::DiskError;
-use mainstay_location::Location;
+use mainstay_backup::location::Location;
+use mainstay_engine::driver::disk::DiskError;
 use thiserror::Error;
-
-use crate::schema::SchemaError;
 
 #[derive(Debug, Error)]
 pub(crate) enum Failure {
@@ -20,8 +18,11 @@ pub(crate) enum Failure {
     Database { path: String, source: mainstay_bbolt::Error },
     #[error(transparent)]
     Disk(#[from] DiskError),
-    #[error(transparent)]
-    Schema(#[from] SchemaError),
+    /// See [`Losses`](crate::report::Losses).
+    #[error(
+        "the result is incomplete or old, as the warnings say. To take it all the same, give --accept-loss"
+    )]
+    Loss,
     #[error("{0}")]
     Other(String),
 }
@@ -41,7 +42,7 @@ impl Failure {
 
     /// Whether a file may be intact, and only cannot be read here and now.
     pub(crate) fn is_inaccessible(&self) -> bool {
-        matches!(self, Failure::File { source, .. } if mainstay_location::is_inaccessible(source) || source.kind() == io::ErrorKind::StorageFull)
+        matches!(self, Failure::File { source, .. } if mainstay_backup::location::is_inaccessible(source) || source.kind() == io::ErrorKind::StorageFull)
     }
 
     pub(crate) fn other(text: impl Display) -> Failure {

@@ -5,10 +5,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use aws_lc_rs::digest;
+use mainstay_backup::location::{Location, Object, Resolved, Upload};
 use mainstay_bbolt::etcd::write::{Chunks, Contents, KeyVersion};
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader::{FileSource, Source};
-use mainstay_location::{Location, Object, Resolved, Upload};
 
 use crate::failure::Failure;
 use crate::progress::Progress;

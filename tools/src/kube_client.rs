@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use http::{Method, Request, Response};
-use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_backup::location::http_agent;
+use mainstay_credentials::kubeconfig::Endpoint;
 use mainstay_json::Value;
-use mainstay_location::http_agent;
 use ureq::{Agent, AsSendBody, Body};
 
 /// How often a request is repeated after a 429, a second apart, as by kubectl.
@@ -27,6 +27,19 @@ pub(crate) fn message_of(response: &Response<Value>) -> String {
     message.map_or(response.status().to_string(), |text| text.replace(char::is_control, " "))
 }
 
+/// Refuses a kubeconfig that has the server verified by another name than its URL's, or not at all.
+pub(crate) fn check_verification(endpoint: &Endpoint) -> Result<(), String> {
+    let url = endpoint.url.parse::<http::Uri>().ok();
+    let host = url.as_ref().and_then(http::Uri::host);
+    if endpoint.unverified {
+        Err("its cluster's `insecure-skip-tls-verify` is not supported. Give the CA".to_owned())
+    } else if endpoint.server_name.as_deref().is_some_and(|name| Some(name) != host) {
+        Err("its cluster's `tls-server-name` is not supported. Put that name in the URL".to_owned())
+    } else {
+        Ok(())
+    }
+}
+
 impl KubeClient {
     pub(crate) fn new(endpoint: Endpoint) -> Result<KubeClient, String> {
         KubeClient::through(http_agent::proxy_for(&endpoint.url)?, endpoint)
@@ -36,6 +49,7 @@ impl KubeClient {
         proxy: Option<ureq::Proxy>,
         endpoint: Endpoint,
     ) -> Result<KubeClient, String> {
+        check_verification(&endpoint)?;
         let identity =
             (!endpoint.key.is_empty()).then_some((&endpoint.certificate[..], &endpoint.key[..]));
         let agent = http_agent::new(proxy, endpoint.authorities.as_deref(), identity)?;
@@ -77,7 +91,8 @@ impl KubeClient {
         if !self.endpoint.authorization.is_empty() {
             request = request.header("authorization", self.endpoint.authorization.as_bytes());
         }
-        let (request, mut retries) = (request.body(())?, 0..RETRIES);
+        let request = request.body(())?;
+        let mut retries = 0..RETRIES;
         loop {
             let mut response = match body {
                 None => self.run(request.clone()),

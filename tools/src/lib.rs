@@ -1,9 +1,11 @@
 //! `mainstayctl`: the operator's tool.
 
+#![deny(clippy::print_stderr, reason = "see `report`")]
+
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use failure::Failure;
+use report::Losses;
 
 mod archive;
 mod backup;
@@ -23,13 +25,14 @@ mod link;
 mod location;
 mod log;
 mod member_token;
+mod new_history;
 mod owner;
 mod preflight;
 mod progress;
 mod remote;
+mod report;
 mod restore;
 mod salvage;
-mod schema;
 mod secret;
 mod service_account_key;
 mod setup;
@@ -45,6 +48,9 @@ mod undelete;
 struct Arguments {
     #[command(subcommand)]
     command: Command,
+    /// Succeed although something is lost, old or passed over, as the command's warnings say
+    #[arg(long, global = true, display_order = 900)]
+    accept_loss: bool,
 }
 
 #[derive(Subcommand)]
@@ -97,13 +103,10 @@ enum Command {
     /// Inspect the snapshots of a data directory.
     #[command(subcommand)]
     Snapshot(snapshot::Command),
-    /// Generate the schema table of the built-in Kubernetes types.
-    #[command(subcommand)]
-    Schema(schema::Command),
 }
 
 fn version() -> String {
-    format!("{}\nGit SHA: {}", mainstay_version::VERSION, mainstay_net::build_info::commit())
+    format!("{}\nGit SHA: {}", env!("CARGO_PKG_VERSION"), mainstay_net::build_info::commit())
 }
 
 /// All commands and flags, for manual pages and completions.
@@ -114,9 +117,12 @@ pub fn command() -> clap::Command {
 /// Runs the command on this process's command line.
 pub fn run() -> ExitCode {
     let arguments: Arguments = remote::variables::parse_arguments();
+    // A loss is the ordinary outcome of a salvage, and whoever chooses its revision allows for one.
+    let expects_loss = matches!(&arguments.command, Command::Salvage(it) if it.allows_for_loss());
+    let losses = Losses::new(arguments.accept_loss || expects_loss);
     let result = match arguments.command {
-        Command::Init(command) => command.run(),
-        Command::Join(command) => command.run(),
+        Command::Init(command) => command.run(&losses),
+        Command::Join(command) => command.run(&losses),
         Command::MemberToken(command) => command.run(),
         Command::Doctor(command) => command.run(),
         Command::Top(command) => command.run(),
@@ -126,23 +132,22 @@ pub fn run() -> ExitCode {
         Command::JoinToken(command) => command.run(),
         Command::Ca(command) => command.run(),
         Command::ServiceAccountKey(command) => command.run(),
-        Command::Backup(backup) => backup.run(),
-        Command::Restore(restore) => restore.run(),
-        Command::Archive(command) => command.run(),
-        Command::History(command) => command.run(),
-        Command::Undelete(command) => command.run(),
-        Command::Salvage(salvage) => salvage.run(),
+        Command::Backup(backup) => backup.run(&losses),
+        Command::Restore(restore) => restore.run(&losses),
+        Command::Archive(command) => command.run(&losses),
+        Command::History(command) => command.run(&losses),
+        Command::Undelete(command) => command.run(&losses),
+        Command::Salvage(salvage) => salvage.run(&losses),
         Command::Preflight(command) => command.run(),
-        Command::Import(import) => import.run(),
-        Command::Export(export) => export.run(),
+        Command::Import(import) => import.run(&losses),
+        Command::Export(export) => export.run(&losses),
         Command::Log(command) => log::run(command),
         Command::Snapshot(command) => snapshot::run(command),
-        Command::Schema(command) => schema::run(command).map_err(Failure::from),
     };
-    match result {
+    match result.and_then(|()| losses.check()) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("mainstayctl: {error}");
+            report::failure(&error);
             ExitCode::FAILURE
         }
     }

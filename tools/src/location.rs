@@ -5,9 +5,11 @@ use std::io::{self, Read as _, Seek as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use mainstay_location::{Codec, Location, Object, is_encoded};
+use mainstay_backup::location::{Codec, Location, Object, is_encoded};
 
 use crate::failure::Failure;
+
+const ZIP: &[u8] = b"PK\x03\x04";
 
 #[derive(Args)]
 pub(crate) struct Decryption {
@@ -68,7 +70,7 @@ pub(crate) fn open_unpacked(file: &Object, scratch: Option<&Path>) -> io::Result
         Some(local) if !is_encoded(&head(&local)?) => local,
         _ => copy(&mut file.open()?)?,
     };
-    if !head(&plain)?.starts_with(b"PK\x03\x04") {
+    if !head(&plain)?.starts_with(ZIP) {
         return Ok(plain);
     }
     let mut archive = zip::ZipArchive::new(plain)?;
@@ -91,4 +93,11 @@ fn head(mut file: &File) -> io::Result<Vec<u8>> {
     let mut head = Vec::new();
     file.rewind()?;
     file.take(32).read_to_end(&mut head).map(|_| head)
+}
+
+/// Whether a file begins as a backup does, or cannot be read to find out.
+pub(crate) fn may_be_backup(file: &Object) -> bool {
+    let mut head = Vec::new();
+    let read = file.open().and_then(|content| content.take(64).read_to_end(&mut head));
+    read.is_err() || mainstay_bbolt::is_database(&head) || head.starts_with(ZIP)
 }

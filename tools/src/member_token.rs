@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::Args;
 use mainstay_join::limits::{TOKEN_TTL, TOKEN_TTL_MAX};
 use mainstay_join::token::Token;
-use mainstay_net::pki::members::MemberAuthority;
+use mainstay_pki::members::MemberAuthority;
 use time::OffsetDateTime;
 
 use crate::credentials::DataDir;
@@ -23,9 +23,10 @@ pub(crate) struct MemberToken {
 
 fn parse_ttl(text: &str) -> Result<Duration, String> {
     let ttl = mainstay_duration::parse(text)?;
-    match (Duration::from_secs(1)..=TOKEN_TTL_MAX).contains(&ttl) {
-        true => Ok(ttl),
-        false => Err(format!("must be from 1s to {}h", TOKEN_TTL_MAX.as_secs() / 3600)),
+    if (Duration::from_secs(1)..=TOKEN_TTL_MAX).contains(&ttl) {
+        Ok(ttl)
+    } else {
+        Err(format!("must be from 1s to {}h", TOKEN_TTL_MAX.as_secs() / 3600))
     }
 }
 

@@ -7,6 +7,7 @@ use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use crate::report::note;
 use mainstay_runtime::shell::quoted;
 
 /// The owner of a new data directory.
@@ -54,18 +55,18 @@ impl Owner {
         paths.extend(self.wal.iter().map(|wal| format!(" {}", quoted(wal))));
         let directory = data_dir.display();
         match (given, self.ids) {
-            (Err(error), _) => eprintln!(
-                "warning: the files could not be given to the owner of {directory}: {error}. Before \
+            (Err(error), _) => note(format!(
+                "the files could not be given to the owner of {directory}: {error}. Before \
                  the server starts, run `chown -R USER: {paths}`"
-            ),
+            )),
             (Ok(()), _) if !is_root() => {}
             (Ok(()), Some((user @ 1.., _))) => {
-                eprintln!("note: the files were given to user {user}, the owner of {directory}");
+                note(format!("the files were given to user {user}, the owner of {directory}"));
             }
-            (Ok(()), _) => eprintln!(
-                "note: the files are owned by root. If the server runs as another user, run `chown \
+            (Ok(()), _) => note(format!(
+                "the files are owned by root. If the server runs as another user, run `chown \
                  -R USER: {paths}`"
-            ),
+            )),
         }
     }
 }

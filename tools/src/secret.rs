@@ -4,13 +4,15 @@ use std::convert::Infallible;
 
 use mainstay_runtime::shell::hide_argument;
 
+use crate::report::note;
+
 /// Never fails, because clap's error would print the secret.
 pub(crate) fn parse(text: &str) -> Result<String, Infallible> {
     if let Err(error) = hide_argument(text) {
-        eprintln!(
-            "warning: other users can read a token or password among this command's arguments: \
+        note(format!(
+            "other users can read a token or password among this command's arguments: \
              {error}. Pass it in the variable that --help names"
-        );
+        ));
     }
     Ok(text.to_owned())
 }

@@ -6,12 +6,12 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use clap::{Subcommand, ValueEnum};
-use mainstay_engine::runtime::disk::DiskError;
-use mainstay_engine::runtime::disk::offline::IdleDirectory;
-use mainstay_net::pki::Shared;
-use mainstay_net::pki::repair::Report;
-use mainstay_net::pki::rotation::Step;
-use mainstay_net::pki::token_signer::TokenSigner;
+use mainstay_engine::driver::disk::DiskError;
+use mainstay_engine::driver::disk::offline::IdleDirectory;
+use mainstay_pki::Shared;
+use mainstay_pki::repair::Report;
+use mainstay_pki::rotation::Step;
+use mainstay_pki::token_signer::TokenSigner;
 
 use crate::credentials::DataDir;
 use crate::failure::Failure;

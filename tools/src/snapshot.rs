@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use mainstay_engine::runtime::disk::offline::{IdleDirectory, Snapshot};
+use mainstay_engine::driver::disk::offline::{IdleDirectory, Snapshot};
 use serde_json::json;
 
 use crate::failure::Failure;
@@ -86,7 +86,8 @@ fn read_all(snapshot: &Snapshot) -> Result<(), mainstay_engine::snapshot::Snapsh
 
 impl Inspect {
     fn print(&self, index: u64, snapshot: &Snapshot) {
-        let (header, footer) = (snapshot.layout().header, snapshot.layout().footer);
+        let header = snapshot.layout().header;
+        let footer = snapshot.layout().footer;
         let blocks = snapshot.layout().blocks().len();
         if self.output == Output::Json {
             let line = json!({

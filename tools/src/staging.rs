@@ -10,17 +10,18 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 
 use mainstay_bbolt::keys::{self, Keys};
-use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
-use mainstay_engine::runtime::disk::{place_guards, wal_dir};
+use mainstay_engine::driver::disk::offline::STAGING_DIRECTORY;
+use mainstay_engine::driver::disk::{place_guards, wal_dir};
 use mainstay_join::restored::Restored;
-use mainstay_net::pki::Shared;
-use mainstay_net::pki::members::MemberAuthority;
-use mainstay_net::pki::missing::StoredTrust;
+use mainstay_pki::Shared;
+use mainstay_pki::members::MemberAuthority;
+use mainstay_pki::missing::StoredTrust;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
 use crate::keys::{KeyOffers, KeySource, Source, write_files};
 use crate::owner::Owner;
+use crate::report::{Losses, note};
 
 /// The only entry of a newly made ext4 file system.
 const LOST_AND_FOUND: &str = "lost+found";
@@ -42,11 +43,12 @@ pub(crate) struct Staging {
     /// Whether members with a token share that CA.
     is_authority_shared: bool,
     trust: RefCell<StoredTrust>,
+    pub(crate) losses: Losses,
 }
 
 impl Staging {
     /// Fails unless `target` is absent or empty.
-    pub(crate) fn begin(target: &Path) -> Result<Staging, Failure> {
+    pub(crate) fn begin(target: &Path, losses: &Losses) -> Result<Staging, Failure> {
         let staging = target.join(STAGING_DIRECTORY);
         if staging.exists() {
             return Err(Failure::other(format!(
@@ -56,7 +58,8 @@ impl Staging {
                 target.display()
             )));
         }
-        let (created_target, owner) = (!target.exists(), Owner::of(target));
+        let created_target = !target.exists();
+        let owner = Owner::of(target);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(target);
         created.map_err(Failure::file("creating", target))?;
         for entry in fs::read_dir(target).map_err(Failure::file("reading", target))? {
@@ -70,14 +73,15 @@ impl Staging {
         let created = DirBuilder::new().mode(0o700).create(&staging);
         created.map_err(Failure::file("creating", &staging))?;
         sync_parent(&staging)?;
-        let mut begun = Staging::resume(target);
-        (begun.created_target, begun.is_moving) = (created_target, false);
+        let mut begun = Staging::resume(target, losses);
+        begun.created_target = created_target;
+        begun.is_moving = false;
         begun.owner = RefCell::new(owner);
         Ok(begun)
     }
 
     /// Continues in the subdirectory that an earlier process has left. Dropping it removes nothing.
-    pub(crate) fn resume(target: &Path) -> Staging {
+    pub(crate) fn resume(target: &Path, losses: &Losses) -> Staging {
         let staging = target.join(STAGING_DIRECTORY);
         Staging {
             target: target.to_owned(),
@@ -90,6 +94,7 @@ impl Staging {
             etcd_authority: None,
             is_authority_shared: false,
             trust: RefCell::default(),
+            losses: losses.clone(),
         }
     }
 
@@ -174,7 +179,8 @@ impl Staging {
     pub(crate) fn relocate_wal(&self, directory: &Path) -> Result<(), Failure> {
         let absolute =
             |path: &Path| std::path::absolute(path).map_err(Failure::file("reading", path));
-        let (requested, member) = (absolute(directory)?, absolute(&self.target)?.join("member"));
+        let requested = absolute(directory)?;
+        let member = absolute(&self.target)?.join("member");
         if requested == member.join("wal") {
             return Ok(());
         }
@@ -183,7 +189,8 @@ impl Staging {
             return Err(Failure::other(message));
         }
         self.owner.borrow_mut().include(directory);
-        let (built, aside) = (self.data().join("member/wal"), self.staging.join("wal"));
+        let built = self.data().join("member/wal");
+        let aside = self.staging.join("wal");
         fs::rename(&built, &aside).map_err(Failure::file("moving", &built))?;
         wal_dir::link(&self.data(), directory).map_err(Failure::Other)?;
         copy_files(&aside, directory).map_err(Failure::file("writing", directory))
@@ -191,11 +198,13 @@ impl Staging {
 
     /// Moves the content into place, protected against etcd and owned by the server's user.
     pub(crate) fn complete(mut self) -> Result<(), Failure> {
+        self.losses.check()?;
         let data = self.data();
         if let Some(authority) = &self.etcd_authority {
-            let written = match self.is_authority_shared {
-                true => authority.write(&data),
-                false => authority.write_unshared(&data),
+            let written = if self.is_authority_shared {
+                authority.write(&data)
+            } else {
+                authority.write_unshared(&data)
             };
             written.map_err(Failure::other)?;
         }
@@ -232,7 +241,7 @@ impl Drop for Staging {
         let removed = fs::remove_dir_all(&self.staging)
             .and_then(|()| if self.created_target { fs::remove_dir(&self.target) } else { Ok(()) });
         if let Err(error) = removed {
-            eprintln!("warning: cleaning up {}: {error}", self.target.display());
+            note(format!("cleaning up {}: {error}", self.target.display()));
         }
     }
 }

@@ -6,15 +6,16 @@ use std::hash::{Hash, Hasher};
 
 use bytes::Bytes;
 use mainstay_bbolt::etcd::Member;
+use mainstay_engine::driver::disk::offline::{Snapshot, StoredState};
 use mainstay_engine::effect::{Batch, Control, Item};
 use mainstay_engine::lease::LeaseTable;
 use mainstay_engine::log::replay::LogPosition;
-use mainstay_engine::runtime::disk::offline::{Snapshot, StoredState};
 use mainstay_engine::snapshot::{Document, LeaseRow, SnapshotError};
 use mainstay_engine::{LeaseId, Record};
 use mainstay_etcd::membership;
 
 use crate::progress::Progress;
+use crate::report::note;
 
 /// What a server would start with.
 #[derive(Default)]
@@ -57,7 +58,7 @@ impl State {
         stored
             .problems
             .iter()
-            .for_each(|error| eprintln!("warning: {error}; using an older snapshot or the WAL"));
+            .for_each(|error| note(format!("{error}; using an older snapshot or the WAL")));
         let (records, rest) = stored.take_contents();
         State {
             records: records.into_iter().map(ByKey).collect(),
@@ -110,7 +111,9 @@ impl State {
     }
 
     pub(crate) fn apply(&mut self, batch: &Batch) {
-        let (index, term, revision) = (batch.index, batch.term, batch.revision_after);
+        let index = batch.index;
+        let term = batch.term;
+        let revision = batch.revision_after;
         self.reached = LogPosition { index, term, revision };
         for item in &batch.items {
             match item {

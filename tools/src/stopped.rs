@@ -5,27 +5,26 @@ use std::path::Path;
 use clap::Args;
 use mainstay_bbolt::etcd::Member;
 use mainstay_engine::cluster::MemberInfo;
+use mainstay_engine::driver::disk::DiskError;
+use mainstay_engine::driver::disk::offline::{IdleDirectory, StoredState};
 use mainstay_engine::log::replay::LogPosition;
-use mainstay_engine::runtime::disk::DiskError;
-use mainstay_engine::runtime::disk::catching_up;
-use mainstay_engine::runtime::disk::offline::{IdleDirectory, StoredState};
 use mainstay_etcd::membership;
 use mainstay_join::restored::Restored;
 use mainstay_runtime::shell::quoted;
 
 use crate::failure::Failure;
+use crate::report::{Losses, note};
 use crate::state::State;
 
 #[derive(Args)]
 pub(crate) struct Stopped {
-    /// Include the last entries of a stopped member's WAL, which it does not know to be committed. After
-    /// a crash of the whole cluster they can hold acknowledged writes; see docs/reference/backups.md
+    /// Has no effect: the last entries of a stopped member's WAL are always included
     #[arg(long, conflicts_with = "endpoints")]
     include_unconfirmed: bool,
 }
 
 impl Stopped {
-    pub(crate) fn read(&self, path: &Path) -> Result<State, Failure> {
+    pub(crate) fn read(&self, path: &Path, losses: &Losses) -> Result<State, Failure> {
         let directory = IdleDirectory::open(path).map_err(|error| match error {
             DiskError::Locked { .. } => Failure::other(format!(
                 "{error}. To ask the running server instead, run `. {}`, and give \
@@ -34,7 +33,8 @@ impl Stopped {
             )),
             other => other.into(),
         });
-        let mut stored = directory?.state()?;
+        let directory = directory?;
+        let mut stored = directory.state()?;
         if let Some(index) = stored.damaged {
             return Err(Failure::other(format!(
                 "entry {index} in the WAL of {} is damaged. Use another member, or `mainstayctl salvage`",
@@ -42,21 +42,16 @@ impl Stopped {
             )));
         }
         print_membership(&stored);
-        warn_if_catching_up(path);
         let mut state = State::of(&mut stored);
         state.members.extend(former_members(path, &state.members));
-        match unconfirmed(&stored) {
-            Some(text) if self.include_unconfirmed => {
-                for entry in &stored.unconfirmed {
-                    state.apply(&entry.batch().map_err(Failure::other)?);
-                }
-                eprintln!("{text}. They are included");
-            }
-            Some(text) => {
-                eprintln!("warning: {text}. They are left out; --include-unconfirmed takes them")
-            }
-            None => {}
+        print_unconfirmed(&stored);
+        for entry in &stored.unconfirmed {
+            state.apply(&entry.batch().map_err(Failure::other)?);
         }
+        report_known_losses(&directory, &state, losses);
+        losses.check()?;
+        state.reached.revision =
+            directory.served_revision(state.reached.revision, &state.documents)?;
         Ok(state)
     }
 }
@@ -73,10 +68,9 @@ fn former_members(data_dir: &Path, known: &[Member]) -> Vec<Member> {
     urls.into_iter().map(|url| member(vec![url])).collect()
 }
 
-pub(crate) fn warn_if_catching_up(data_dir: &Path) {
-    if let Some(warning) = catching_up::warning(data_dir) {
-        eprintln!("warning: {warning}");
-    }
+pub(crate) fn report_known_losses(directory: &IdleDirectory, state: &State, losses: &Losses) {
+    let known = directory.known_losses(state.reached.revision, &state.documents);
+    known.into_iter().for_each(|loss| losses.add(loss));
 }
 
 /// Names the cluster's members, and this one's position, if there are others.
@@ -89,18 +83,25 @@ pub(crate) fn print_membership(stored: &StoredState) {
     };
     let members = stored.members.iter().map(named).collect::<Vec<_>>().join(", ");
     let LogPosition { term, index, .. } = stored.reached;
-    eprintln!(
-        "this is member {:x} of {members}. Its WAL ends at term {term}, index {index}. Other members may \
-         have later writes: of a majority, use the one with the highest term, and then index",
+    note(format!(
+        "this is member {:x} of {members}. Its WAL ends at term {term}, index {index}. Of a majority of the \
+         members, the one with the highest term, and then index, has every acknowledged write",
         stored.member_id
-    );
+    ));
 }
 
-/// Describes the entries whose outcome this member does not know, if there are any.
-pub(crate) fn unconfirmed(stored: &StoredState) -> Option<String> {
-    let (from, to) = (stored.applied, stored.reached);
-    (to.index > from.index).then(|| format!(
-        "entries {} to {}, with {} revision(s) after {}, are not known to be committed, and may have been acknowledged",
-        from.index + 1, to.index, to.revision - from.revision, from.revision
-    ))
+/// Names the entries whose outcome this member does not know, if there are any.
+pub(crate) fn print_unconfirmed(stored: &StoredState) {
+    let from = stored.applied;
+    let to = stored.reached;
+    if to.index > from.index {
+        note(format!(
+            "entries {} to {}, with {} revision(s) after {}, are not known to be committed. They are \
+             included, since they may have been acknowledged",
+            from.index + 1,
+            to.index,
+            to.revision - from.revision,
+            from.revision
+        ));
+    }
 }

@@ -30,7 +30,8 @@ pub(crate) fn http2_request() -> Work {
     let hello = [PREFACE, &frame(SETTINGS, 0, &[]), &window].concat();
     let mut connection = Connection::default();
     connection.receive(&mut &hello[..]).expect("a beginning");
-    let ((head, ()), mut stream) = (http::Response::new(()).into_parts(), 1);
+    let (head, ()) = http::Response::new(()).into_parts();
+    let mut stream = 1;
     Box::new(move || {
         let sent =
             [frame(HEADERS, stream, &fields), frame(DATA, stream, LEASE.as_bytes())].concat();
@@ -50,9 +51,11 @@ pub(crate) fn http2_request() -> Work {
 /// A compare-and-swap on one key, followed by eviction of the previous version.
 pub(crate) fn transaction() -> Work {
     let key = Bytes::from_static(b"/registry/leases/kube-node-lease/node-1");
-    let (mut shard, mut revision) = (Shard::default(), 0);
+    let mut shard = Shard::default();
+    let mut revision = 0;
     Box::new(move || {
-        let (range, target) = (KeyRange::Single(key.clone()), CompareTarget::Mod(revision));
+        let range = KeyRange::Single(key.clone());
+        let target = CompareTarget::Mod(revision);
         let put = Put {
             key: key.clone(),
             value: LEASE.into(),

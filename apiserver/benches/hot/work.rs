@@ -7,21 +7,20 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
+use mainstay_access::authn::User;
 use mainstay_engine::Record;
 use mainstay_engine::effect::{self, Batch, Effect, Item};
-use mainstay_kube::authn::User;
-use mainstay_kube::catalog::Target;
-use mainstay_kube::encoding::{stored_message, stored_metadata_message};
 use mainstay_kube::reader::selection::Selection;
-use mainstay_kube::registry::GenericRegistry;
+use mainstay_kube::registry::Registry;
 use mainstay_kube::registry::patch::PatchKind;
-use mainstay_kube::response::lists;
-use mainstay_kube::response::lists::Style;
+use mainstay_kube::response::lists::{self, Style};
 use mainstay_kube::response::shape::IncludeObject;
-use mainstay_kube::storage::memory::Memory;
-use mainstay_kube::storage::{Change, Stored};
 use mainstay_kube::watch::{Feed, Interest};
-use mainstay_kube::write_context::WriteContext;
+use mainstay_kube_base::catalog::Target;
+use mainstay_kube_base::encoding::{stored_message, stored_metadata_message};
+use mainstay_kube_base::storage::memory::Memory;
+use mainstay_kube_base::storage::{Change, Stored};
+use mainstay_kube_base::write_context::WriteContext;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::codec::Format;
 use mainstay_machinery::codec::protobuf::put_watch_frame;
@@ -81,7 +80,7 @@ pub(crate) const ALL: [(&str, Make); 26] = [
 const PODS: usize = 100;
 
 /// A cluster with one namespace.
-pub(crate) struct World(pub(crate) Rc<GenericRegistry>);
+pub(crate) struct World(pub(crate) Rc<Registry>);
 
 /// Runs a future that is always ready.
 pub(crate) fn ready<T>(future: impl Future<Output = T>) -> T {
@@ -94,7 +93,7 @@ pub(crate) fn at(seconds: u64) -> Now {
 
 impl World {
     pub(crate) fn new() -> World {
-        let registry = GenericRegistry::standalone(Rc::new(Memory::embedded()));
+        let registry = Registry::standalone(Rc::new(Memory::embedded()));
         let world = World(Rc::new(registry));
         world.create(&world.target("", "namespaces", ""), r#"{"metadata":{"name":"ns"}}"#);
         world
@@ -128,8 +127,9 @@ pub(crate) fn context(seconds: u64) -> WriteContext {
     }
 }
 
-pub(crate) fn response_body(registry: &GenericRegistry, target: &Target, stored: &Stored) -> Bytes {
-    let (representation, include) = (Representation::default(), IncludeObject::default());
+pub(crate) fn response_body(registry: &Registry, target: &Target, stored: &Stored) -> Bytes {
+    let representation = Representation::default();
+    let include = IncludeObject::default();
     let response =
         lists::stored(&registry.reader, &target.entry, stored, representation, include, at(0));
     let response = response.expect("it can be shown");
@@ -139,7 +139,8 @@ pub(crate) fn response_body(registry: &GenericRegistry, target: &Target, stored:
 /// Repeatedly updates an object, changing one field each time.
 fn update(world: &World, target: Target, first: &str, member: &str) -> Work {
     let mut last = world.create(&Target { name: "".into(), ..target.clone() }, first);
-    let (registry, marker) = (world.0.clone(), format!("\"{member}\":\""));
+    let registry = world.0.clone();
+    let marker = format!("\"{member}\":\"");
     let mut seconds = 0;
     Box::new(move || {
         seconds += 1;
@@ -232,7 +233,7 @@ fn renew_node_status(world: &World) -> Work {
 
 fn patch_node(
     world: &World,
-    patch: fn(&GenericRegistry, &Target, &[u8], &WriteContext) -> Stored,
+    patch: fn(&Registry, &Target, &[u8], &WriteContext) -> Stored,
 ) -> Work {
     let resources = r#"{"cpu":"8","ephemeral-storage":"100Gi","memory":"32Gi","pods":"110"}"#;
     let node = format!(
@@ -255,14 +256,16 @@ fn patch_node(
 fn repeat_event(world: &World) -> Work {
     let event = r#"{"metadata":{"name":"e"},"involvedObject":{"kind":"Pod","namespace":"ns","name":"one"},"reason":"BackOff","message":"again"}"#;
     world.create(&world.target("", "events", ""), event);
-    let (registry, target) = (world.0.clone(), world.target("", "events", "e"));
+    let registry = world.0.clone();
+    let target = world.target("", "events", "e");
     let patch = |count: u64| {
         format!(
             r#"{{"count":{count},"lastTimestamp":"{}","message":"again"}}"#,
             at(count).seconds()
         )
     };
-    let (kind, mut count) = (PatchKind::Strategic, 1);
+    let kind = PatchKind::Strategic;
+    let mut count = 1;
     ready(registry.patch(&target, kind, patch(count).as_bytes(), &context(count)))
         .expect("it can be patched");
     Box::new(move || {
@@ -283,7 +286,8 @@ fn pod(name: &str) -> String {
             r#"{{"name":"{name}","image":"registry.example/app/{name}:1.2.3","env":[{{"name":"MODE","value":"production"}}],"ports":[{{"containerPort":8080}}],"resources":{{"requests":{{"cpu":"100m","memory":"128Mi"}},"limits":{{"cpu":"500m","memory":"256Mi"}}}}}}"#
         )
     };
-    let (server, sidecar) = (container("server"), container("sidecar"));
+    let server = container("server");
+    let sidecar = container("sidecar");
     format!(
         r#"{{"metadata":{{"name":"{name}","labels":{{"app":"bench","tier":"web"}}}},"spec":{{"automountServiceAccountToken":false,"containers":[{server},{sidecar}]}}}}"#
     )
@@ -300,7 +304,8 @@ fn get_pod_protobuf(world: &World) -> Work {
 
 fn read_pod(world: &World, encoding: Encoding) -> Work {
     world.create(&world.target("", "pods", ""), &pod("one"));
-    let (registry, target) = (world.0.clone(), world.target("", "pods", "one"));
+    let registry = world.0.clone();
+    let target = world.target("", "pods", "one");
     let representation = Representation { encoding, ..Representation::default() };
     let include = IncludeObject::default();
     Box::new(move || {
@@ -347,8 +352,8 @@ fn list_pods(world: &World, query: &'static str, encoding: Encoding, shape: Shap
         world.create(&target, &pod(&format!("pod-{number}")));
     }
     let registry = world.0.clone();
-    let (representation, include) =
-        (Representation { encoding, shape, pretty: false }, IncludeObject::default());
+    let representation = Representation { encoding, shape, pretty: false };
+    let include = IncludeObject::default();
     let mut round = 0;
     Box::new(move || {
         round += 1;
@@ -378,7 +383,8 @@ fn create_pod(world: &World) -> Work {
 /// Dispatches a pod change to 1,000 per-node watches and one unfiltered watch.
 fn match_event(world: &World) -> Work {
     const NODES: usize = 1000;
-    let (registry, target) = (world.0.clone(), world.target("", "pods", ""));
+    let registry = world.0.clone();
+    let target = world.target("", "pods", "");
     let feed = Rc::new(Feed::new(target.entry.clone(), 0));
     let join = |query: &str| {
         let options = ListOptions::read(&Query::parse(query), true).expect("a selector");
@@ -397,7 +403,8 @@ fn match_event(world: &World) -> Work {
     let mut revision = 0;
     Box::new(move || {
         revision += 1;
-        let (key, value) = (stored.key.clone(), Some(stored.value.clone()));
+        let key = stored.key.clone();
+        let value = Some(stored.value.clone());
         let change = Change { key, revision, previous: value.clone(), value };
         feed.add([change].into_iter(), &registry.reader);
         black_box(&watchers);

@@ -4,8 +4,8 @@
 use std::hint::black_box;
 
 use mainstay_json::{Value, json};
-use mainstay_kube::catalog::Target;
 use mainstay_kube::registry::patch::PatchKind;
+use mainstay_kube_base::catalog::Target;
 use mainstay_machinery::codec::Format;
 use mainstay_machinery::object::into_object;
 
@@ -34,7 +34,9 @@ fn pod_spec(image: &str) -> Value {
 
 /// Sends a patch again and again, with a new number for [`CHANGING`].
 fn patches(world: &World, target: Target, kind: PatchKind, patch: &Value) -> Work {
-    let (registry, patch, mut number) = (world.0.clone(), patch.to_string(), 0);
+    let registry = world.0.clone();
+    let patch = patch.to_string();
+    let mut number = 0;
     let mut work = move || {
         number += 1;
         let body = patch.replace(CHANGING, &number.to_string());
@@ -76,7 +78,8 @@ pub(crate) fn apply_deployment(world: &World) -> Work {
 
 /// A custom resource with a CEL rule.
 pub(crate) fn apply_custom(world: &World) -> Work {
-    let (integer, string) = (json!({"type": "integer"}), json!({"type": "string"}));
+    let integer = json!({"type": "integer"});
+    let string = json!({"type": "string"});
     let route = json!({"name": string, "weight": {"type": "integer", "default": 1}});
     let spec = json!({
         "type": "object",
@@ -99,7 +102,7 @@ pub(crate) fn apply_custom(world: &World) -> Work {
     })));
     let entry = catalog.find("example.com", "v1", "widgets").expect("it is established");
     // Compiled here, because a write would do it on another thread.
-    entry.custom.iter().for_each(|custom| custom.schema.compile());
+    entry.custom.iter().for_each(|custom| custom.schema.compile(&entry.features));
     let target =
         Target { entry, namespace: "ns".into(), name: "one".into(), subresource: "".into() };
     let routes = json!([{"name": "public"}, {"name": "internal", "weight": 3}]);
@@ -113,7 +116,9 @@ pub(crate) fn apply_custom(world: &World) -> Work {
 /// A client that builds the Lease itself, so that its update is not a heartbeat.
 pub(crate) fn update_rebuilt_lease(world: &World) -> Work {
     let target = world.target("coordination.k8s.io", "leases", "one");
-    let (registry, mut seconds, mut revision) = (world.0.clone(), 0, 0);
+    let registry = world.0.clone();
+    let mut seconds = 0;
+    let mut revision = 0;
     let mut work = move || {
         seconds += 1;
         let time = at(seconds).seconds().replace('Z', ".000000Z");

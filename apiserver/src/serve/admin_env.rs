@@ -4,8 +4,9 @@
 use std::path::{Path, PathBuf};
 
 use mainstay_flags::config::EtcdApi;
+use mainstay_net::host;
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
-use mainstay_net::{host, pki};
+use mainstay_pki as pki;
 use mainstay_runtime::shell::quoted;
 
 const TLS_VARIABLES: [&str; 3] = ["ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"];

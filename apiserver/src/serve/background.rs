@@ -2,13 +2,14 @@
 
 use std::rc::Rc;
 
-use mainstay_engine::runtime::{Core, spawn_local};
-use mainstay_etcd::archive::Archiver;
+use mainstay_engine::driver::Core;
+use mainstay_etcd::archiver::Archiver;
 use mainstay_etcd::auto_compaction;
 use mainstay_etcd::backup::{self, Backups};
 use mainstay_join::recorded::Record;
 use mainstay_kube::Kube;
 use mainstay_net::serving::Service;
+use mainstay_runtime::spawn_local;
 
 use super::core_config::CoreConfig;
 use super::join::settings;
@@ -24,11 +25,14 @@ pub(super) fn start_local(core: &Core, config: &CoreConfig) {
         data_dir: member.data_dir().to_owned(),
         election: config.options.election,
         confirmed_index: 0.into(),
+        expected: config.expected.clone(),
+        banner: config.banner.clone(),
     };
     spawn_local(monitor.run(core.shutdown.clone()));
     memory::start(Some((core.store.clone(), member.quota_backend_bytes)), config.shares_process);
     if config.options.election.is_some() {
-        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        let store = core.store.clone();
+        let shutdown = core.shutdown.clone();
         let alarms = config.options.alarms.clone();
         spawn_local(async move { alarms.sync(&store, &shutdown).await });
     }
@@ -51,11 +55,13 @@ pub(super) async fn start_maintenance(core: &Core, config: &CoreConfig) {
         return;
     }
     corruption::start_periodic(&config.member().corruption, core, &config.options.alarms);
-    let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+    let store = core.store.clone();
+    let shutdown = core.shutdown.clone();
     let alarms = config.options.alarms.clone();
     spawn_local(async move { alarms.watch_quota(&store, &shutdown).await });
     if let Some(retention) = config.member().retention {
-        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        let store = core.store.clone();
+        let shutdown = core.shutdown.clone();
         spawn_local(async move { auto_compaction::run(retention, &store, &shutdown).await });
     }
 }
@@ -66,10 +72,12 @@ pub(super) fn start_backups(core: &Core, config: &CoreConfig) -> Option<Archiver
     let member = config.member();
     let backups = member.backups.clone();
     let recorded = member.join.as_ref().and_then(|join| join.settings.chosen.clone());
-    let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+    let store = core.store.clone();
+    let shutdown = core.shutdown.clone();
     let archived = backups.as_ref().filter(|_| member.archives);
     let archiver = archived.map(|backups| Archiver::start(store.clone(), backups.location.clone()));
-    let (link, options) = (archiver.as_ref().map(Archiver::link), config.options.clone());
+    let link = archiver.as_ref().map(Archiver::link);
+    let options = config.options.clone();
     let serving = config.serving.clone();
     spawn_local(async move {
         if let Some(recorded) = &recorded {

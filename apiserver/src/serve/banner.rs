@@ -6,10 +6,10 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::Sender;
 
-use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_flags::config::{Apiserver, Kubernetes, Member, Serves};
 use mainstay_net::listen_url::ListenUrl;
 use mainstay_net::log;
+use mainstay_runtime::signal::Shutdown;
 
 use super::admin_env::{self, absolute};
 use super::{ServeError, Started, notify};
@@ -18,7 +18,7 @@ use super::{ServeError, Started, notify};
 #[derive(Default)]
 pub(super) struct Banner {
     ready_cores: AtomicUsize,
-    pub(super) failure: OnceLock<String>,
+    failure: OnceLock<String>,
     /// Replaces the announcement, for a server that is embedded in another program.
     on_ready: Option<Sender<Started>>,
 }
@@ -43,13 +43,19 @@ impl Banner {
             let _abandoned = started().map(|started| sender.send(started));
             return;
         }
-        tracing::info!(version = mainstay_version::VERSION, cores, "serving client requests");
+        tracing::info!(version = env!("CARGO_PKG_VERSION"), cores, "serving client requests");
         // Whoever waits for the banner then finds the startup's warnings in the log.
         log::flush();
         // A closed standard output must not stop the server.
         let mut output = std::io::stdout().lock();
         let _lost = output.write_all(text.as_bytes()).and_then(|()| output.flush());
         notify::notify(notify::READY);
+    }
+
+    /// Stops the server. Of several failures, the first is reported.
+    pub(super) fn fail(&self, shutdown: &Shutdown, failure: String) {
+        let _first = self.failure.set(failure);
+        shutdown.request();
     }
 
     /// How the server has ended.
@@ -100,7 +106,7 @@ fn text(
 ) -> String {
     facts.extend(kubernetes.map(|config| ("Kubernetes", config.listener.local_url())));
     facts.extend(kubeconfig.map(|file| ("kubeconfig", absolute(file).display().to_string())));
-    let mut text = format!("mainstay {}\n", mainstay_version::VERSION);
+    let mut text = format!("mainstay {}\n", env!("CARGO_PKG_VERSION"));
     for (name, value) in facts.iter().filter(|(_, value)| !value.is_empty()) {
         text += &format!("  {:15} {value}\n", format!("{name}:"));
     }

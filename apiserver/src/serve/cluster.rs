@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use mainstay_engine::Store;
 use mainstay_engine::cluster::{ClusterOptions, Initial, MemberInfo, MemberUpdate};
-use mainstay_engine::runtime::{ClusterConfig, Core, Opened, spawn_local, timer};
+use mainstay_engine::driver::{ClusterConfig, Core, Opened};
 use mainstay_flags::config::Member;
 use mainstay_net::peers::network;
 use mainstay_net::serving::{Service, Serving};
+use mainstay_runtime::{spawn_local, timer};
 
 use super::core_config::CoreConfig;
 use super::{ServeError, ports};
@@ -26,7 +27,7 @@ pub(super) fn cluster_config(
     config: &Member,
     initial: Option<Initial>,
     opened: &Opened,
-    reserved: &mut mainstay_engine::runtime::net::ReservedPorts,
+    reserved: &mut mainstay_runtime::net::ReservedPorts,
 ) -> Result<Option<ClusterConfig>, ServeError> {
     let failed = |error| ServeError::Store { data_dir: config.data_dir().to_owned(), error };
     let cluster = &config.cluster;
@@ -81,7 +82,8 @@ pub(super) async fn publish(core: &Core, config: &CoreConfig) {
 /// Only the sole member of a cluster publishes its peer URLs. Otherwise a cloned machine would take the
 /// place of its original.
 async fn publish_until_done(store: Store, attributes: MemberUpdate, serving: Arc<Serving>) {
-    let (id, mut last_error) = (attributes.id, None);
+    let id = attributes.id;
+    let mut last_error = None;
     while serving.wait_for(Service::Background).await {
         let members = store.members(false).await.unwrap_or_default();
         let mut update = attributes.clone();

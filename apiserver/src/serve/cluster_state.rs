@@ -8,9 +8,9 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use mainstay_engine::cluster::{ClusterOptions, Initial, MemberInfo};
+use mainstay_engine::driver::peers::{Handler, PeerNetwork, Peers, probe_membership};
 use mainstay_engine::peer::{Identity, JoinResponse, PeerMessage};
-use mainstay_engine::runtime::peers::{Handler, PeerNetwork, Peers, probe_membership};
-use mainstay_engine::runtime::{blocking, run_standalone, timer};
+use mainstay_runtime::{blocking, run_standalone, timer};
 
 use crate::limits::{DETECTION_RETRY, DETECTION_TIMEOUT};
 
@@ -40,11 +40,13 @@ async fn poll(
     network: &Arc<dyn PeerNetwork>,
     others: &[MemberInfo],
 ) -> Result<Initial, String> {
-    let (started, mut logged) = (Instant::now(), String::new());
+    let started = Instant::now();
+    let mut logged = String::new();
     loop {
         let mut silent = Vec::new();
         for other in others {
-            let (network, own) = (network.clone(), options.clone());
+            let network = network.clone();
+            let own = options.clone();
             let urls = other.peer_urls.iter().filter_map(|url| url.parse().ok()).collect();
             let probe = blocking(move || probe_membership(network, &own.name, urls, own.peer_urls));
             match probe.await.map_err(|error| error.to_string())? {

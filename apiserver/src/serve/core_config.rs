@@ -7,6 +7,7 @@ use mainstay_flags::config::Member;
 use mainstay_net::serving::Serving;
 
 use super::banner::Banner;
+use super::empty_start::Expected;
 use super::join::port::JoinPort;
 use super::plan::Plan;
 use super::release::ReleaseChoice;
@@ -21,6 +22,8 @@ pub(super) struct CoreConfig {
     pub(super) options: EtcdServerOptions,
     /// The server is a `TestServer`.
     pub(super) shares_process: bool,
+    /// What the cluster must have for this member to serve.
+    pub(super) expected: Option<Expected>,
     pub(super) banner: Arc<Banner>,
 }
 

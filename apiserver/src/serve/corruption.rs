@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use mainstay_engine::runtime::{self, Core};
+use mainstay_engine::driver::Core;
 use mainstay_etcd::alarm::Alarms;
 use mainstay_etcd::corruption::{check_at_start, check_periodically};
 use mainstay_flags::config::CorruptionChecks;
@@ -14,8 +14,10 @@ pub(super) async fn check_initially(enabled: &CorruptionChecks, core: &Core) -> 
 
 pub(super) fn start_periodic(enabled: &CorruptionChecks, core: &Core, alarms: &Arc<Alarms>) {
     for &schedule in &enabled.schedules {
-        let (store, shutdown, alarms) = (core.store.clone(), core.shutdown.clone(), alarms.clone());
-        runtime::spawn_local(async move {
+        let store = core.store.clone();
+        let shutdown = core.shutdown.clone();
+        let alarms = alarms.clone();
+        mainstay_runtime::spawn_local(async move {
             check_periodically(schedule, &store, &alarms, &shutdown).await;
         });
     }

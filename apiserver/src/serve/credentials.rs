@@ -4,11 +4,11 @@ use std::net::IpAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
-use mainstay_engine::runtime::timer;
 use mainstay_flags::config::Certificates;
 use mainstay_kube::Kube;
-use mainstay_net::pki;
-use mainstay_net::pki::bundle::Expiry;
+use mainstay_pki as pki;
+use mainstay_pki::bundle::Expiry;
+use mainstay_runtime::timer;
 use time::OffsetDateTime;
 
 /// How often certificates are checked. Generated ones are renewed a month before they expire.
@@ -47,7 +47,8 @@ pub(super) async fn until_check<T>(
     limit: Duration,
     event: impl Future<Output = T>,
 ) -> Option<T> {
-    let (mut event, mut expected) = (std::pin::pin!(event), checked);
+    let mut event = std::pin::pin!(event);
+    let mut expected = checked;
     let watching = async {
         loop {
             let result = timer::timeout(CLOCK_POLL_INTERVAL, event.as_mut()).await;
@@ -76,11 +77,13 @@ pub(super) async fn maintain(
     for check in 0..=u64::MAX {
         let now = OffsetDateTime::now_utc();
         for file in files.iter().filter(|_| check.is_multiple_of(CHECKS_PER_WARNING)) {
-            let remedy = match authority.as_ref() == Some(file) {
-                true => "replace it with `mainstayctl ca rotate`",
-                false => "replace the file",
+            let remedy = if authority.as_ref() == Some(file) {
+                "replace it with `mainstayctl ca rotate`"
+            } else {
+                "replace the file"
             };
-            let expiries = Expiry::of(&std::fs::read(file).unwrap_or_default());
+            let expiries =
+                Expiry::of(mainstay_text::read_ascii(file).unwrap_or_default().as_bytes());
             for expiry in expiries.iter().filter(|expiry| expiry.warn_from <= now) {
                 tracing::warn!("{}; {remedy}", expiry.describe(file, now));
             }

@@ -10,11 +10,10 @@ use futures_util::FutureExt as _;
 use futures_util::future::{join, ready};
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, Request, Response, StatusCode};
-use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_net::listen_url::ListenAddress;
-use mainstay_net::listener;
 use mainstay_net::serving::{self, Service, Serving, State};
-use mainstay_net::{BoxedBody, RequestBody, Server};
+use mainstay_net::{BoxedBody, RequestBody, Server, listener};
+use mainstay_runtime::signal::Shutdown;
 
 use super::kubernetes::KubePort;
 use super::ports::Endpoint;
@@ -28,7 +27,8 @@ pub(super) async fn serve(port: &KubePort, serving: &Arc<Serving>) {
     }
     // The API reports a port that cannot be opened.
     let Ok(listener) = Endpoint::new(ListenAddress::Tcp(port.address), 0).listen() else { return };
-    let (closing, member) = (Shutdown::default(), serving.clone());
+    let closing = Shutdown::default();
+    let member = serving.clone();
     let responding = listener::serve_boxed(
         Server::new(closing.clone(), port.http.bounds),
         listener,

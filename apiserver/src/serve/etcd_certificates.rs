@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use mainstay_flags::config::Member;
-use mainstay_net::pki::bundle::Expiry;
-use mainstay_net::pki::members::directory;
-use mainstay_net::pki::{self, PkiError};
+use mainstay_pki::bundle::Expiry;
+use mainstay_pki::members::directory;
+use mainstay_pki::{self as pki, PkiError};
 use time::OffsetDateTime;
 
 use super::credentials::{CHECK_INTERVAL, until_check};
@@ -47,7 +47,7 @@ pub(super) async fn renew(plan: Arc<Plan>) {
 
 /// A certificate is renewed as soon as it is due, before the operator is told to replace it.
 fn until_next_check(certificate: &Path) -> Duration {
-    let pem = std::fs::read(certificate).unwrap_or_default();
+    let pem = mainstay_text::read_ascii(certificate).unwrap_or_default().into_bytes();
     let left =
         |expiry: Expiry| Duration::try_from(expiry.warn_from - OffsetDateTime::now_utc()).ok();
     Expiry::of(&pem).into_iter().filter_map(left).fold(CHECK_INTERVAL, Duration::min)

@@ -4,9 +4,9 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use http::Request;
+use mainstay_runtime::test_switches::Switch;
 
-static IS_ENABLED: LazyLock<bool> =
-    LazyLock::new(|| std::env::var_os("MAINSTAY_TEST_HOLD").is_some_and(|value| value == "1"));
+static IS_ENABLED: LazyLock<bool> = LazyLock::new(|| Switch::Hold.is_on());
 
 /// With `MAINSTAY_TEST_HOLD=1` in the environment, `/hold/MILLISECONDS` blocks its executor.
 pub(super) fn if_requested<B>(request: &Request<B>) {

@@ -7,23 +7,23 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
+use mainstay_access::authn;
+use mainstay_access::authn::settings::FrontProxy;
+use mainstay_controllers::ControllerOptions;
+use mainstay_controllers::names::Controller;
+use mainstay_credentials::discovery::KEYS_PATH;
 use mainstay_flags::config::{Audit, Kubernetes, TokenSigning};
-use mainstay_gate::discovery::KEYS_PATH;
 use mainstay_kube::audit::Auditor;
 use mainstay_kube::audit::log::Log;
-use mainstay_kube::authn::settings::FrontProxy;
-use mainstay_kube::controllers::ControllerOptions;
-use mainstay_kube::controllers::names::Controller;
-use mainstay_kube::options::ApiOptions;
-use mainstay_kube::server::{DeploymentOptions, DrainOptions};
-use mainstay_kube::{Kube, KubeOptions, authn, fairness};
+use mainstay_kube::server::DrainOptions;
+use mainstay_kube::{Kube, KubeOptions, SharedState};
 use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::Schema;
 use mainstay_net::disk_room::Room;
 use mainstay_net::listener::ConnectionLimiter;
-use mainstay_net::pki::{self, PROXY_CLIENT, Pki};
 use mainstay_net::tls::{Acceptor, Files, Reloading, Rules};
 use mainstay_net::{Bounds, Server};
+use mainstay_pki::{self as pki, PROXY_CLIENT, Pki};
 use time::OffsetDateTime;
 
 use super::ServeError;
@@ -35,8 +35,7 @@ pub(super) struct KubePort {
     pub(super) limiter: Arc<ConnectionLimiter>,
     pub(super) tls: Acceptor,
     pub(super) options: KubeOptions,
-    pub(super) api: ApiOptions,
-    pub(super) deployment: DeploymentOptions,
+    pub(super) shared: SharedState,
     pub(super) http: Http,
 }
 
@@ -78,45 +77,40 @@ pub(super) fn kube_port(
 ) -> Result<KubePort, ServeError> {
     let listener = &config.listener;
     let mut authentication = authentication(config, pki)?;
-    let deployment = DeploymentOptions {
-        serving: Arc::default(),
+    let signer = external_signer(config, &mut authentication)?;
+    let authentication = Arc::new(authentication);
+    let options = KubeOptions {
+        api: config.api.options.clone(),
+        advertise_address: listener.advertised(),
+        service_addresses: config.service_addresses,
+        registry: config.registry,
+        authentication_config_map: authentication_config_map(config, pki),
+        kubelets: config.kubelets.clone(),
+        controllers: controllers(config, pki, &authentication)?,
+        aggregation: config.aggregation.clone(),
+        admission: config.api.admission.clone(),
+        authentication,
+        serving: config.serving.clone(),
+        fairness: config.fairness,
+        authorization: config.authorization.clone(),
+        audit: config.audit.as_ref().map(|audit| auditor(audit, data_dir)).transpose()?,
+        encryption: config.encryption.clone(),
         tracer: config.tracer.clone(),
         egress: config.egress.clone(),
-        signer: external_signer(config, &mut authentication)?,
+        signer,
         issuer_selections: config.authentication.issuer_selections.clone(),
         leaves_endpoints: config.leaves_endpoints,
         machine_addresses: mainstay_net::host::addresses_without_services(),
         ignores_propagation: !config.collects_garbage,
         disabled_metrics: config.disabled_metrics.clone(),
         flags: config.flagz.clone(),
-        shared: Default::default(),
-    };
-    let authentication = Arc::new(authentication);
-    let options = KubeOptions {
-        advertise_address: listener.advertised(),
-        service_addresses: config.service_addresses,
-        choices: config.registry,
-        told_to_others: authentication_config_map(config, pki),
-        kubelets: config.kubelets.clone(),
-        controllers: controllers(config, pki, &authentication)?,
-        aggregation: config.aggregation.clone(),
-        aggregated: Arc::default(),
-        bootstrapped: Arc::default(),
-        admission: config.api.admission.clone(),
-        authentication,
-        terms: config.serving.clone(),
-        fairness: fairness::shared::Shared::new(config.fairness),
-        authorization: config.authorization.clone(),
-        audit: config.audit.as_ref().map(|audit| auditor(audit, data_dir)).transpose()?,
-        encryption: config.encryption.clone(),
     };
     Ok(KubePort {
         address: listener.address,
         limiter: ConnectionLimiter::new(listener.max_connections),
         tls: listener.tls()?,
+        shared: SharedState::new(&options),
         options,
-        api: config.api.options.clone(),
-        deployment,
         http: Http {
             bounds: listener.bounds,
             shutdown_delay: config.shutdown_delay,
@@ -131,14 +125,14 @@ pub(super) fn at_release(
     mut port: KubePort,
     release: Release,
 ) -> Result<KubePort, String> {
-    (port.api, port.options.admission) = config.api.at(release)?;
+    (port.options.api, port.options.admission) = config.api.at(release)?;
     if config.api.release.is_none() {
         if release != Release::DEFAULT {
             tracing::info!(
                 "the cluster stays at Kubernetes {release}; --emulated-version changes that"
             );
         }
-        let shown = Arc::make_mut(&mut port.deployment.flags);
+        let shown = Arc::make_mut(&mut port.options.flags);
         shown.insert("emulated-version".to_owned(), release.to_string());
     }
     Ok(port)
@@ -212,7 +206,7 @@ fn authentication_config_map(
     pki: Option<&Pki>,
 ) -> Vec<(&'static str, String)> {
     // Unreadable files are reported when the listener loads them.
-    let read = |file: &PathBuf| std::fs::read_to_string(file).unwrap_or_default();
+    let read = |file: &PathBuf| mainstay_text::read_ascii(file).unwrap_or_default();
     let clients: String = config.trust.client_authorities.iter().map(read).collect();
     let mut data = vec![("client-ca-file", clients)];
     data.retain(|(_, clients)| !clients.is_empty());

@@ -9,23 +9,26 @@ use std::sync::mpsc::Sender;
 use std::thread;
 use std::time::Duration;
 
-use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
-use mainstay_engine::runtime::disk::{catching_up, place_guards, wal_dir};
-use mainstay_engine::runtime::net::ReservedPorts;
-use mainstay_engine::runtime::{self, Opened, Recovered, StartError};
+use mainstay_engine::driver::disk::lineage::{self, Lineage, LostRevisions, Origin};
+use mainstay_engine::driver::disk::{catching_up, place_guards, wal_dir};
+use mainstay_engine::driver::{self, Opened, Recovered, StartError};
 use mainstay_etcd::alarm::{Alarms, Quota};
 use mainstay_etcd::{EtcdServerOptions, metrics};
 use mainstay_flags::config::Member;
 use mainstay_net::serving::{Serving, Transitions};
+use mainstay_runtime::net::ReservedPorts;
 use time::OffsetDateTime;
 
 use super::banner::Banner;
 use super::core_config::CoreConfig;
+use super::empty_start::{self, EmptyStart, Expected};
 use super::join::port::JoinPort;
 use super::plan::Plan;
 use super::release::ReleaseChoice;
-use super::{ServeError, Started, cluster, etcd_certificates, join, kubernetes, memory};
-use super::{per_core, ports, state};
+use super::{
+    ServeError, Started, cluster, etcd_certificates, join, kubernetes, memory, per_core, ports,
+    state,
+};
 
 /// `on_ready` is told of readiness instead of standard output and systemd.
 pub(super) fn run(config: Member, on_ready: Option<Sender<Started>>) -> Result<(), ServeError> {
@@ -40,6 +43,7 @@ struct Start {
     is_clustered: bool,
     /// The directory had no data before this start.
     was_empty: bool,
+    expected: Option<Expected>,
     join_port: Option<JoinPort>,
     /// The peer ports of restored data, until the member listens there itself.
     held_ports: Vec<TcpListener>,
@@ -56,16 +60,30 @@ fn open(mut config: Member) -> Result<(Opened, Start), ServeError> {
         listener.url.address = ports::check_free(&listener.url.address, &mut reserved)?;
     }
     let failed = |error| store_error(&config, error);
+    let (abandoned, expected) = match empty_start::check(&config)? {
+        EmptyStart::Unconcerned => (None, None),
+        EmptyStart::Abandons(revision) => (Some(revision), None),
+        EmptyStart::Expects(expected) => (None, Some(expected)),
+    };
+    let backed_up = empty_start::backed_up(&config).map_err(|error| failed(error.into()))?;
     if let Some(directory) = &config.wal_dir {
         wal_dir::link(config.data_dir(), directory).map_err(ServeError::Flag)?;
     }
     // Lock the data directory before touching the certificates, which may belong to a running
     // server.
-    let mut opened = runtime::open(&config.engine).map_err(failed)?;
+    let mut opened = driver::open(&config.engine).map_err(failed)?.with_backed_up(backed_up);
     let was_empty = !opened.has_data().map_err(failed)?;
     // A directory of an earlier release is protected even if this start fails.
     if !was_empty {
         keep_etcd_out(config.data_dir());
+    }
+    let begins_empty = was_empty && config.backups.is_some() && !empty_start::joins(&config);
+    if begins_empty || abandoned.is_some() {
+        let lineage = Lineage { origin: Origin::Empty, parent: None };
+        // An empty store has the revision 1.
+        let lost = abandoned.map(|seen| LostRevisions { after: seen.max(1), seen });
+        lineage::write(&config.data_dir().join("member"), lineage, lost)
+            .map_err(|error| failed(error.into()))?;
     }
     let started = OffsetDateTime::now_utc();
     etcd_certificates::prepare(&config)?;
@@ -81,13 +99,22 @@ fn open(mut config: Member) -> Result<(Opened, Start), ServeError> {
     let plan = Plan::new(config, is_clustered, started);
     Ok((
         opened,
-        Start { plan, is_clustered, was_empty, join_port, held_ports, _reserved: reserved },
+        Start {
+            plan,
+            is_clustered,
+            was_empty,
+            expected,
+            join_port,
+            held_ports,
+            _reserved: reserved,
+        },
     ))
 }
 
 /// Loads the data, and prepares the listeners as far as the member has its keys.
 fn recover(opened: Opened, start: &Start) -> Result<Recovered, ServeError> {
-    let (plan, config) = (&start.plan, &start.plan.config);
+    let plan = &start.plan;
+    let config = &start.plan.config;
     let data_dir = config.data_dir();
     let failed = |error| store_error(config, error);
     let recovered = if !start.is_clustered && start.was_empty {
@@ -111,12 +138,6 @@ fn recover(opened: Opened, start: &Start) -> Result<Recovered, ServeError> {
     if start.is_clustered && recovered.has_empty_log() {
         catching_up::begin(data_dir).map_err(|error| failed(error.into()))?;
     }
-    let joins =
-        config.cluster.is_added || config.join.as_ref().is_some_and(|it| it.through.is_some());
-    if start.was_empty && config.backups.is_some() && !joins {
-        let lineage = Lineage { origin: Origin::Empty, parent: None };
-        lineage::write(&data_dir.join("member"), lineage).map_err(|error| failed(error.into()))?;
-    }
     if config.archives {
         recovered.expect_archive();
     }
@@ -132,11 +153,13 @@ fn serve(
 ) -> Result<(), ServeError> {
     let plan = Arc::new(start.plan);
     let config = &plan.config;
-    let has_complete_data = !start.was_empty && !catching_up::is_pending(config.data_dir());
+    let has_complete_data = !start.was_empty
+        && !catching_up::is_pending(config.data_dir())
+        && !recovered.awaits_revision_jump();
     let transitions = Transitions::new(
         config.cluster.options.election_ms,
         has_complete_data,
-        runtime::timer::monotonic_ms(),
+        mainstay_runtime::timer::monotonic_ms(),
     );
     let serving = Arc::new(Serving::new(transitions));
     let shares_process = on_ready.is_some();
@@ -148,6 +171,7 @@ fn serve(
         join_port: start.join_port,
         options: etcd_options(config, start.is_clustered)?,
         shares_process,
+        expected: start.expected,
         banner: banner.clone(),
     };
     drop(start.held_ports);
@@ -177,7 +201,7 @@ fn keep_etcd_out(data_dir: &Path) {
 fn first_start_standalone(opened: Opened, plan: &Plan) -> Result<Recovered, ServeError> {
     let failed = |error| store_error(&plan.config, error);
     let (made, recovered) = thread::scope(|scope| {
-        let making = scope.spawn(runtime::thread::in_this_context(|| plan.make()));
+        let making = scope.spawn(mainstay_runtime::thread::in_this_context(|| plan.make()));
         let recovered = opened.recover();
         (making.join().unwrap_or_else(|panic| resume_unwind(panic)), recovered)
     });
@@ -189,7 +213,8 @@ fn first_start_standalone(opened: Opened, plan: &Plan) -> Result<Recovered, Serv
 }
 
 fn etcd_options(config: &Member, is_clustered: bool) -> Result<EtcdServerOptions, ServeError> {
-    let (etcd, cluster) = (&config.etcd, &config.cluster.options);
+    let etcd = &config.etcd;
+    let cluster = &config.cluster.options;
     let default_quota = memory::default_quota_bytes().filter(|_| config.quota_backend_bytes == 0);
     let alarms = Alarms::new(Quota::of_flag(config.quota_backend_bytes));
     Ok(EtcdServerOptions {

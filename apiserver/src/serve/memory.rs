@@ -9,10 +9,11 @@ use std::time::Duration;
 use mainstay_engine::Store;
 use mainstay_engine::limits::DELETION_BYTES_PER_KEY;
 use mainstay_engine::memory_quota::MemoryQuota;
-use mainstay_engine::runtime::memory::{self, Level, release};
-use mainstay_engine::runtime::{blocking, busy_time, cache, huge_pages, spawn_local, timer};
 use mainstay_flags::config::Process;
+use mainstay_kube_base::derived;
 use mainstay_net::client_memory;
+use mainstay_runtime::memory::{self, Level, release};
+use mainstay_runtime::{blocking, busy_time, cache, huge_pages, spawn_local, timer};
 
 use crate::allocator::{self, release_free_memory};
 use crate::limits::{
@@ -92,6 +93,7 @@ async fn enforce(
             let live_bytes = store.live_bytes();
             let reserved_for_deletion_bytes =
                 deletion_reserve_bytes(store.live_keys(), budget_bytes);
+            policy.derived_bytes = derived_charge_bytes(derived::held_bytes() as u64, budget_bytes);
             store.set_memory_quota(
                 policy.update(used_bytes + reserved_for_deletion_bytes, live_bytes),
             );
@@ -100,9 +102,10 @@ async fn enforce(
                     live_bytes,
                     used_bytes,
                     reserved_for_deletion_bytes,
+                    derived_bytes = derived::held_bytes(),
                     budget_bytes,
                     "the memory budget is full: writes that grow the data are refused. Delete keys \
-                     and compact, or give the process more memory (see --max-memory-bytes)"
+                     and compact, delete roles, CRDs or policies if derived_bytes is large, or give the process more memory (see --max-memory-bytes)"
                 ),
                 (true, false) => tracing::warn!(live_bytes, "writes are accepted again"),
                 _ => {}
@@ -117,6 +120,12 @@ async fn enforce(
 /// What the deletion of all keys would take beyond the part of the budget that data never uses.
 fn deletion_reserve_bytes(keys: u64, budget_bytes: u64) -> u64 {
     (keys * DELETION_BYTES_PER_KEY).saturating_sub(budget_bytes / 16)
+}
+
+/// What the state that is derived from objects takes from the quota. The part of the budget that data never uses has
+/// room for that of an ordinary cluster.
+fn derived_charge_bytes(held_bytes: u64, budget_bytes: u64) -> u64 {
+    held_bytes.saturating_sub(budget_bytes / 8)
 }
 
 /// Returns free memory to the kernel when the server is nearly idle. A busy server would need it
@@ -155,6 +164,8 @@ struct QuotaPolicy {
     budget_bytes: u64,
     /// The quota while memory is not short.
     most_bytes: u64,
+    /// The part of that which derived state has taken.
+    derived_bytes: u64,
     quota: MemoryQuota,
     /// The use at which the quota was last lowered, or 0.
     lowered_at_bytes: u64,
@@ -164,7 +175,14 @@ struct QuotaPolicy {
 impl QuotaPolicy {
     fn new(budget_bytes: u64, most_bytes: u64) -> QuotaPolicy {
         let quota = MemoryQuota { bytes: most_bytes, ..MemoryQuota::NONE };
-        QuotaPolicy { budget_bytes, most_bytes, quota, lowered_at_bytes: 0, is_reached: false }
+        QuotaPolicy {
+            budget_bytes,
+            most_bytes,
+            derived_bytes: 0,
+            quota,
+            lowered_at_bytes: 0,
+            is_reached: false,
+        }
     }
 
     fn update(&mut self, used_bytes: u64, live_bytes: u64) -> MemoryQuota {
@@ -173,11 +191,13 @@ impl QuotaPolicy {
         // use has risen again.
         let has_risen = used_bytes > self.lowered_at_bytes + self.budget_bytes / 100;
         if level == Level::Refuse && has_risen {
-            (self.quota.bytes, self.lowered_at_bytes) =
-                (self.quota.bytes.min(live_bytes), used_bytes);
+            self.quota.bytes = self.quota.bytes.min(live_bytes);
+            self.lowered_at_bytes = used_bytes;
         } else if level < Level::Shed {
-            (self.quota.bytes, self.lowered_at_bytes) = (self.most_bytes, 0);
+            self.quota.bytes = self.most_bytes;
+            self.lowered_at_bytes = 0;
         }
+        self.quota.bytes = self.quota.bytes.min(self.most_bytes.saturating_sub(self.derived_bytes));
         // Data that is above the quota from the start also has room to be marked as deleted.
         if !self.is_reached || live_bytes < self.quota.bytes {
             let bytes = self.quota.bytes.max(live_bytes);
@@ -197,6 +217,15 @@ mod tests {
         let mebibytes =
             [128, 256, 512, 2048, 16_384].map(|budget| share_for_data(budget << 20) >> 20);
         assert_eq!(mebibytes, [16, 32, 192, 1216, 10_773]);
+    }
+
+    #[test]
+    fn derived_state_takes_from_the_quota() {
+        let mut policy = QuotaPolicy::new(6400, 4000);
+        for (held, expected) in [(800, 4000), (1800, 3000), (0, 4000)] {
+            policy.derived_bytes = derived_charge_bytes(held, 6400);
+            assert_eq!(policy.update(3000, 500).bytes, expected);
+        }
     }
 
     #[test]

@@ -10,19 +10,19 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::{Either, FutureExt as _, LocalBoxFuture, join, join_all, ready, select};
-use mainstay_engine::runtime::net::Listener;
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{self, Core};
-use mainstay_etcd::archive::Archiver;
+use mainstay_engine::driver::Core;
+use mainstay_etcd::archiver::Archiver;
 use mainstay_etcd::{EtcdServer, backup, metrics};
 use mainstay_flags::config::Serves;
 use mainstay_kube::Kube;
-use mainstay_kube::storage::embedded::Embedded;
-use mainstay_kube::storage::encryption::check_coverage;
+use mainstay_kube_base::storage::embedded::Embedded;
+use mainstay_kube_base::storage::encryption::check_coverage;
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::serving::{Event, Service, State};
 use mainstay_net::tls::Acceptor;
 use mainstay_net::{Server, grpc, listener};
+use mainstay_runtime::net::Listener;
+use mainstay_runtime::signal::Shutdown;
 
 use super::banner::Banner;
 use super::core_config::CoreConfig;
@@ -37,8 +37,9 @@ type Listening = LocalBoxFuture<'static, ()>;
 
 /// Starts the listeners on one core and serves until shutdown.
 pub(super) async fn open(core: Core, config: CoreConfig) {
-    let (core, config) = (&core, &config);
-    runtime::spawn_local(runtime::memory::release::follow_requests());
+    let core = &core;
+    let config = &config;
+    mainstay_runtime::spawn_local(mainstay_runtime::memory::release::follow_requests());
     config.options.alarms.load(&core.store).await;
     if core.number == 0 {
         background::start_local(core, config);
@@ -53,9 +54,10 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     let rest = async {
         let starting = pin!(start(core, config));
         let waiting = pin!(announce_without_quorum(core, config, announce));
-        match select(starting, waiting).await.factor_first().0 {
-            true => Box::pin(serve_when_started(core, config, announce)).await,
-            false => None,
+        if select(starting, waiting).await.factor_first().0 {
+            Box::pin(serve_when_started(core, config, announce)).await
+        } else {
+            None
         }
     };
     let (_, archiver) = join(join_all(listeners), rest).await;
@@ -72,8 +74,7 @@ async fn start(core: &Core, config: &CoreConfig) -> bool {
     if core.number == 0 {
         let preparing = core.shutdown.unless_requested(prepare(core, config)).map(|prepared| {
             if let Some(Err(failure)) = prepared {
-                let _first = config.banner.failure.set(failure);
-                core.shutdown.request();
+                config.banner.fail(&core.shutdown, failure);
             }
         });
         let probes = async {
@@ -88,7 +89,8 @@ async fn start(core: &Core, config: &CoreConfig) -> bool {
 
 /// Core 0's part of the start: the states `Starting` and `Preparing`.
 async fn prepare(core: &Core, config: &CoreConfig) -> Result<(), String> {
-    let (store, serving) = (&core.store, &config.serving);
+    let store = &core.store;
+    let serving = &config.serving;
     corruption::check_initially(&config.member().corruption, core).await?;
     serving.apply(Event::Checked);
     if !serving.wait_for(Service::Preparation).await {
@@ -99,7 +101,8 @@ async fn prepare(core: &Core, config: &CoreConfig) -> Result<(), String> {
     settled.map_err(|error| error.to_string())?;
     let port = config.plan.prepared().and_then(|prepared| prepared.kubernetes.clone());
     if let Some((port, kubernetes)) = port.zip(config.member().kubernetes.as_ref()) {
-        let (storage, local) = (Rc::new(Embedded::new(store.clone())), Local { store, serving });
+        let storage = Rc::new(Embedded::new(store.clone()));
+        let local = Local { store, serving };
         check_coverage(&*storage, kubernetes.encryption.as_ref()).await?;
         let start =
             release::Start { config: kubernetes, port, storage, local: Some(local), records: true };
@@ -145,7 +148,7 @@ async fn serve_when_started(
     let prepared = config.plan.prepared().expect("a member that serves is prepared");
     let mut listeners = etcd_listeners(core, config, &prepared.late_ports)?;
     let port = config.release.chosen();
-    let release = port.as_ref().map(|port| port.api.features.gates.release());
+    let release = port.as_ref().map(|port| port.options.api.features.gates.release());
     let mut kube = None;
     if let Some(port) = port {
         let (api, listener) = kubernetes_listener(core, config, port)?;
@@ -154,7 +157,7 @@ async fn serve_when_started(
     }
     if core.number != 0 {
         announce();
-        runtime::watchdog::start();
+        mainstay_runtime::watchdog::start();
         join_all(listeners).await;
         return None;
     }
@@ -175,7 +178,7 @@ async fn serve_when_started(
             become_voter(&core.store, &config.serving, &core.shutdown).await;
         }
         announce();
-        runtime::watchdog::start();
+        mainstay_runtime::watchdog::start();
     };
     join(join(background::start_maintenance(core, config), ready), join_all(listeners)).await;
     if let Some(kube) = kube {
@@ -212,7 +215,8 @@ fn etcd_listener(core: &Core, config: &CoreConfig, port: EtcdPort) -> Option<Lis
         move |request, connection| {
             let request = Box::new(request);
             hold::if_requested(&request);
-            let (etcd, refused) = (etcd.clone(), ports::refuse(port.serves, &request));
+            let etcd = etcd.clone();
+            let refused = ports::refuse(port.serves, &request);
             let tracer = tracer.as_ref().filter(|_| grpc::is_grpc(request.headers())).cloned();
             // The future is moved several times, so the rare cases must not enlarge it.
             Either::Right(match (refused, tracer) {
@@ -236,14 +240,13 @@ fn kubernetes_listener(
 ) -> Option<(Rc<Kube>, Listening)> {
     let endpoint = Endpoint::new(ListenAddress::Tcp(port.address), 0);
     let listener = listen(&core.shutdown, &config.banner, &endpoint)?;
-    port.deployment.serving = config.serving.clone();
+    port.shared.member = config.serving.clone();
     let kube = Kube::new(
         Rc::new(Embedded::new(core.store.clone())),
         Some(core.store.clone()),
         core.shutdown.clone(),
         port.options,
-        port.api,
-        port.deployment,
+        port.shared,
     );
     mainstay_kube::metrics::set_store_page(metrics::render);
     if let Some(election_timeout) = config.options.election {
@@ -295,9 +298,7 @@ pub(super) fn listen(
     match position.listen() {
         Ok(listener) => Some(listener),
         Err(error) => {
-            // Another core may already have recorded the same failure.
-            let _first = banner.failure.set(error.to_string());
-            shutdown.request();
+            banner.fail(shutdown, error.to_string());
             None
         }
     }

@@ -4,12 +4,12 @@
 use std::sync::{Arc, OnceLock};
 
 use mainstay_engine::Store;
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::spawn_local;
 use mainstay_flags::config::{Member, TokenSigning};
-use mainstay_net::pki::{self, PkiError};
 use mainstay_net::readiness::Condition;
 use mainstay_net::serving::Serving;
+use mainstay_pki::{self as pki, PkiError};
+use mainstay_runtime::signal::Shutdown;
+use mainstay_runtime::spawn_local;
 use time::OffsetDateTime;
 
 use super::authority::sync::{self, KeySync};
@@ -120,7 +120,8 @@ impl Plan {
         shutdown: &Shutdown,
     ) -> Result<(), ServeError> {
         let data_dir = self.config.data_dir();
-        let (mut key_is_new, mut stored) = (!self.had_key, None);
+        let mut key_is_new = !self.had_key;
+        let mut stored = None;
         if self.prepared.get().is_none() {
             let Some(fetched) = authority::fetch(store, data_dir, serving).await? else {
                 return Ok(());

@@ -3,14 +3,14 @@
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use http::{Request, Response, StatusCode};
-use mainstay_engine::runtime::net::{self, Listener, UnixSocket};
 use mainstay_etcd::access::AccessPolicy;
 use mainstay_flags::config::{Certificates, EtcdApi, EtcdListener, Kubernetes, Serves};
-use mainstay_net::grpc::{Code, Status};
+use mainstay_net::grpc::{self, Code, Status};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::{ConnectionLimiter, PortError};
 use mainstay_net::tls::Reloading;
-use mainstay_net::{Bounds, BoxedBody, RequestBody, grpc};
+use mainstay_net::{Bounds, BoxedBody, RequestBody};
+use mainstay_runtime::net::{self, Listener, UnixSocket};
 
 use super::ServeError;
 

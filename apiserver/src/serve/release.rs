@@ -7,12 +7,12 @@ use std::rc::Rc;
 use std::sync::OnceLock;
 
 use mainstay_engine::Store;
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_flags::config::Kubernetes;
-use mainstay_kube::storage::{Storage, StorageError, Write, Written};
+use mainstay_kube_base::storage::{Storage, StorageError, Write, Written};
 use mainstay_machinery::release::Release;
 use mainstay_net::serving::{Event, Service, Serving};
+use mainstay_runtime::signal::Shutdown;
+use mainstay_runtime::{spawn_local, timer};
 use serde_json::{Value, json};
 
 use super::banner::Banner;
@@ -60,7 +60,8 @@ impl Found {
         let text = record["release"].as_str().filter(|_| record["format"] == FORMAT);
         let text = text.ok_or_else(|| format!("the key {KEY} has an unknown format"))?;
         text.parse().map(Some).map_err(|_| {
-            let (oldest, newest) = (Release::OLDEST, Release::NEWEST);
+            let oldest = Release::OLDEST;
+            let newest = Release::NEWEST;
             format!(
                 "this cluster is at Kubernetes {text:?}, which is not from {oldest} to {newest}"
             )
@@ -109,11 +110,10 @@ impl ReleaseChoice {
             kubernetes::at_release(config, port, release.unwrap_or(Release::DEFAULT))
         });
         let port = port.clone().map_err(|failure| {
-            let _first = banner.failure.set(failure);
-            shutdown.request();
+            banner.fail(shutdown, failure);
         });
         let port = port.ok()?;
-        let release = port.api.features.gates.release();
+        let release = port.options.api.features.gates.release();
         if records && (given.is_some() || release != UNRECORDED) {
             let shutdown = shutdown.clone();
             let mut recording = Box::pin(async move {

@@ -6,21 +6,22 @@ use std::sync::Arc;
 
 use futures_util::future::join;
 use futures_util::lock::Mutex;
-use mainstay_engine::runtime;
-use mainstay_engine::runtime::StorelessCore;
+use mainstay_engine::driver::{self, StorelessCore};
 use mainstay_flags::config::Apiserver;
-use mainstay_kube::egress::Selection;
-use mainstay_kube::storage::cache::{Cached, Resources};
-use mainstay_kube::storage::encryption::check_coverage;
-use mainstay_kube::storage::prefix_router::PrefixRouter;
-use mainstay_kube::storage::prefixed::Prefixed;
-use mainstay_kube::storage::remote::{Remote, SharedWatches};
-use mainstay_kube::storage::{Storage, keys};
-use mainstay_kube::{Kube, compaction};
+use mainstay_kube::Kube;
+use mainstay_kube_base::compaction;
+use mainstay_kube_base::egress::Selection;
+use mainstay_kube_base::storage::cache::{Cached, Resources};
+use mainstay_kube_base::storage::encryption::check_coverage;
+use mainstay_kube_base::storage::prefix_router::PrefixRouter;
+use mainstay_kube_base::storage::prefixed::Prefixed;
+use mainstay_kube_base::storage::remote::{Remote, SharedWatches};
+use mainstay_kube_base::storage::{Storage, keys};
 use mainstay_net::client::{Calls, Route, TlsFiles};
 use mainstay_net::listen_url::ListenAddress;
-use mainstay_net::pki::missing::KeysInUse;
-use mainstay_net::{listener, pki};
+use mainstay_net::listener;
+use mainstay_pki as pki;
+use mainstay_pki::missing::KeysInUse;
 use time::OffsetDateTime;
 
 use super::authority::startup;
@@ -75,7 +76,7 @@ pub(super) fn run(mut server: Apiserver) -> Result<(), ServeError> {
         server: Arc::new(server),
     };
     let banner = config.banner.clone();
-    runtime::run_without_store(config.server.cores, move |post| open(post, config.clone()))
+    driver::run_without_store(config.server.cores, move |post| open(post, config.clone()))
         .map_err(|error| ServeError::Flag(format!("cannot start the cores: {error}")))?;
     banner.result()
 }
@@ -91,12 +92,11 @@ async fn storage(
     let calls = match Calls::new(servers, &config.route, post.number) {
         Ok(calls) => calls,
         Err(error) => {
-            let _first = config.banner.failure.set(format!("--etcd-servers: {error}"));
-            post.shutdown.request();
+            config.banner.fail(&post.shutdown, format!("--etcd-servers: {error}"));
             return None;
         }
     };
-    let calls = calls.through(config.port.deployment.egress.tunnel(Selection::Etcd));
+    let calls = calls.through(config.port.options.egress.tunnel(Selection::Etcd));
     let calls = calls.with_tls_files(TlsFiles::new(config.server.etcd.tls.clone()));
     let root = config.server.etcd.root.as_deref().unwrap_or(keys::ROOT);
     let storage = Rc::new(Remote::new(calls, root, watches.clone()));
@@ -106,13 +106,13 @@ async fn storage(
             tracing::warn!(%error, "etcd does not respond yet");
         }
         // A refusal, such as for want of a permission, comes at once.
-        runtime::timer::sleep(ETCD_STARTUP_RETRY).await;
+        mainstay_runtime::timer::sleep(ETCD_STARTUP_RETRY).await;
     }
     let storage: Rc<dyn Storage> = match &config.server.etcd.root {
         Some(root) => Rc::new(Prefixed::new(storage, root)),
         None => storage,
     };
-    Some(Rc::new(Cached::new(storage, resources.clone())))
+    Some(Rc::new(Cached::new(storage, resources.clone(), watches.clone())))
 }
 
 /// Combines all clusters into one storage, and starts compaction for the override clusters.
@@ -122,9 +122,9 @@ async fn all_storage(post: &StorelessCore, config: &CoreConfig) -> Option<Rc<dyn
     for ((directory, servers), caches) in config.server.etcd.parts.iter().zip(&config.caches[1..]) {
         let part = storage(post, config, servers, caches).await?;
         parts.push((directory.clone(), part.clone()));
-        if let (0, Some(interval)) = (post.number, config.port.options.serving().history) {
+        if let (0, Some(interval)) = (post.number, config.port.options.serving.history) {
             let shutdown = post.shutdown.clone();
-            runtime::spawn_local(async move {
+            mainstay_runtime::spawn_local(async move {
                 compaction::run(&*part, &shutdown, interval).await;
             });
         }
@@ -153,8 +153,7 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
             startup::check_remote(&*storage, &config.keys).await;
         }
         if let Err(failure) = coverage(&*storage, &config).await {
-            let _first = config.banner.failure.set(failure);
-            shutdown.request();
+            config.banner.fail(shutdown, failure);
             return None;
         }
         Some(storage)
@@ -169,21 +168,14 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
     };
     let Some(port) = config.release.apply(start, shutdown, &config.banner).await else { return };
     config.port = port;
-    let kube = Kube::new(
-        storage,
-        None,
-        shutdown.clone(),
-        config.port.options,
-        config.port.api,
-        config.port.deployment,
-    );
+    let kube = Kube::new(storage, None, shutdown.clone(), config.port.options, config.port.shared);
     kube.start_informers(post.number == 0);
     kube.share_writes(post.number, post.cores);
-    runtime::spawn_local(runtime::memory::release::follow_requests());
+    mainstay_runtime::spawn_local(mainstay_runtime::memory::release::follow_requests());
     if post.number == 0 {
         kube.start_background();
         super::memory::start(None, false);
-        runtime::spawn_local(credentials::maintain(
+        mainstay_runtime::spawn_local(credentials::maintain(
             OffsetDateTime::now_utc(),
             config.server.certificates.clone(),
             Some(kube.clone()),
@@ -205,7 +197,7 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
             wait_for_bootstrap(&kube).await;
         }
         config.banner.core_is_ready(shutdown, post.cores, &config.text, || None);
-        runtime::watchdog::start();
+        mainstay_runtime::watchdog::start();
     };
     join(ready, pin!(serving)).await;
     if post.number == 0 {

@@ -8,13 +8,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join3;
-use mainstay_engine::runtime::blocking;
-use mainstay_engine::runtime::disk::catching_up;
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::timer::{self, monotonic_ms};
+use mainstay_engine::driver::disk::catching_up;
 use mainstay_engine::{Store, StoreError};
 use mainstay_net::serving::{Event, Leader, Service, Serving, State};
+use mainstay_runtime::blocking;
+use mainstay_runtime::signal::Shutdown;
+use mainstay_runtime::timer::{self, monotonic_ms};
 
+use super::banner::Banner;
+use super::empty_start::Expected;
 use crate::limits::{
     STATE_LOG_INTERVAL_MS, STATE_MARKER_RETRY, STATE_SAMPLE_INTERVAL, STATE_STARTUP_POLL,
 };
@@ -33,6 +35,8 @@ pub(super) struct Monitor {
     pub(super) election: Option<Duration>,
     /// What the member had applied when it last became current.
     pub(super) confirmed_index: Cell<u64>,
+    pub(super) expected: Option<Expected>,
+    pub(super) banner: Arc<Banner>,
 }
 
 impl Monitor {
@@ -40,7 +44,12 @@ impl Monitor {
         let monitoring = async {
             match self.election {
                 Some(election) => {
-                    _ = join3(self.sample(), self.pass_barriers(election), self.keep_marker()).await
+                    _ = join3(
+                        self.sample(),
+                        self.pass_barriers(election, &shutdown),
+                        self.keep_marker(),
+                    )
+                    .await
                 }
                 None => self.serving.apply(Event::BarrierPassed { took_ms: 0 }),
             }
@@ -72,7 +81,7 @@ impl Monitor {
     }
 
     /// One after the other until the member is current, and then one in each election timeout.
-    async fn pass_barriers(&self, election: Duration) {
+    async fn pass_barriers(&self, election: Duration, shutdown: &Shutdown) {
         loop {
             let begun_ms = monotonic_ms();
             let passed = match self.store.leader() {
@@ -80,6 +89,12 @@ impl Monitor {
                 _ => self.store.read_barrier().await,
             };
             match passed {
+                Ok(())
+                    if let Some(expected) = &self.expected
+                        && self.store.revision() < expected.revision =>
+                {
+                    return self.banner.fail(shutdown, expected.refusal.clone());
+                }
                 Ok(()) => {
                     if !self.serving.is_current() {
                         self.confirmed_index.set(self.store.status().raft_applied_index);
@@ -162,7 +177,8 @@ struct Log {
 
 impl Log {
     fn observe(&mut self, serving: &Serving) {
-        let (state, now_ms) = (serving.state(), monotonic_ms());
+        let state = serving.state();
+        let now_ms = monotonic_ms();
         let is_due = state == State::Behind && now_ms >= self.at_ms + STATE_LOG_INTERVAL_MS;
         if state == self.state && !is_due {
             return;

@@ -89,7 +89,8 @@ pub fn response_us(connections: usize, bytes: usize, rounds: usize) -> Result<f6
 
 /// Copies a frame header and an event for each watcher, and writes once per connection. No TLS.
 pub fn event_us(connections: usize, watchers: usize, rounds: usize) -> Result<f64, Failure> {
-    let (head, event) = ([0; 9], [1; 1024]);
+    let head = [0; 9];
+    let event = [1; 1024];
     let bytes = watchers * (head.len() + event.len());
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let pairs = (0..connections).map(|_| socket_pair(&listener));
@@ -114,8 +115,8 @@ pub fn event_us(connections: usize, watchers: usize, rounds: usize) -> Result<f6
 
 /// The client's end and the server's.
 fn socket_pair(listener: &TcpListener) -> io::Result<(TcpStream, TcpStream)> {
-    let (client_side, server_side) =
-        (TcpStream::connect(listener.local_addr()?)?, listener.accept()?.0);
+    let client_side = TcpStream::connect(listener.local_addr()?)?;
+    let server_side = listener.accept()?.0;
     client_side.set_nodelay(true).and(server_side.set_nodelay(true))?;
     Ok((client_side, server_side))
 }
@@ -138,7 +139,8 @@ fn connect(count: usize) -> Result<(Ends<ServerConnection>, Ends<ClientConnectio
         .with_safe_default_protocol_versions()?
         .with_root_certificates(roots)
         .with_no_client_auth();
-    let (server, client) = (Arc::new(server), Arc::new(client));
+    let server = Arc::new(server);
+    let client = Arc::new(client);
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let pair = |_| {
         let (client_side, server_side) = socket_pair(&listener)?;

@@ -19,3 +19,6 @@ pub mod result;
 pub mod servers;
 pub mod sys;
 pub mod tail;
+
+/// The `User-Agent` of requests that stand for no other program.
+const AGENT: http::HeaderValue = http::HeaderValue::from_static("mainstay-bench");

@@ -27,7 +27,9 @@ pub struct Sample {
 /// The process has exited or belongs to another user.
 pub fn sample(pid: u32) -> io::Result<Sample> {
     let read = |name: &str| std::fs::read_to_string(format!("/proc/{pid}/{name}"));
-    let (stat, status, io) = (read("stat")?, read("status")?, read("io")?);
+    let stat = read("stat")?;
+    let status = read("status")?;
+    let io = read("io")?;
     let sample = parse(&stat, &status, &io, sys::clock_ticks_per_second())
         .ok_or_else(|| io::Error::other(format!("/proc/{pid} has an unknown format")))?;
     // The ticks of /proc are 10 ms, which is all that a light load may take.

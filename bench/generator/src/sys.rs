@@ -29,7 +29,8 @@ pub(crate) fn timer_create() -> io::Result<AsyncFd<OwnedFd>> {
 
 /// The CPU time of all threads of a process, past and present.
 pub(crate) fn cpu_time(pid: u32) -> Option<Duration> {
-    let (pid, mut clock) = (libc::pid_t::try_from(pid).ok()?, 0);
+    let pid = libc::pid_t::try_from(pid).ok()?;
+    let mut clock = 0;
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: each call writes one value of the right type, which outlives it.
     let is_read = unsafe {

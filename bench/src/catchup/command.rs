@@ -30,7 +30,8 @@ pub(crate) fn execute(options: &CatchUpArgs) -> Result<ExitCode, String> {
     output::check_writable([&options.json, &options.output])?;
     let peers = locate_peers(&options.peers)?;
     check_peers(&peers, false)?;
-    let (fill, load) = (fill_plan(options)?, load_plan(options)?);
+    let fill = fill_plan(options)?;
+    let load = load_plan(options)?;
     let testbed = Testbed::new(&options.conditions, &options.dir, options.members + 1)?;
     let peers: Vec<_> =
         testbed.tune(peers, false)?.into_iter().map(Peer::with_large_quota).collect();
@@ -43,7 +44,9 @@ pub(crate) fn execute(options: &CatchUpArgs) -> Result<ExitCode, String> {
         rate: options.rate,
         outcomes: Vec::new(),
     };
-    let (mut flushes, mut clusters, mut json) = (Vec::new(), Vec::new(), serde_json::Value::Null);
+    let mut flushes = Vec::new();
+    let mut clusters = Vec::new();
+    let mut json = serde_json::Value::Null;
     for peer in &peers {
         let (outcome, counted, cluster) =
             measure::measure_cluster(&testbed, peer, options, &fill, &load)?;
@@ -84,7 +87,8 @@ fn load_plan(options: &CatchUpArgs) -> Result<Plan, String> {
 
 /// A plan, validated like the options of `mainstay-bench etcd`.
 fn plan(options: &CatchUpArgs, workload: &[&str]) -> Result<Plan, String> {
-    let (clients, keys) = (options.clients.to_string(), options.keys.to_string());
+    let clients = options.clients.to_string();
+    let keys = options.keys.to_string();
     let value_size = options.value_size.to_string();
     let words = workload.iter().copied().chain([
         "--clients",

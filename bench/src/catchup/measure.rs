@@ -85,7 +85,8 @@ pub(crate) fn measure_cluster(
     load: &Plan,
 ) -> Result<(Outcome, Option<u64>, Members), String> {
     let mut fleet = Fleet::start(testbed, peer, "catchup", options.members)?;
-    let (mut fill, mut load) = (fill.clone(), load.clone());
+    let mut fill = fill.clone();
+    let mut load = load.clone();
     fill.endpoints = fleet.endpoints()?;
     eprintln!("{}: writing {} keys", peer.name, fill.key_space);
     let filled = run::run(&Job::on(&fill, fleet.processes()), &mut ())
@@ -168,7 +169,8 @@ fn join(fleet: &mut Fleet, options: &CatchUpArgs, phase: &Phase) -> Result<Joine
     let caught_up = wait(fleet, member, added + options.patience)?;
     phase.now.store(AFTER, Ordering::Relaxed);
     let server = fleet.server(member).ok_or("the new member does not run")?;
-    let (flushes, written) = (server.disk().map(|disk| disk.flushes()), server.written_bytes()?);
+    let flushes = server.disk().map(|disk| disk.flushes());
+    let written = server.written_bytes()?;
     std::thread::sleep(options.beside);
     Ok(Joined { added, caught_up, written_bytes: written as f64, flushes })
 }

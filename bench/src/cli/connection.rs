@@ -73,9 +73,10 @@ impl EtcdConnection {
         let mut endpoints = Vec::new();
         for url in urls {
             let endpoint = Endpoint::parse(url.strip_prefix("https://").unwrap_or(url))?;
-            endpoints.push(match self.uses_tls(url) {
-                true => endpoint.with_tls(self.tls()?.build(&endpoint)?),
-                false => endpoint,
+            endpoints.push(if self.uses_tls(url) {
+                endpoint.with_tls(self.tls()?.build(&endpoint)?)
+            } else {
+                endpoint
             });
         }
         let login = self.user.as_deref().map(|user| match &self.password {
@@ -100,7 +101,9 @@ impl EtcdConnection {
     fn tls(&self) -> Result<TlsSettings, String> {
         let read = |flag: &str, path: &Option<PathBuf>| {
             let read = |path: &PathBuf| {
-                std::fs::read(path).map_err(|error| format!("--{flag} {}: {error}", path.display()))
+                mainstay_text::read_ascii(path)
+                    .map(String::into_bytes)
+                    .map_err(|error| format!("--{flag} {}: {error}", path.display()))
             };
             path.as_ref().map(read).transpose()
         };

@@ -69,7 +69,7 @@ impl Command {
 /// The complete command line, for manual pages and shell completions.
 #[must_use]
 pub fn definition() -> clap::Command {
-    let program = clap::Command::new("mainstay-bench").version(mainstay_version::VERSION);
+    let program = clap::Command::new("mainstay-bench").version(env!("CARGO_PKG_VERSION"));
     Command::augment_subcommands(program).subcommand_required(true).arg_required_else_help(true)
 }
 

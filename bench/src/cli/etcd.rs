@@ -30,6 +30,8 @@ pub(crate) enum WorkloadName {
     Range,
     /// Lists of all keys.
     List,
+    /// Lists of all keys through RangeStream, which needs etcd 3.7.
+    RangeStream,
     /// Watchers on a prefix with writers beneath it.
     Watch,
 }
@@ -52,7 +54,7 @@ pub(crate) struct EtcdArgs {
     #[arg(long, value_enum, default_value = "put")]
     pub(crate) workload: WorkloadName,
     /// Mix request kinds by weight instead of one workload, for example put=1,range=9. The kinds are
-    /// put, txn-put, range, list and keep-alive.
+    /// put, txn-put, range, list, range-stream and keep-alive.
     #[arg(long, conflicts_with_all = ["workload", "list"], value_name = "KIND=WEIGHT,...")]
     mix: Option<String>,
     /// Compact at this interval during the load. This discards the history of ALL keys of the server.
@@ -209,16 +211,18 @@ impl EtcdArgs {
                 "--connections must not exceed --clients: the rest would stay idle".to_owned()
             );
         }
-        let (mut reads, mut uses_keys) = (matches!(plan.kind, Kind::Range { .. }), true);
+        let mut reads = matches!(plan.kind, Kind::Range { .. });
+        let mut uses_keys = true;
         let has_txns =
             mix.as_ref().map_or(plan.kind == Kind::TxnPut, |mix| mix.has(&[RequestKind::TxnPut]));
         if let Some((mix, text)) = mix.zip(self.mix.clone()) {
-            (reads, uses_keys) =
-                (mix.has(&[RequestKind::Range, RequestKind::List]), mix.uses_keys());
+            reads = mix.has(&[RequestKind::Range, RequestKind::List, RequestKind::RangeStream]);
+            uses_keys = mix.uses_keys();
             job.plan.prepare &= uses_keys;
             job.inputs.insert("serializable".to_owned(), (reads && self.serializable).into());
             // Leaked once per workload on the command line.
-            (job.name, job.driver) = (text.leak(), Driver::EtcdMix(mix));
+            job.name = text.leak();
+            job.driver = Driver::EtcdMix(mix);
         }
         let has_plain_keys = uses_keys && workload != WorkloadName::LeaseFlood;
         within("txn-ops", self.txn_ops, limits::TXN_OPERATIONS)?;
@@ -262,12 +266,15 @@ impl EtcdArgs {
                 ));
             }
             WorkloadName::LeaseFlood => Kind::LeaseFlood,
-            WorkloadName::List => {
-                Kind::Range { list_limit: Some(0), serializable: self.serializable }
-            }
+            WorkloadName::List | WorkloadName::RangeStream => Kind::Range {
+                list_limit: Some(0),
+                serializable: self.serializable,
+                is_streamed: self.workload == WorkloadName::RangeStream,
+            },
             WorkloadName::Range => Kind::Range {
                 list_limit: self.list.then_some(self.limit),
                 serializable: self.serializable,
+                is_streamed: false,
             },
             WorkloadName::Watch if self.value_size < 16 => {
                 return Err(
@@ -317,7 +324,10 @@ mod tests {
         assert_eq!(plan("--clients 3").unwrap().connections, 3);
         assert_eq!(plan("--total 500").unwrap().end, End::Total(500));
         let range = plan("--workload range --list --limit 20 --serializable").unwrap();
-        assert_eq!(range.kind, Kind::Range { list_limit: Some(20), serializable: true });
+        assert_eq!(
+            range.kind,
+            Kind::Range { list_limit: Some(20), serializable: true, is_streamed: false }
+        );
         let endpoints = plan("--endpoints http://a:1,http://b:2").unwrap().endpoints;
         assert_eq!(endpoints.iter().map(Endpoint::authority).collect::<Vec<_>>(), ["a:1", "b:2"]);
     }

@@ -77,7 +77,8 @@ impl LoadArgs {
             return Err("--endpoints has more servers than there are --connections".to_owned());
         }
         for job in &mut jobs {
-            (job.plan.endpoints, job.plan.target) = (endpoints.clone(), target.clone());
+            job.plan.endpoints = endpoints.clone();
+            job.plan.target = target.clone();
         }
         Ok(jobs)
     }

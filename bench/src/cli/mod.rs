@@ -39,9 +39,10 @@ pub(crate) fn parse<'a, T: Args>(words: impl IntoIterator<Item = &'a str>) -> Re
 /// # Errors
 /// States the valid range.
 pub(crate) fn check_members(members: usize, least: usize) -> Result<(), String> {
-    match (least..=limits::MEMBERS_MAX).contains(&members) {
-        true => Ok(()),
-        false => Err(format!("--members {members}, expected {least} to {}", limits::MEMBERS_MAX)),
+    if (least..=limits::MEMBERS_MAX).contains(&members) {
+        Ok(())
+    } else {
+        Err(format!("--members {members}, expected {least} to {}", limits::MEMBERS_MAX))
     }
 }
 
@@ -54,9 +55,10 @@ fn within(name: &str, value: usize, max: usize) -> Result<(), String> {
 }
 
 fn check_prefix(prefix: &str) -> Result<(), String> {
-    match prefix.is_empty() || !prefix.is_ascii() {
-        true => Err("--prefix must be ASCII text and not empty".to_owned()),
-        false => Ok(()),
+    if prefix.is_empty() || !prefix.is_ascii() {
+        Err("--prefix must be ASCII text and not empty".to_owned())
+    } else {
+        Ok(())
     }
 }
 

@@ -209,7 +209,9 @@ impl ClusterOptions {
             "shard",
             "start_at",
         ];
-        let (shape, is_etcd, starts) = (self.shape(), self.api == Api::Etcd, !self.peer.is_empty());
+        let shape = self.shape();
+        let is_etcd = self.api == Api::Etcd;
+        let starts = !self.peer.is_empty();
         let connection = EtcdConnection::FLAGS;
         let of_running = [&KUBERNETES[..], &["endpoints"], &connection, &RUNNING].concat();
         given.refuse(starts, &of_running, "with --peer, which starts its own server")?;

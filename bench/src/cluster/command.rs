@@ -25,6 +25,7 @@ use mainstay_generator::result::summary::printable;
 use mainstay_generator::servers::machine::MachineInfo;
 use mainstay_generator::servers::peer::Peer;
 use mainstay_generator::servers::peer::PeerInfo;
+use mainstay_generator::servers::release::match_release;
 use mainstay_generator::servers::subject::Subject;
 use mainstay_generator::servers::testbed::Testbed;
 use serde_json::json;
@@ -50,15 +51,14 @@ pub(crate) fn run(options: &ClusterOptions, given: &Given) -> Result<ExitCode, S
         conditions: None,
         servers: Vec::new(),
     };
-    let finished = match options.peer.is_empty() {
-        true => on_running_server(options, given, |server| checkpoint(options, &report, server))
-            .map(|server| report.servers.push(server)),
-        false => {
-            let testbed = Testbed::new(&options.conditions, &options.dir, options.members)?;
-            let finished = on_started_servers(options, &testbed, &mut report);
-            report.conditions = Some(testbed.record());
-            finished
-        }
+    let finished = if options.peer.is_empty() {
+        on_running_server(options, given, |server| checkpoint(options, &report, server))
+            .map(|server| report.servers.push(server))
+    } else {
+        let testbed = Testbed::new(&options.conditions, &options.dir, options.members)?;
+        let finished = on_started_servers(options, &testbed, &mut report);
+        report.conditions = Some(testbed.record());
+        finished
     };
     if !report.servers.is_empty() {
         print!("{}", text::report(&report));
@@ -171,17 +171,19 @@ fn on_started_servers(
     testbed: &Testbed,
     report: &mut ClusterReport,
 ) -> Result<(), String> {
-    let (etcd_bin, peer) = (options.etcd_bin.clone(), options.peer.clone());
+    let etcd_bin = options.etcd_bin.clone();
+    let peer = options.peer.clone();
     let peers = locate_peers(&PeerArgs { etcd_bin, mainstay_bin: None, peer })?;
     check_peers(&peers, options.api == Api::Kubernetes)?;
     let peers = peers.into_iter().map(|peer| with_cluster_flags(peer, options)).collect();
-    let peers = testbed.tune(peers, options.api == Api::Kubernetes)?;
+    let mut peers = testbed.tune(peers, options.api == Api::Kubernetes)?;
     let mut programs = Vec::new();
     if report.shape.has_real_controllers() {
         programs = Program::locate(&options.controller_manager_bin, &options.scheduler_bin)?;
         let versions: Vec<_> = programs.iter().map(Program::version).collect();
         report.settings.insert("controllers".to_owned(), versions.join(", ").into());
     }
+    match_release(&mut peers, &programs.iter().map(Program::path).collect::<Vec<_>>())?;
     for peer in peers.into_iter().take_while(|_| !interrupt::requested()) {
         let peer = peer.with_large_quota();
         let facts = match options.api {
@@ -209,7 +211,8 @@ fn on_started_servers(
                 supervisor.run(&mut servers, &controllers, options.scenario);
                 simulation.join().unwrap_or_else(|_| Err("the simulation panicked".to_owned()))
             })?;
-            let (mut logs, metrics) = (servers.logs(), first_metrics.changes());
+            let mut logs = servers.logs();
+            let metrics = first_metrics.changes();
             logs.extend(controllers.logs());
             Ok((Measurement { logs, metrics, ..measurement }, notes))
         };
@@ -252,7 +255,8 @@ fn search(
         unfinished: None,
     };
     let mut search = Search::new(options.max_nodes, options.precision.into());
-    let (mut next, mut cut_short) = (Some(options.nodes), None);
+    let mut next = Some(options.nodes);
+    let mut cut_short = None;
     while let Some(nodes) = next.take() {
         let (mut measurement, mut notes) = match measure(Size { nodes, deadline }) {
             Ok(measured) => measured,
@@ -269,7 +273,8 @@ fn search(
         if options.find_max || options.peer.len() > 1 {
             eprintln!("{}: {}", result.peer.name, text::headline(&measurement));
         }
-        let (costs, verdict) = (&measurement.costs, &measurement.verdict);
+        let costs = &measurement.costs;
+        let verdict = &measurement.verdict;
         let is_local = costs.other_cores.is_some();
         let used = costs.server.as_ref().filter(|_| is_local).map(|server| server.cpu_cores);
         let utilization = used.map(|used| (used + costs.loader_cores) / costs.machine_cores as f64);
@@ -281,7 +286,8 @@ fn search(
         result.measurements.push(measurement);
         save(&result)?;
         if next.is_some() && Instant::now() > deadline {
-            (next, cut_short) = (None, Some("--time-limit was reached".to_owned()));
+            next = None;
+            cut_short = Some("--time-limit was reached".to_owned());
         }
     }
     let lower_bound_because =

@@ -15,9 +15,10 @@ pub(crate) fn perfdash(report: &ClusterReport) -> PerfData {
         ]);
         for one in server.measurements.iter().filter(|one| one.outcome() != Outcome::NotMeasured) {
             let mark = if one.has_short_window() { " (short)" } else { "" };
-            match one.is_judged_by_slos() {
-                true => labels.insert("Window", format!("{:.0}s{mark}", one.window_seconds)),
-                false => labels.insert("Controllers", "real".to_owned()),
+            if one.is_judged_by_slos() {
+                labels.insert("Window", format!("{:.0}s{mark}", one.window_seconds))
+            } else {
+                labels.insert("Controllers", "real".to_owned())
             };
             let mut labels = labels.clone();
             labels.insert("Nodes", one.nodes.to_string());
@@ -40,7 +41,8 @@ fn measurement(all: &mut PerfData, labels: &Labels, one: &Measurement, objective
         let mut labels = labels.clone();
         labels.extend(request_labels(row));
         all.value(&labels, "failed", row.failed as f64, "count");
-        let (histogram, limit_ns) = (&row.histogram.0, objectives.limit_us(row.class) * 1e3);
+        let histogram = &row.histogram.0;
+        let limit_ns = objectives.limit_us(row.class) * 1e3;
         let slow =
             row.completed.saturating_sub(histogram.count_between(0, limit_ns as u64)) + row.failed;
         labels.insert("SlowCount", slow.to_string());

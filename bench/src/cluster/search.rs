@@ -30,9 +30,10 @@ impl Search {
         meets_slos: bool,
         utilization: Option<f64>,
     ) -> Option<u64> {
-        match meets_slos {
-            true => self.holds = nodes,
-            false => self.fails = Some(nodes),
+        if meets_slos {
+            self.holds = nodes
+        } else {
+            self.fails = Some(nodes)
         }
         let holds = self.holds as f64;
         let next = match self.fails {
@@ -59,7 +60,9 @@ mod tests {
     use super::*;
 
     fn search(first: u64, capacity: u64) -> (Search, usize) {
-        let (mut search, mut next, mut steps) = (Search::new(100_000, 10.0), Some(first), 0);
+        let mut search = Search::new(100_000, 10.0);
+        let mut next = Some(first);
+        let mut steps = 0;
         while let Some(nodes) = next {
             steps += 1;
             next = search.next(nodes, nodes <= capacity, Some(nodes as f64 / capacity as f64));

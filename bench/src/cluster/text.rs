@@ -29,9 +29,10 @@ pub(super) fn count(value: u64) -> String {
 
 /// Follows every statement about the SLOs that rests on a short window.
 fn window_mark(measurement: &Measurement) -> String {
-    match measurement.has_short_window() {
-        true => format!(" in a short window of {:.0} s", measurement.window_seconds),
-        false => String::new(),
+    if measurement.has_short_window() {
+        format!(" in a short window of {:.0} s", measurement.window_seconds)
+    } else {
+        String::new()
     }
 }
 
@@ -45,7 +46,8 @@ pub(super) fn shape_name(shape: &Shape) -> &'static str {
 
 /// One line about a measurement.
 pub(super) fn headline(measurement: &Measurement) -> String {
-    let (nodes, mark) = (count(measurement.nodes), window_mark(measurement));
+    let nodes = count(measurement.nodes);
+    let mark = window_mark(measurement);
     match (&measurement.aborted, measurement.verdict.violations.first()) {
         (Some(aborted), _) => {
             format!("{nodes} nodes were not measured in full: {}", aborted.reason)
@@ -104,9 +106,12 @@ pub(super) fn first_to_give_way(server: &ServerResult) -> Option<String> {
 /// What was simulated.
 pub(super) fn description(report: &ClusterReport) -> String {
     let shape = &report.shape;
-    let every = |what: &str, period: Duration| match period.is_zero() {
-        true => None,
-        false => Some(format!("{what} every {} s", period.as_secs_f64())),
+    let every = |what: &str, period: Duration| {
+        if period.is_zero() {
+            None
+        } else {
+            Some(format!("{what} every {} s", period.as_secs_f64()))
+        }
     };
     let parts = [
         Some(format!("Shape {}. Per node: {} pods", shape_name(shape), shape.pods_per_node)),
@@ -212,7 +217,8 @@ pub(super) fn rows(measurement: &Measurement, objectives: &Objectives) -> Table 
     const COLUMNS: &[&str] = &["", "completed", "failed", "p50", "p99", "max", "p99 limit", ""];
     let shown = if measurement.is_judged_by_slos() { COLUMNS } else { &COLUMNS[..6] };
     let cells = |row: &RowResult| {
-        let (p99, limit) = (p99_us(row), objectives.limit_us(row.class));
+        let p99 = p99_us(row);
+        let limit = objectives.limit_us(row.class);
         let time = |value| if row.completed == 0 { "-".to_owned() } else { microseconds(value) };
         let is_over = p99 > limit && measurement.is_judged_by_slos();
         let is_missed = is_over && measurement.outcome() == Outcome::Missed;
@@ -288,11 +294,13 @@ pub(super) fn details(
     measurement: &Measurement,
 ) -> Vec<(&'static str, String)> {
     let scenario = report.scenario;
-    let (counts, costs) = (measurement.counts, &measurement.costs);
+    let counts = measurement.counts;
+    let costs = &measurement.costs;
     let identities = measurement.identities.iter();
     let identities: Vec<_> =
         identities.map(|(how, nodes)| format!("{} {how}", count(*nodes))).collect();
-    let (pods, watches) = (count(measurement.pods), count(measurement.watches));
+    let pods = count(measurement.pods);
+    let watches = count(measurement.watches);
     let from = count(measurement.setup_from_nodes);
     // Results of older versions do not count them.
     let objects = [
@@ -317,7 +325,8 @@ pub(super) fn details(
         return details;
     }
     let seconds = measurement.window_seconds;
-    let (requests, events) = (measurement.requests(), measurement.histogram(Class::Watch).0.len());
+    let requests = measurement.requests();
+    let events = measurement.histogram(Class::Watch).0.len();
     let rate = |total: u64| grouped(total as f64 / seconds, 0);
     let load = format!("{} requests and {} checked events a second", rate(requests), rate(events));
     details.push(("load", format!("{load} for {seconds:.0} s; {} retries", count(counts.retries))));

@@ -24,6 +24,7 @@ use mainstay_generator::result::unit::Unit;
 use mainstay_generator::servers::machine::{self, MachineInfo};
 use mainstay_generator::servers::peer::PeerInfo;
 use mainstay_generator::servers::peer::{MemberConfig, Peer, PeerKind};
+use mainstay_generator::servers::release::match_release;
 use mainstay_generator::servers::testbed::Testbed;
 use mainstay_generator::{interrupt, limits};
 
@@ -75,6 +76,7 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
     }
     let testbed = Testbed::new(&options.conditions, &options.dir, options.members)?;
     let mut peers = testbed.tune(peers, !options.kube.is_empty())?;
+    match_release(&mut peers, &[])?;
     if scenario.is_some() {
         peers = peers.into_iter().map(Peer::with_large_quota).collect();
     }
@@ -86,9 +88,12 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
         each.as_secs(),
         (each * schedule.len() as u32).as_secs().div_ceil(60)
     );
-    let info_of = |peer| match options.kube.is_empty() {
-        true => peer_info(peer, options.members),
-        false => api_server_info(peer),
+    let info_of = |peer| {
+        if options.kube.is_empty() {
+            peer_info(peer, options.members)
+        } else {
+            api_server_info(peer)
+        }
     };
     let comparison = Comparison {
         facts: MachineInfo::collect(&options.dir),
@@ -104,7 +109,9 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
     let mut results = Results::new(comparison);
     let finished = schedule.iter().enumerate().try_for_each(|(number, scheduled)| {
         interrupt::check()?;
-        let (peer, job, round) = (&peers[scheduled.peer], &plans[scheduled.plan], scheduled.round);
+        let peer = &peers[scheduled.peer];
+        let job = &plans[scheduled.plan];
+        let round = scheduled.round;
         let position = format!("{:>4}/{} round {}", number + 1, schedule.len(), round + 1);
         let earlier = results.saved.len();
         if let Some(scenario) = &scenario {
@@ -169,9 +176,10 @@ fn print_progress(position: &str, run: &Run, result: &RunResult) {
 
 /// Refuses peers that do not serve the API under test.
 pub(crate) fn check_peers(peers: &[Peer], is_kubernetes: bool) -> Result<(), String> {
-    let (unfit, api) = match is_kubernetes {
-        true => (PeerKind::Etcd, "Kubernetes"),
-        false => (PeerKind::KubeApiserver, "etcd"),
+    let (unfit, api) = if is_kubernetes {
+        (PeerKind::Etcd, "Kubernetes")
+    } else {
+        (PeerKind::KubeApiserver, "etcd")
     };
     match peers.iter().find(|peer| peer.kind == unfit) {
         Some(peer) => {
@@ -302,7 +310,8 @@ fn plans(options: &CompareArgs) -> Result<Vec<Job>, String> {
     }
     let mut jobs = jobs(&loads, &options.clients, &options.load_options)?;
     for Job { plan, .. } in &mut jobs {
-        (plan.end, plan.warm_up) = (End::After(options.duration), options.warmup);
+        plan.end = End::After(options.duration);
+        plan.warm_up = options.warmup;
     }
     Ok(jobs)
 }
@@ -314,7 +323,8 @@ pub(crate) fn jobs(
     clients: &[usize],
     options: &[String],
 ) -> Result<Vec<Job>, String> {
-    let (mut jobs, mut ignored_by_all) = (Vec::new(), None::<Vec<&str>>);
+    let mut jobs = Vec::new();
+    let mut ignored_by_all = None::<Vec<&str>>;
     let mut given = cli::Given::default();
     for (load, clients) in
         loads.iter().flat_map(|load| clients.iter().map(move |count| (load, count)))

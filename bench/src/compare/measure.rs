@@ -49,7 +49,8 @@ pub(crate) fn measure(
     request: &Request<'_>,
     job: &Job,
 ) -> Result<Measured, String> {
-    let (mut job, peer) = (job.clone(), request.peer);
+    let mut job = job.clone();
+    let peer = request.peer;
     let label = format!("{}-{}", job.plan.clients, request.round);
     let is_kubernetes = matches!(job.plan.kind, Kind::Kube(_));
     let subject = Subject::start(testbed, peer, is_kubernetes, &label)?;
@@ -69,8 +70,10 @@ pub(crate) fn measure(
     let finished = run::run(&job, &mut sampler).map_err(|error| with_log(error.to_string()))?;
     let (begin, end) = sampler.samples(&peer.name)?;
     let Sampler { collector, busiest_thread, peer_bytes, .. } = sampler;
-    let (logs, metrics) = (subject.logs(), first_metrics.changes());
-    let (ready_after, had_election) = (subject.ready_after(), subject.term() != term);
+    let logs = subject.logs();
+    let metrics = first_metrics.changes();
+    let ready_after = subject.ready_after();
+    let had_election = subject.term() != term;
     // The data is not needed again, and the others take seconds to shut down. An instrumented
     // Mainstay writes its profile when it exits.
     match peer.kind {
@@ -83,11 +86,13 @@ pub(crate) fn measure(
     let busiest_thread_share = busiest_thread.as_secs_f64() / server_cpu.as_secs_f64().max(1e-9);
     let mut result = collector.finish(&job, &finished, &peer.name);
     result.details.warnings.extend(unsettled);
-    (result.details.logs, result.details.metrics) = (logs, metrics);
+    result.details.logs = logs;
+    result.details.metrics = metrics;
     if had_election {
-        let warning = match job.variation.target_leader {
-            true => LEADER_CHANGED,
-            false => "there was an election during the run, so latency is not split by role",
+        let warning = if job.variation.target_leader {
+            LEADER_CHANGED
+        } else {
+            "there was an election during the run, so latency is not split by role"
         };
         result.details.warnings.push(warning.to_owned());
     } else if job.plan.endpoints.len() > 1 {
@@ -133,11 +138,15 @@ pub(crate) fn measure(
 /// Whether any request of a run had to be made durable.
 pub(crate) fn has_writes(figures: &Figures) -> bool {
     let is_read = |name: &str| {
-        matches!(name, "range" | "get" | "list" | "page" | "keep-alive" | KEYS_MISSING)
+        matches!(
+            name,
+            "range" | "range-stream" | "get" | "list" | "page" | "keep-alive" | KEYS_MISSING
+        )
     };
-    match figures.parts.is_empty() {
-        true => !is_read(figures.parameters().workload),
-        false => !figures.parts.keys().all(|name| is_read(name)),
+    if figures.parts.is_empty() {
+        !is_read(figures.parameters().workload)
+    } else {
+        !figures.parts.keys().all(|name| is_read(name))
     }
 }
 
@@ -146,7 +155,8 @@ fn idle(subject: &Subject, time: Duration) -> Result<(f64, Sample), String> {
     let sample = || {
         proc::sample_all(&subject.processes()).map_err(|error| format!("the server ended: {error}"))
     };
-    let (before, started) = (sample()?, Instant::now());
+    let before = sample()?;
+    let started = Instant::now();
     std::thread::sleep(time);
     let after = sample()?;
     let share = (after.cpu - before.cpu).as_secs_f64() / started.elapsed().as_secs_f64().max(1e-9);
@@ -171,7 +181,8 @@ impl<'a> Sampler<'a> {
     fn new(subject: &'a Subject) -> Self {
         let processes = subject.processes();
         let collector = Collector::new(subject.cost_source());
-        let (threads, busiest_thread) = (BTreeMap::new(), Duration::ZERO);
+        let threads = BTreeMap::new();
+        let busiest_thread = Duration::ZERO;
         Self {
             processes,
             subject,

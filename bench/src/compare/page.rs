@@ -103,7 +103,8 @@ fn columns<'a>(first: &'a str, metrics: &[&Metric]) -> Vec<&'a str> {
 /// The summary table: ratios to the first peer.
 fn short(out: &mut String, comparison: &Comparison) {
     let Some((base, others)) = comparison.peers.split_first() else { return };
-    let (rounds, base_name) = (comparison.rounds, &base.name);
+    let rounds = comparison.rounds;
+    let base_name = &base.name;
 
     for peer in others {
         html::heading(out, "In short");
@@ -293,6 +294,9 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
             "Node heartbeats as Kubernetes writes them: optimistic updates of Lease objects, each client its own nodes"
         }
         "list" => "Lists of all keys of a prefix",
+        "range-stream" => {
+            "Lists of all keys of a prefix, each in several responses of a RangeStream"
+        }
         "range" => "Reads of random keys",
         "watch" => "From the put of a key to the arrival of its event at a watcher",
         "kube-lease" => {
@@ -379,7 +383,8 @@ fn numbers(out: &mut String, comparison: &Comparison) {
         };
         metrics.iter().map(cell).collect()
     };
-    let (seen, spent) = (&comparison::CLIENT_METRICS, &comparison::COST_METRICS);
+    let seen = &comparison::CLIENT_METRICS;
+    let spent = &comparison::COST_METRICS;
     let titles = [columns(SERVER_AND_LOAD, seen), vec!["Errors"]].concat();
     server_table(out, comparison, &titles, |peer, load| {
         let errors: u64 =

@@ -19,7 +19,8 @@ impl Spread {
     pub(crate) fn of(values: impl IntoIterator<Item = f64>) -> Option<Self> {
         let mut values: Vec<f64> = values.into_iter().collect();
         values.sort_by(f64::total_cmp);
-        let (min, max) = (*values.first()?, *values.last()?);
+        let min = *values.first()?;
+        let max = *values.last()?;
         let middle = values.len() / 2;
         let median = match values.len() % 2 {
             1 => values[middle],
@@ -83,7 +84,8 @@ impl Ratio {
                 let squares: f64 = rounds.iter().map(|value| (value.ln() - mean).powi(2)).sum();
                 (mean, squares / (count - 1.0) / count, count - 1.0)
             });
-        let (difference, both) = (mean - base_mean, variance + base_variance);
+        let difference = mean - base_mean;
+        let both = variance + base_variance;
         let freedom =
             both.powi(2) / (variance.powi(2) / freedom + base_variance.powi(2) / base_freedom);
         let (_, t) =

@@ -21,7 +21,8 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
     let peers = locate_peers(&options.peers)?;
     check_peers(&peers, false)?;
     output::check_writable([&options.json, &options.output])?;
-    let (fill, rewrite) = (fill_plan(options)?, rewrite_plan(options)?);
+    let fill = fill_plan(options)?;
+    let rewrite = rewrite_plan(options)?;
     let mut report = Report {
         facts: MachineInfo::collect(&options.dir),
         peers: peers.iter().map(|peer| peer_info(peer, 1)).collect(),
@@ -32,11 +33,13 @@ pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
         filled: Vec::new(),
         rewritten: Vec::new(),
     };
-    let (mut document, mut warnings) = (json!(report), Vec::new());
+    let mut document = json!(report);
+    let mut warnings = Vec::new();
     let mut save =
         |list: &str, name: &str, mut entry: Value, Observations { log, host, metrics }| {
             warnings.extend(host.warnings_of(&format!("{name}, {list}")));
-            (entry["logs"], entry["host"]) = (json!({"m0": log}), json!(host));
+            entry["logs"] = json!({"m0": log});
+            entry["host"] = json!(host);
             entry["metrics"] = json!(metrics);
             document[list].as_array_mut().expect("the report has this list").push(entry);
             output::checkpoint(&options.json, &document)
@@ -87,7 +90,8 @@ fn rewrite_plan(options: &DataArgs) -> Result<Option<Plan>, String> {
 
 /// A plan, validated like the options of `mainstay-bench etcd`.
 fn plan(options: &DataArgs, workload: &str, keys: u64) -> Result<Plan, String> {
-    let (clients, keys) = (options.clients.to_string(), keys.to_string());
+    let clients = options.clients.to_string();
+    let keys = keys.to_string();
     let value_size = options.value_size.to_string();
     let words = [
         ["--workload", workload],

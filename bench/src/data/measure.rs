@@ -107,13 +107,17 @@ pub(super) fn fill(
     let mut plan = plan.clone();
     plan.endpoints = vec![server.endpoint().clone()];
     let first_metrics = FirstMetrics::scrape(plan.endpoints.clone());
-    let (before, written) = (sample(&server)?, WrittenMeter::begin(&[server.process()], &[]));
+    let before = sample(&server)?;
+    let written = WrittenMeter::begin(&[server.process()], &[]);
     proc::reset_resident_peak(server.process());
-    let (mut host, started) = (HostMeter::begin(&[server.process()]), Instant::now());
+    let mut host = HostMeter::begin(&[server.process()]);
+    let started = Instant::now();
     load(peer, &plan, &server, &mut ())?;
-    let (fill_seconds, filled) = (started.elapsed().as_secs_f64(), sample(&server)?);
+    let fill_seconds = started.elapsed().as_secs_f64();
+    let filled = sample(&server)?;
     std::thread::sleep(settle);
-    let (quiet, settled) = (sample(&server)?, moment(&server)?);
+    let quiet = sample(&server)?;
+    let settled = moment(&server)?;
     let (written_bytes, _) = written.bytes(quiet.written_bytes - before.written_bytes);
 
     host.sample(&[]);
@@ -251,9 +255,10 @@ fn disk_bytes(path: &Path, depth: u32) -> Result<u64, String> {
     for entry in std::fs::read_dir(path).map_err(failed)? {
         let entry = entry.map_err(failed)?;
         let Ok(metadata) = entry.metadata() else { continue };
-        total += match metadata.is_dir() {
-            true => disk_bytes(&entry.path(), depth + 1)?,
-            false => metadata.blocks() * BLOCK,
+        total += if metadata.is_dir() {
+            disk_bytes(&entry.path(), depth + 1)?
+        } else {
+            metadata.blocks() * BLOCK
         };
     }
     Ok(total)

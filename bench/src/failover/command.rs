@@ -37,7 +37,8 @@ pub(crate) fn execute(options: &FailoverArgs) -> Result<ExitCode, String> {
         every_ms: options.every.as_secs_f64() * 1e3,
         outcomes: Vec::new(),
     };
-    let (mut clusters, mut json) = (Vec::new(), serde_json::Value::Null);
+    let mut clusters = Vec::new();
+    let mut json = serde_json::Value::Null;
     for peer in &peers {
         let (outcome, cluster) = measure::measure_cluster(&testbed, peer, options)?;
         report.outcomes.push(outcome);
@@ -48,7 +49,8 @@ pub(crate) fn execute(options: &FailoverArgs) -> Result<ExitCode, String> {
         members::add_to(&mut json, &clusters);
         output::checkpoint(&options.json, &json)?;
     }
-    let (victim, record) = (options.victim, testbed.record());
+    let victim = options.victim;
+    let record = testbed.record();
     print!("{}", report::text(&report, &clusters, victim, Some(&record)));
     output::write(&options.output, || report::page(&report, &clusters, victim, Some(&record)))?;
 

@@ -62,7 +62,8 @@ pub(crate) fn measure_cluster(
         undisturbed_ms: 0.0,
         failures: BTreeMap::new(),
     };
-    let (mut undisturbed, mut return_gaps_ms) = (Vec::new(), Vec::new());
+    let mut undisturbed = Vec::new();
+    let mut return_gaps_ms = Vec::new();
     let mut record =
         Record { prober: &prober, end: Instant::now(), failures: &mut outcome.failures };
     for number in 0..options.kills {

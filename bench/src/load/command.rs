@@ -43,7 +43,8 @@ pub(crate) fn run_jobs(
     let (first, others) = jobs.split_first_mut().expect("there is a job");
     let held = first.claim(options.keep_data, has_fixed_prefix)?;
     for job in others {
-        (job.driver, job.plan.prefix) = (first.driver.clone(), first.plan.prefix.clone());
+        job.driver = first.driver.clone();
+        job.plan.prefix = first.plan.prefix.clone();
     }
     let prefix = matches!(held, Held::Keys(_)).then_some(&*first.plan.prefix);
     let history = first.compact_every.map_or(Ok(()), |_| {
@@ -83,9 +84,10 @@ pub(crate) fn check_outputs(options: &RunArgs) -> Result<(), String> {
 
 pub(crate) fn exit_code(results: &[RunResult], options: &RunArgs) -> ExitCode {
     let is_sound = |result: &RunResult| result.saved().is_sound(options.allow_errors);
-    match results.iter().all(is_sound) && !interrupt::requested() {
-        true => ExitCode::SUCCESS,
-        false => ExitCode::FAILURE,
+    if results.iter().all(is_sound) && !interrupt::requested() {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
     }
 }
 
@@ -102,7 +104,8 @@ pub(crate) fn run_job(
     };
     let log = options.hdr_log.as_deref().map(create).transpose()?;
     let first_metrics = FirstMetrics::of(&costs, &job.plan.endpoints);
-    let (plan, collector) = (&job.plan, Collector::new(costs));
+    let plan = &job.plan;
+    let collector = Collector::new(costs);
     let leader = || job.variation.target_leader.then(|| find_leader(&plan.endpoints));
     let first_leader = leader();
     let mut observer = RunObserver { job, bar: bar(plan, options.quiet), log, collector };

@@ -74,8 +74,9 @@ impl Bar<'_> {
     fn draw(&self, name: &str, out: &mut String) {
         let length =
             |value: f64| if self.longest > 0.0 { value / self.longest * BAR_LENGTH } else { 0.0 };
-        let (low, middle, high) =
-            (length(self.spread.min), length(self.spread.median), length(self.spread.max));
+        let low = length(self.spread.min);
+        let middle = length(self.spread.median);
+        let high = length(self.spread.max);
         let center = self.y + BAR_HEIGHT / 2.0;
         let _ = write!(
             out,

@@ -113,7 +113,8 @@ impl Pair<'_> {
 /// Everything that can be compared. An `Err` names a server or a load without a counterpart.
 pub(super) fn pairs(runs: &[SavedRun]) -> Vec<Result<Pair<'_>, String>> {
     let origins = distinct(runs.iter().map(|run| &run.details.origin));
-    let (loads, mut pairs) = (by_load(runs), Vec::new());
+    let loads = by_load(runs);
+    let mut pairs = Vec::new();
     for servers in identity::pairs(&origins) {
         let servers = match servers {
             Ok(servers) => servers.map(|index| origins[index]),
@@ -176,7 +177,8 @@ pub(crate) fn legend() -> String {
 
 /// The ratios for a terminal.
 pub(crate) fn lines(runs: &[SavedRun]) -> Vec<String> {
-    let (mut lines, mut lacks_rounds) = (Vec::new(), false);
+    let mut lines = Vec::new();
+    let mut lacks_rounds = false;
     for pair in pairs(runs).into_iter().flatten() {
         if pair.runs.len().min(pair.base.len()) < ROUNDS_TO_JUDGE {
             lacks_rounds = true;

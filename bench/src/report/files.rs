@@ -15,7 +15,6 @@ use mainstay_generator::result::saved::{SavedRun, TimePoint};
 use mainstay_generator::result::warnings::failure_warning;
 use serde::Deserialize;
 use serde_json::Value;
-use std::io::Read;
 use std::path::{Path, PathBuf};
 
 /// The contents of some files, which must all be of one kind.
@@ -26,16 +25,18 @@ pub(super) enum Saved {
 
 /// Files of one label are rounds of one server, unless `is_gate` and there is no other label.
 pub(super) fn read(paths: &[PathBuf], is_gate: bool) -> Result<Saved, String> {
-    let (mut files, mut clusters) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut clusters = Vec::new();
     for (number, path) in paths.iter().enumerate() {
         // Files with the same name in different directories are told apart by their paths.
         let is_unique =
             paths.iter().filter(|other| other.file_stem() == path.file_stem()).count() == 1;
         let name =
             path.file_stem().filter(|_| is_unique).unwrap_or(path.as_os_str()).to_string_lossy();
-        let name = match paths[..number].contains(path) {
-            true => format!("{name} ({})", number + 1),
-            false => name.into_owned(),
+        let name = if paths[..number].contains(path) {
+            format!("{name} ({})", number + 1)
+        } else {
+            name.into_owned()
         };
         let failed = |error: String| format!("{}: {error}", path.display());
         let document = load(path).map_err(failed)?;
@@ -80,7 +81,8 @@ fn with_origins(files: Vec<RunFile>, is_gate: bool) -> Vec<SavedRun> {
     let mut labels = files.iter().flat_map(|file| distinct_labels(&file.runs));
     let first = labels.next();
     let compares_files = is_gate && labels.all(|label| Some(label) == first);
-    let (has_siblings, mut all) = (files.len() > 1, Vec::new());
+    let has_siblings = files.len() > 1;
+    let mut all = Vec::new();
     for RunFile { name, names_servers, runs } in files {
         let is_source = names_servers || compares_files;
         for mut run in runs {
@@ -111,12 +113,9 @@ pub(super) fn is_result(document: &Value) -> bool {
 }
 
 pub(super) fn load(path: &Path) -> Result<Value, String> {
-    let mut bytes = Vec::new();
-    let file = std::fs::File::open(path).map_err(|error| error.to_string())?;
-    file.take(limits::RESULT_FILE_BYTES_MAX)
-        .read_to_end(&mut bytes)
-        .map_err(|error| error.to_string())?;
-    serde_json::from_slice(&bytes).map_err(|error| format!("not a JSON result file: {error}"))
+    let text = mainstay_text::read_at_most(path, limits::RESULT_FILE_BYTES_MAX);
+    let text = text.map_err(|error| error.to_string())?;
+    serde_json::from_str(&text).map_err(|error| format!("not a JSON result file: {error}"))
 }
 
 fn runs_of(document: &Value, name: &str) -> Result<Vec<SavedRun>, String> {
@@ -303,7 +302,9 @@ pub(super) fn merge(runs: Vec<SavedRun>) -> Result<SavedRun, String> {
         all.details.warnings.extend(by_endpoint.warnings());
         all.details.by_endpoint = by_endpoint;
     }
-    (all.latency, all.curve) = (histogram.latencies(), curve(&histogram.0));
-    (all.details.histogram, all.details.label) = (Some(histogram), "merged".to_owned());
+    all.latency = histogram.latencies();
+    all.curve = curve(&histogram.0);
+    all.details.histogram = Some(histogram);
+    all.details.label = "merged".to_owned();
     Ok(all)
 }

@@ -31,7 +31,8 @@ impl<'a> Subject<'a> {
 /// Overlaid histograms.
 pub(crate) fn histograms(subjects: &[Subject<'_>]) -> Card {
     let series = subjects.iter().map(|subject| {
-        let (bars, total) = (subject.histogram.bars(), subject.histogram.0.len() as f64);
+        let bars = subject.histogram.bars();
+        let total = subject.histogram.0.len() as f64;
         let steps = bars.iter().flat_map(|(from, to, count)| {
             [*from, *to].map(|at| (at, *count as f64 * 100.0 / total))
         });
@@ -59,7 +60,8 @@ pub(crate) fn percentiles(subjects: &[Subject<'_>]) -> Card {
 /// Percentile curves, each with its colour and name.
 pub(crate) fn curves(named: Vec<(usize, String, Vec<Point>)>) -> Card {
     let point = |point: &Point| {
-        let (percentile, value) = (point.percentile, point.latency_us);
+        let percentile = point.percentile;
+        let value = point.latency_us;
         CurvePoint { percentile, latency_us: Spread { median: value, min: value, max: value } }
     };
     let series = named.iter().flat_map(|(colour, name, points)| {

@@ -37,9 +37,10 @@ pub(crate) fn warnings(peers: &[PeerInfo], clusters: &[Members]) -> Vec<String> 
 pub(crate) fn add_to(document: &mut Value, clusters: &[Members]) {
     for (number, members) in clusters.iter().enumerate() {
         let outcome = &mut document["outcomes"][number];
-        (outcome["by_endpoint"], outcome["logs"]) =
-            (json!(members.by_endpoint), json!(members.logs));
-        (outcome["metrics"], outcome["host"]) = (json!(members.metrics), json!(members.host));
+        outcome["by_endpoint"] = json!(members.by_endpoint);
+        outcome["logs"] = json!(members.logs);
+        outcome["metrics"] = json!(members.metrics);
+        outcome["host"] = json!(members.host);
         for (kill, gap) in members.return_gaps_ms.iter().enumerate() {
             outcome["kills"][kill]["return_gap_ms"] = json!(gap);
         }

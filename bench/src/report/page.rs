@@ -126,7 +126,8 @@ pub(crate) fn breakdown_lines(runs: &[&SavedRun]) -> Vec<String> {
 }
 
 fn cells(run: &SavedRun) -> Vec<Cell> {
-    let (latency, cost) = (&run.latency, run.details.costs.server.as_ref());
+    let latency = &run.latency;
+    let cost = run.details.costs.server.as_ref();
     let time = |value| (run.operations > 0).then(|| Unit::Microseconds.format(value));
     let known = |text: Option<String>| Cell::plain(text.unwrap_or_else(|| "–".to_owned()));
     let failures = |count: u64| Cell::bad_if(count > 0, grouped(count as f64, 0));
@@ -213,7 +214,8 @@ pub(crate) fn page(runs: &[SavedRun], violations: &[String]) -> String {
                 &format!("{}: the server's cost is unknown: {reason}", run.details.label),
             );
         }
-        let (mut subjects, mut curves) = (Vec::new(), Vec::new());
+        let mut subjects = Vec::new();
+        let mut curves = Vec::new();
         for (colour, label) in labels.iter().enumerate() {
             let rounds: Vec<_> =
                 runs.iter().copied().filter(|run| run.details.label == *label).collect();

@@ -61,9 +61,12 @@ fn time_label(microseconds: f64) -> String {
 
 impl Axis {
     pub(crate) fn count(title: &'static str) -> Self {
-        let format = |value: f64| match value < 100.0 {
-            true => ((value * 1000.0).round() / 1000.0).to_string(),
-            false => grouped(value, 0),
+        let format = |value: f64| {
+            if value < 100.0 {
+                ((value * 1000.0).round() / 1000.0).to_string()
+            } else {
+                grouped(value, 0)
+            }
         };
         Self { title, scale: Scale::Linear { unit: 1.0 }, format }
     }
@@ -75,9 +78,8 @@ impl Axis {
 
     /// From 0 to 100, which is the maximum.
     pub(crate) fn percentile() -> Self {
-        let format = |value: f64| match value < 100.0 {
-            true => ((value * 1e4).round() / 1e4).to_string(),
-            false => "max".to_owned(),
+        let format = |value: f64| {
+            if value < 100.0 { ((value * 1e4).round() / 1e4).to_string() } else { "max".to_owned() }
         };
         Self { title: "percentile of operations", scale: Scale::Percentile, format }
     }
@@ -87,9 +89,12 @@ impl Axis {
     }
 
     pub(crate) fn bytes() -> Self {
-        let format = |bytes: f64| match bytes < 1e9 {
-            true => format!("{:.0} MB", bytes / 1e6),
-            false => format!("{} GB", (bytes / 1e8).round() / 10.0),
+        let format = |bytes: f64| {
+            if bytes < 1e9 {
+                format!("{:.0} MB", bytes / 1e6)
+            } else {
+                format!("{} GB", (bytes / 1e8).round() / 10.0)
+            }
         };
         Self { scale: Scale::Linear { unit: 1e6 }, format, ..Self::count("") }
     }
@@ -148,7 +153,8 @@ struct Extent {
 impl Extent {
     /// 0 at the low end, 1 at the high end.
     fn fraction(&self, value: f64) -> f64 {
-        let ([low, high], at) = (self.ends, self.scale.position(value));
+        let [low, high] = self.ends;
+        let at = self.scale.position(value);
         if high > low { ((at - low) / (high - low)).clamp(0.0, 1.0) } else { 0.0 }
     }
 }
@@ -238,7 +244,8 @@ impl Plot {
         let mut x_extent = self.x.fit(points().map(|(x, _)| *x).chain(marks().map(|(at, _)| *at)));
         let y_extent = self.y.fit(points().map(|(_, y)| *y).chain(limit));
         let (width, height) = if self.phases.is_empty() { (WIDTH, HEIGHT) } else { FULL_SIZE };
-        let (right, bottom) = (width - RIGHT_MARGIN, height - BOTTOM_MARGIN);
+        let right = width - RIGHT_MARGIN;
+        let bottom = height - BOTTOM_MARGIN;
         if let Some((end, _)) = self.phases.last() {
             x_extent.ends[1] = *end;
             x_extent.ticks =
@@ -285,7 +292,8 @@ impl Plot {
     }
 
     fn draw(&self, out: &mut String, series: &Series, position: impl Fn((f64, f64)) -> (f64, f64)) {
-        let (colour, name) = (series.colour, escape(&series.name));
+        let colour = series.colour;
+        let name = escape(&series.name);
         let class = match series.style {
             Style::Line | Style::Dots | Style::Scatter => "line",
             Style::Band => "band",

@@ -29,7 +29,8 @@ fn steps(runs: &[&SavedRun], label: &str) -> Vec<Step> {
         let rounds = || own().filter(move |run| run.parameters.rate == Some(rate));
         let median =
             |read: fn(&SavedRun) -> f64| Spread::of(rounds().map(read)).unwrap_or_default().median;
-        let (p50_us, p99_us) = (median(|run| run.latency.p50_us), median(|run| run.latency.p99_us));
+        let p50_us = median(|run| run.latency.p50_us);
+        let p99_us = median(|run| run.latency.p99_us);
         Step { rate, p50_us, p99_us, has_failures: rounds().any(|run| run.failed() > 0) }
     };
     rates.into_iter().map(step).collect()
@@ -92,7 +93,8 @@ pub(crate) fn text(runs: &[SavedRun]) -> String {
 pub(crate) fn sections(out: &mut String, runs: &[SavedRun]) {
     for ((workload, clients), servers) in sweeps(runs) {
         html::heading(out, &format!("{workload}, {clients} clients: latency against offered rate"));
-        let (mut series, mut marks) = ([Vec::new(), Vec::new()], Vec::new());
+        let mut series = [Vec::new(), Vec::new()];
+        let mut marks = Vec::new();
         for (colour, label, steps) in &servers {
             html::paragraph(out, &finding(label, steps));
             let line = |read: fn(&Step) -> f64| {

@@ -79,12 +79,13 @@ impl Findings {
                 .then(|| format!("{name} is {value:.1} %, and the threshold is {limit:.1} %")),
         };
         let Some(violation) = violation else { return };
-        match is_beyond_noise {
-        true => self.violations.push(format!("{subject}: {violation}")),
-        false => self.unchecked.push(format!(
+        if is_beyond_noise {
+            self.violations.push(format!("{subject}: {violation}"))
+        } else {
+            self.unchecked.push(format!(
             "{subject}: {violation}, but that is within the noise; measure more rounds or longer"
-        )),
-    }
+        ))
+        }
     }
 
     /// Addresses and roles change between runs, so the worst endpoints are compared.
@@ -317,7 +318,8 @@ impl Figure {
             return Some(format!("{} is beyond any limit: over 1 % of requests failed", self.name));
         }
         let is_worse = if self.more_is_better { value < limit } else { value > limit };
-        let (value, limit) = (self.unit.format(value), self.unit.format(limit));
+        let value = self.unit.format(value);
+        let limit = self.unit.format(limit);
         is_worse.then(|| format!("{} is {value}, and the threshold is {limit}", self.name))
     }
 }
@@ -411,7 +413,8 @@ impl Thresholds {
                 "--min-nodes: a run with real controllers is not judged by the SLOs".to_owned()
             );
         }
-        let (servers, mut findings) = (&report.servers, self.findings());
+        let servers = &report.servers;
+        let mut findings = self.findings();
         if let Some(findings) =
             self.unfinished(servers.iter().flat_map(|server| &server.unfinished))
         {

@@ -84,7 +84,8 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
         return Err("--server-flag: use --cores to set the numbers of executors".to_owned());
     }
     output::check_writable([&options.json, &options.output])?;
-    let (peer, facts) = (mainstay(options)?, MachineInfo::collect(&options.dir));
+    let peer = mainstay(options)?;
+    let facts = MachineInfo::collect(&options.dir);
     let words = |load: &String| match load.strip_prefix("kube:") {
         Some(mix) => ["kube", "--mix", mix].map(str::to_owned),
         None => ["etcd", "--workload", load].map(str::to_owned),
@@ -94,9 +95,10 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
     if jobs.len() != loads.len() {
         return Err("load options: --rates does not apply to scaling".to_owned());
     }
-    let cores = match options.cores.is_empty() {
-        true => (1..=facts.cores.max(1) as u16).collect(),
-        false => options.cores.clone(),
+    let cores = if options.cores.is_empty() {
+        (1..=facts.cores.max(1) as u16).collect()
+    } else {
+        options.cores.clone()
     };
     let mut report =
         Report { facts, peer: peer_info(&peer, 1), clients: options.clients, loads: Vec::new() };
@@ -108,12 +110,14 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
             // Every executor needs a connection, and all steps must carry the same load.
             job.plan.connections = job.plan.connections.max(options.clients.min(most));
         }
-        (job.plan.end, job.plan.warm_up) = (End::After(options.duration), options.warmup);
+        job.plan.end = End::After(options.duration);
+        job.plan.warm_up = options.warmup;
         let mut load = LoadResult { name: job.name, ..LoadResult::default() };
         measure_steps(options, &peer, &job, &cores, report.facts.cores, &mut load)?;
         for &executors in &options.instructions {
             eprintln!("{}: counting instructions with --cores {executors}", job.name);
-            let (peer, mut job) = (with_cores(&peer, executors), job.clone());
+            let peer = with_cores(&peer, executors);
+            let mut job = job.clone();
             let serving = usize::from(instructions::serving(executors));
             if !sets_connections && job.plan.connections >= serving {
                 // One more connection or client would make an executor the busiest.
@@ -137,7 +141,8 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
 
 fn mainstay(options: &ScalingOptions) -> Result<Peer, String> {
     let path = mainstay_path(options.mainstay_bin.as_deref());
-    let (name, arguments) = ("mainstay".to_owned(), options.server_flag.clone());
+    let name = "mainstay".to_owned();
+    let arguments = options.server_flag.clone();
     Peer { name, kind: PeerKind::Mainstay, path, arguments, store: None }.locate()
 }
 
@@ -160,7 +165,8 @@ fn measure_steps(
     let single = with_cores(peer, 1);
     for round in 0..options.rounds {
         for (&count, (measured, controls)) in cores.iter().zip(&mut rounds) {
-            let (peer, parent) = (&with_cores(peer, count), &options.dir);
+            let peer = &with_cores(peer, count);
+            let parent = &options.dir;
             let idle = limits::LISTENERS_WAIT;
             let request = Request { peer, round, idle, parent };
             let one = measure::measure(&Testbed::plain(parent, 1), &request, job)?;
@@ -172,8 +178,8 @@ fn measure_steps(
             let warnings = crate::report::page::warnings(&one.result.saved());
             load.warnings
                 .extend(warnings.iter().map(|warning| format!("--cores {count}, {warning}")));
-            let (name, details) =
-                (format!("--cores {count}, round {}", round + 1), &one.result.details);
+            let name = format!("--cores {count}, round {}", round + 1);
+            let details = &one.result.details;
             load.logs.insert(name.clone(), details.logs.clone());
             load.host.insert(name.clone(), details.costs.host.clone());
             load.metrics.insert(name, details.metrics.clone());

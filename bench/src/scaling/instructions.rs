@@ -87,7 +87,8 @@ fn count(
 ) -> Result<(BTreeMap<String, Thread>, u64, Logs), String> {
     let valgrind = find(Path::new("valgrind")).ok_or("--instructions needs valgrind in PATH")?;
     let directory = ScratchDirectory::create(parent, "callgrind")?;
-    let (script, counts) = (directory.path().join("server"), directory.path().join("counts"));
+    let script = directory.path().join("server");
+    let counts = directory.path().join("counts");
     let failed = |error: std::io::Error| format!("{}: {error}", directory.path().display());
     let words = [
         // The scheduling classes then batch as they do at full speed.
@@ -113,7 +114,8 @@ fn count(
 
     let mut job = job.clone();
     subject.aim(&mut job.plan)?;
-    (job.plan.end, job.plan.warm_up) = (End::Total(total), Duration::ZERO);
+    job.plan.end = End::Total(total);
+    job.plan.warm_up = Duration::ZERO;
     job.plan.request_timeout = limits::SETUP_REQUEST_TIMEOUT;
     job.servers = subject.processes();
     let finished = run::run(&job, &mut ()).map_err(|error| error.to_string())?;

@@ -132,7 +132,8 @@ impl Scenario {
             details.floor_us = testbed.record().floor.latency_us(has_writes(figures));
         }
         if let Some(last) = results.last_mut() {
-            (last.details.logs, last.details.metrics) = (fleet.logs(), first_metrics.changes());
+            last.details.logs = fleet.logs();
+            last.details.metrics = first_metrics.changes();
             last.details.warnings.extend(
                 outcome
                     .as_ref()
@@ -219,8 +220,9 @@ impl Scenario {
         let _warm_up = probes.next_window(fleet.cost_source());
         let loader_cpu = || proc::own_threads_cpu_time(run::THREAD_PREFIX);
         for &phase in phases {
-            let (began_at, cpu_before, end) =
-                (SystemTime::now(), loader_cpu(), start + self.length);
+            let began_at = SystemTime::now();
+            let cpu_before = loader_cpu();
+            let end = start + self.length;
             let members = EtcdClient::for_each(&job.plan.endpoints, limits::PHASE_REQUEST_TIMEOUT);
             let work = match phase {
                 Phase::NewDirectory => Ok(written_so_far(fleet)?),
@@ -267,7 +269,8 @@ fn restart(
     probes: &Probes,
     places_after_leader: usize,
 ) -> Result<String, String> {
-    let (member, start) = ((fleet.leader()? + places_after_leader) % fleet.size(), Instant::now());
+    let member = (fleet.leader()? + places_after_leader) % fleet.size();
+    let start = Instant::now();
     fleet.respawn(member, libc::SIGTERM)?;
     probes.meter().costs.set_processes(&fleet.processes());
     fleet.wait_ready(member)?;
@@ -276,7 +279,8 @@ fn restart(
 
 impl Ended {
     fn result(self, job: &Job, span: Span) -> RunResult {
-        let (by_endpoint, mut measures) = (ByEndpoint::of(&span.by_endpoint), span.kinds.clone());
+        let by_endpoint = ByEndpoint::of(&span.by_endpoint);
+        let mut measures = span.kinds.clone();
         span.by_endpoint.values().for_each(|metrics| measures.add(metrics));
         let work = self.work.unwrap_or_else(|error| {
             measures.failure(&format!("{}: {error}", self.phase));
@@ -293,8 +297,8 @@ impl Ended {
         };
         let mut figures = Figures::of(&job.plan, &finished, self.loader_cpu);
         figures.asked.workload = job.name;
-        let (costs, (timeline, samples)) =
-            (self.window.costs(figures.operations), span.course(self.length));
+        let costs = self.window.costs(figures.operations);
+        let (timeline, samples) = span.course(self.length);
         let mut details = Details {
             warnings: [
                 warnings(&figures),

@@ -186,11 +186,13 @@ pub(crate) fn sections(out: &mut String, runs: &[SavedRun]) {
 
 fn charts(rows: &[Rounds<'_>]) -> [Card; 7] {
     let chart = |axis: Axis, read: fn(&TimePoint, &Sample) -> Option<f64>| {
-        let (mut plot, mut start) = (Plot::new(Axis::count("seconds"), axis, Vec::new()), 0.0);
+        let mut plot = Plot::new(Axis::count("seconds"), axis, Vec::new());
+        let mut start = 0.0;
         // A phase begins at the same place for all servers, however long each needed for the last.
         for servers in rows.chunk_by(|one, other| one.phase == other.phase) {
             for row in servers {
-                let (run, mut from) = (row.worst(), 0.0);
+                let run = row.worst();
+                let mut from = 0.0;
                 let steps = run.details.timeline.iter().zip(&details(run).samples).flat_map(
                     |(point, sample)| {
                         let ends = [std::mem::replace(&mut from, point.seconds), point.seconds];

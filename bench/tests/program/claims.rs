@@ -53,7 +53,8 @@ impl Server {
         let program = kubernetes::mainstay().filter(|_| has("etcdctl") && has("kubectl"))?;
         let listeners = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
         let [etcd, kube] = listeners.map(|listener| listener.local_addr().unwrap().port());
-        let (files, url) = (scratch(label), format!("http://127.0.0.1:{etcd}"));
+        let files = scratch(label);
+        let url = format!("http://127.0.0.1:{etcd}");
         let flags = format!(
             "serve --cores=1 --data-dir=data --bind-address=127.0.0.1 --secure-port={kube} --listen-client-urls={url}"
         );

@@ -39,8 +39,8 @@ fn the_search_reports_a_lower_bound_or_the_first_violation() {
 #[test]
 fn a_search_on_a_running_server_names_the_size_that_overloaded_it() {
     let Some(server) = etcd("test-running") else { return };
-    let (files, address) =
-        (scratch("test-running-files"), server.endpoint().authority().to_owned());
+    let files = scratch("test-running-files");
+    let address = server.endpoint().authority().to_owned();
     let impossible = SMALL.replace("--request-slo 20s", "--request-slo 1us");
     let printed =
         bench_in(&files, 1, &format!("{impossible} --endpoints {address} --find-max --nodes 4"));
@@ -100,7 +100,8 @@ fn every_output_marks_a_short_window() {
 #[test]
 fn a_cluster_is_set_up_once_and_measured_twice() {
     let Some(server) = etcd("test-reuse") else { return };
-    let (files, address) = (scratch("test-reuse-files"), server.endpoint().authority().to_owned());
+    let files = scratch("test-reuse-files");
+    let address = server.endpoint().authority().to_owned();
     let measure = |code, flags: &str| {
         bench_in(&files, code, &format!("{SMALL} --endpoints {address} --no-prepare {flags}"))
     };
@@ -131,7 +132,8 @@ fn no_event_is_lost_when_the_leader_is_killed() {
 #[test]
 fn shards_add_up_to_one_cluster() {
     let Some(server) = etcd("test-shards") else { return };
-    let (files, address) = (scratch("test-shards-files"), server.endpoint().authority().to_owned());
+    let files = scratch("test-shards-files");
+    let address = server.endpoint().authority().to_owned();
     let start = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() + 8;
     let shard = |number: u64| {
         let flags = format!("--nodes 5 --shard {number}/2 --start-at {start} --json {number}.json");

@@ -19,7 +19,10 @@ fn each_phase_is_timed_until_its_pods_have_changed() {
         0,
         &format!("{REAL} --peer one=mainstay:{} {outputs}", mainstay.display()),
     );
-    let run = &read_json(&files.path().join("run.json"))["servers"][0]["measurements"][0];
+    let server = &read_json(&files.path().join("run.json"))["servers"][0];
+    let command = server["command"].as_str().unwrap();
+    assert!(command.contains(" --emulated-version=1."), "{command}");
+    let run = &server["measurements"][0];
     let [create, scale, roll, delete] = &run["phases"].as_array().unwrap()[..] else {
         panic!("{run}")
     };
@@ -58,6 +61,19 @@ fn a_controller_that_is_missing_or_exits_is_named() {
         printed.contains("exited with code 7") && printed.contains("no such flag"),
         "{printed}"
     );
+}
+
+#[test]
+fn programs_of_a_release_that_mainstay_lacks_are_refused() {
+    let files = scratch("test-unknown-release");
+    write_script(&files, "echo Kubernetes v1.99.1");
+    for command in [
+        format!("{REAL} --controller-manager-bin ./server --scheduler-bin ./server"),
+        "compare --kube lease --etcd-bin ./server --peer real=kube-apiserver:./server".to_owned(),
+    ] {
+        let printed = bench_in(&files, 1, &format!("{command} --peer one=mainstay:./server"));
+        assert!(printed.contains("./server is of Kubernetes 1.99, and Mainstay has"), "{printed}");
+    }
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use std::process::Command;
 use std::time::Duration;
 
+use mainstay_generator::servers::peer::Peer;
 use mainstay_generator::servers::server::{ScratchDirectory, Server};
 use serde_json::Value;
 
@@ -13,12 +14,15 @@ fn signal(server: &Server, name: &str) {
     assert!(Command::new("kill").args([name, &process]).status().unwrap().success());
 }
 
-/// Whether there was a put after that of the claim.
-fn has_served_puts(server: &Server) -> bool {
+fn metrics(server: &Server) -> String {
     let mut stream = std::net::TcpStream::connect(server.endpoint().authority()).unwrap();
     std::io::Write::write_all(&mut stream, b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
-    let page = std::io::read_to_string(stream).unwrap();
-    page.lines().any(|line| {
+    std::io::read_to_string(stream).unwrap()
+}
+
+/// Whether there was a put after that of the claim.
+fn has_served_puts(server: &Server) -> bool {
+    metrics(server).lines().any(|line| {
         line.contains("mvcc_put_total ")
             && !line.starts_with('#')
             && !line.ends_with(" 0")
@@ -30,7 +34,8 @@ fn has_served_puts(server: &Server) -> bool {
 fn every_workload_runs_without_errors() {
     let Some(server) = etcd("test-workloads") else { return };
     let files = ScratchDirectory::create(&std::env::temp_dir(), "test-files").unwrap();
-    let (json, log) = (files.path().join("figures.json"), files.path().join("run.hlog"));
+    let json = files.path().join("figures.json");
+    let log = files.path().join("run.hlog");
     let endpoint = format!("http://{}", server.endpoint().authority());
     for (workload, operations) in [
         ("--workload put --total 300", 300),
@@ -72,6 +77,27 @@ fn every_workload_runs_without_errors() {
         let log = std::fs::read_to_string(&log).unwrap();
         assert!(log.contains("[BaseTime: ") && log.contains("HISTFAAA"), "{workload}: {log}");
     }
+    server.stop();
+}
+
+/// Against Mainstay, because the etcd in PATH may be older than RangeStream.
+#[test]
+fn range_streams_are_read_to_their_end() {
+    let Some(mainstay) = crate::kubernetes::mainstay() else { return };
+    let peer = Peer::parse(&format!("one=mainstay:{}", mainstay.display())).unwrap();
+    let server = Server::start(&peer, scratch("test-range-stream")).unwrap();
+    let files = scratch("test-range-stream-files");
+    // These keys take several responses, and a read that lacks any of them is a failure.
+    let load = "--clients 2 --total 4 --key-space 100 --value-size 50000 --json run.json";
+    let endpoint = format!("http://{}", server.endpoint().authority());
+    for flag in ["--workload", "--mix"] {
+        bench_in(&files, 0, &format!("etcd --endpoints {endpoint} {load} {flag} range-stream"));
+        assert_eq!(read_json(&files.path().join("run.json"))["operations"], 4, "{flag}");
+    }
+    let page = metrics(&server);
+    let is_count =
+        |line: &&str| line.starts_with("grpc_server_started_total{grpc_method=\"RangeStream\"");
+    assert!(page.lines().find(is_count).is_some_and(|line| line.ends_with(" 8")), "{page}");
     server.stop();
 }
 
@@ -139,7 +165,8 @@ fn a_comparison_writes_its_report_and_leaves_nothing_behind() {
     server.stop();
     let files = ScratchDirectory::create(&std::env::temp_dir(), "test-report").unwrap();
     let data = files.path().join("data");
-    let (report, json) = (files.path().join("report.html"), files.path().join("report.json"));
+    let report = files.path().join("report.html");
+    let json = files.path().join("report.json");
     let output = bench(&format!(
         "compare --peer one=etcd:etcd --peer two=etcd:etcd --clients 1,8 --workloads put \
          --duration 1s --warmup 100ms --idle 100ms --rounds 1 --dir {} --output {} --json {} \
@@ -171,7 +198,8 @@ fn clusters_are_compared_by_the_sum_of_their_members() {
     server.stop();
     let files = ScratchDirectory::create(&std::env::temp_dir(), "test-clusters-files").unwrap();
     let data = files.path().join("data");
-    let (report, json) = (files.path().join("report.html"), files.path().join("report.json"));
+    let report = files.path().join("report.html");
+    let json = files.path().join("report.json");
     let output = bench(&format!(
         "compare --peer one=etcd:etcd --members 3 --clients 6 --workloads put --duration 2s \
          --warmup 200ms --idle 100ms --rounds 1 --dir {} --output {} --json {} -- --key-space 100",
@@ -194,7 +222,8 @@ fn killed_leaders_and_joining_members_are_measured() {
     let Some(server) = etcd("test-failover") else { return };
     server.stop();
     let files = ScratchDirectory::create(&std::env::temp_dir(), "test-failover-files").unwrap();
-    let (data, json) = (files.path().join("data"), files.path().join("report.json"));
+    let data = files.path().join("data");
+    let json = files.path().join("report.json");
     let output = bench(&format!(
         "failover --peer one=etcd:etcd --kills 2 --settle 500ms --dir {} --json {}",
         data.display(),
@@ -228,8 +257,8 @@ fn killed_leaders_and_joining_members_are_measured() {
 #[test]
 fn a_load_removes_its_keys_and_no_others() {
     let Some(server) = etcd("test-cleanup").filter(|_| has("etcdctl")) else { return };
-    let (files, address) =
-        (scratch("test-cleanup-files"), server.endpoint().authority().to_owned());
+    let files = scratch("test-cleanup-files");
+    let address = server.endpoint().authority().to_owned();
     let etcdctl = |words: &[&str]| {
         let output = Command::new("etcdctl").args(["--endpoints", &address]).args(words).output();
         String::from_utf8(output.unwrap().stdout).unwrap()

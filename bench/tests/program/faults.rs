@@ -122,14 +122,18 @@ impl Proxy {
             writes: 0.into(),
             planted: 0.into(),
         });
-        let (own, server, tls) = (proxy.clone(), server.clone(), tls.cloned());
+        let own = proxy.clone();
+        let server = server.clone();
+        let tls = tls.cloned();
         std::thread::spawn(move || {
             let runtime =
                 tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
             LocalSet::new().block_on(&runtime, async {
                 let listener = tokio::net::TcpListener::from_std(listener).unwrap();
                 while let Ok((socket, _)) = listener.accept().await {
-                    let (proxy, server, tls) = (own.clone(), server.clone(), tls.clone());
+                    let proxy = own.clone();
+                    let server = server.clone();
+                    let tls = tls.clone();
                     spawn_local(async move {
                         socket.set_nodelay(true)?;
                         let link = Link::open(&server, tls.as_ref()).await?;
@@ -173,10 +177,8 @@ impl Proxy {
 
     /// Holds a write back as the fault demands. Returns whether it may pass.
     async fn admit(&self) -> bool {
-        let (first, number) = (
-            *self.first_write.get_or_init(Instant::now),
-            self.writes.fetch_add(1, Ordering::Relaxed),
-        );
+        let first = *self.first_write.get_or_init(Instant::now);
+        let number = self.writes.fetch_add(1, Ordering::Relaxed);
         match self.fault {
             Fault::Delay => tokio::time::sleep(DELAY).await,
             Fault::Stall => tokio::time::sleep_until((first + STALL).into()).await,
@@ -195,7 +197,8 @@ impl Proxy {
         mut respond: SendResponse<Bytes>,
         mut server: h2::client::SendRequest<Bytes>,
     ) -> Outcome {
-        let ((mut head, mut incoming), mut body) = (request.into_parts(), Vec::new());
+        let (mut head, mut incoming) = request.into_parts();
+        let mut body = Vec::new();
         let uri = head.uri.to_string();
         if self.fault == Fault::EmptyLists
             && head.method == Method::GET
@@ -236,7 +239,8 @@ impl Proxy {
         if is_watch && self.fault == Fault::EndedWatches {
             return Ok(to_client.send_data(Bytes::new(), true)?);
         }
-        let (mut buffer, mut drops) = (BytesMut::new(), false);
+        let mut buffer = BytesMut::new();
+        let mut drops = false;
         while let Some(chunk) = from_server.data().await.transpose()? {
             from_server.flow_control().release_capacity(chunk.len())?;
             if !is_lossy {
@@ -251,9 +255,10 @@ impl Proxy {
                 if replaces && events > 0 && !drops {
                     to_client.send_data(message.clone(), false)?;
                 }
-                match drops {
-                    true => _ = self.planted.fetch_add(events, Ordering::Relaxed),
-                    false => to_client.send_data(message, false)?,
+                if drops {
+                    _ = self.planted.fetch_add(events, Ordering::Relaxed)
+                } else {
+                    to_client.send_data(message, false)?
                 }
             }
         }

@@ -141,7 +141,8 @@ fn report_compares_merges_and_applies_thresholds() {
 
 #[test]
 fn flags_without_an_effect_are_refused() {
-    let (files, address) = (scratch("test-refused"), mock::start(|_| after(0)));
+    let files = scratch("test-refused");
+    let address = mock::start(|_| after(0));
     for (flags, named) in [
         ("--workload put --serializable", "--serializable"),
         ("--workload range --watchers 5", "--watchers"),

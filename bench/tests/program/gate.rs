@@ -37,7 +37,8 @@ fn verdict(files: &ScratchDirectory, flags: &str) -> i32 {
 
 #[test]
 fn the_gate_compares_like_with_like_and_admits_noise() {
-    let (files, address) = (scratch("test-gate"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let files = scratch("test-gate");
+    let address = mock::start(|_| Reply::After(Duration::ZERO));
     bench_in(&files, 0, &format!("etcd --endpoints {address} --total 5 --json run.json"));
     let run = read_json(&files.path().join("run.json"));
     let write = |name: &str, servers: &[(&str, &[f64])]| {
@@ -53,7 +54,8 @@ fn the_gate_compares_like_with_like_and_admits_noise() {
         std::fs::write(files.path().join(name), json!({"peers": [], "runs": runs}).to_string())
             .unwrap();
     };
-    let (slow, fast) = (("slow", &[99.0, 100.0, 101.0][..]), ("fast", &[9.8, 10.0, 10.2][..]));
+    let slow = ("slow", &[99.0, 100.0, 101.0][..]);
+    let fast = ("fast", &[9.8, 10.0, 10.2][..]);
     write("before", &[slow, fast]);
     for (after, code, expected) in [
         (&[fast, slow][..], 0, "within the noise"),
@@ -74,7 +76,8 @@ fn the_gate_compares_like_with_like_and_admits_noise() {
 
 #[test]
 fn runs_that_differ_in_any_parameter_get_no_verdict() {
-    let (files, address) = (scratch("test-unlike"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let files = scratch("test-unlike");
+    let address = mock::start(|_| Reply::After(Duration::ZERO));
     let load = format!("etcd --endpoints {address} --total 5 --label same");
     bench_in(&files, 0, &format!("{load} --json a"));
     bench_in(&files, 0, "report a a --max-regression 0");
@@ -110,14 +113,16 @@ fn equal_servers_are_no_regression_and_a_much_slower_one_does_not_pass() {
         let mut report = crate::command(&format!("report a1 a2 a3 {others} --max-regression 20"));
         String::from_utf8(report.current_dir(files.path()).output().unwrap().stdout).unwrap()
     };
-    let (equal, slower) = (gate("b1 b2 b3"), gate("c1 c2 c3"));
+    let equal = gate("b1 b2 b3");
+    let slower = gate("c1 c2 c3");
     assert!(equal.contains("within the noise") && !equal.contains("MISSED"), "{equal}");
     assert!(slower.contains("p99 is") && slower.contains("and the threshold is"), "{slower}");
 }
 
 #[test]
 fn single_runs_pass_or_fail_only_on_evidence() {
-    let (files, address) = (scratch("test-single"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let files = scratch("test-single");
+    let address = mock::start(|_| Reply::After(Duration::ZERO));
     bench_in(&files, 0, &format!("etcd --endpoints {address} --total 5 --json a"));
     let intervals = |rate: f64| {
         json!(vec![
@@ -153,7 +158,8 @@ fn single_runs_pass_or_fail_only_on_evidence() {
 
 #[test]
 fn a_baseline_without_settings_is_identified_by_its_command_line() {
-    let (files, address) = (scratch("test-older"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let files = scratch("test-older");
+    let address = mock::start(|_| Reply::After(Duration::ZERO));
     let run = |name: &str, flags: &str| {
         bench_in(&files, 0, &format!("etcd --endpoints {address} --total 5 --json {name} {flags}"));
         let edits = json!({"/latency": latency(1.0), "/operations_per_second": 9, "/server": null});
@@ -191,7 +197,8 @@ fn clusters_are_compared_at_one_size_or_by_their_searches() {
     };
     let mut lossy_search = search(100, None);
     let mut larger = report["servers"][0]["measurements"][0].clone();
-    (larger["nodes"], larger["verdict"]["holds"]) = (json!(200), json!(false));
+    larger["nodes"] = json!(200);
+    larger["verdict"]["holds"] = json!(false);
     larger["counts"]["events_lost"] = json!(1);
     lossy_search["/servers/0/measurements"] =
         json!([report["servers"][0]["measurements"][0], larger]);
@@ -242,7 +249,8 @@ fn totals_hide_neither_an_endpoint_nor_failures_nor_a_copy() {
 
 #[test]
 fn an_earlier_result_does_not_pass_for_that_of_a_command_that_failed() {
-    let (files, address) = (scratch("test-earlier"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let files = scratch("test-earlier");
+    let address = mock::start(|_| Reply::After(Duration::ZERO));
     let load = format!("etcd --endpoints {address} --total 5 --json a");
     bench_in(&files, 0, &load);
     let mut result = read_json(&files.path().join("a"));

@@ -25,7 +25,8 @@ fn a_server_that_reads_its_disk_is_reported() {
     let script = "while dd if=data of=/dev/null bs=1M iflag=direct status=none; do sleep 0.1; done";
     let mut reader = Command::new("sh");
     let mut reader = reader.args(["-c", script]).current_dir(&directory).spawn().unwrap();
-    let (files, address) = (scratch("test-reads-files"), server.endpoint().authority());
+    let files = scratch("test-reads-files");
+    let address = server.endpoint().authority();
     let load = format!("etcd --endpoints {address} --rate 20 --duration 3s --json run.json");
     let printed = bench_in(&files, 0, &format!("{load} --server-pids {}", reader.id()));
     reader.kill().unwrap();
@@ -67,7 +68,8 @@ fn a_pause_of_the_host_is_reported_by_each_command_that_starts_servers() {
 #[test]
 fn a_refused_token_is_renewed_and_a_login_is_a_parameter() {
     let Some(server) = etcd("test-login").filter(|_| has("etcdctl")) else { return };
-    let (files, address) = (scratch("test-login-files"), server.endpoint().authority());
+    let files = scratch("test-login-files");
+    let address = server.endpoint().authority();
     let load = format!("etcd --endpoints {address} --clients 4 --rate 50 --duration 4s");
     bench_in(&files, 0, &format!("{load} --json plain.json"));
     for words in ["user add root:secret", "user grant-role root root", "auth enable"] {
@@ -100,7 +102,8 @@ fn a_load_can_be_aimed_at_the_leader() {
     if !has("etcd") {
         return;
     }
-    let (files, peer) = (scratch("test-leader"), Peer::parse("etcd=etcd:etcd").unwrap());
+    let files = scratch("test-leader");
+    let peer = Peer::parse("etcd=etcd:etcd").unwrap();
     let fleet =
         Fleet::start(&Testbed::plain(files.path(), 3), &peer.locate().unwrap(), "leader", 3)
             .unwrap();

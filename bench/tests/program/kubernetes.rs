@@ -38,7 +38,8 @@ fn run_on(mainstay: &Path, files: &ScratchDirectory, arguments: &str, flags: &st
 
 /// Writes a script that runs `mainstay`, and delays every start but the first.
 fn slow_to_restart(files: &ScratchDirectory, mainstay: &Path, seconds: f64) -> PathBuf {
-    let (late, started) = (files.path().join("late"), files.path().join("started"));
+    let late = files.path().join("late");
+    let started = files.path().join("started");
     let script = format!(
         "#!/bin/sh\n[ \"$1\" != serve ] || mkdir '{}' || sleep {seconds}\nexec '{}' \"$@\"\n",
         started.display(),
@@ -57,7 +58,8 @@ fn node_request(event: &Value) -> Option<String> {
         "system:kube-proxy" => "kube-proxy",
         user => user.starts_with("system:node:").then_some("kubelet")?,
     };
-    let (verb, object) = (event["verb"].as_str()?, &event["objectRef"]);
+    let verb = event["verb"].as_str()?;
+    let object = &event["objectRef"];
     let parts = [&object["resource"], &object["subresource"]].into_iter().filter_map(Value::as_str);
     // Kubelets treat both alike.
     let resource = parts.collect::<Vec<_>>().join("/").replace("secrets", "configmaps");

@@ -38,7 +38,8 @@ struct State {
 impl State {
     fn response(&self, path: &str, request: &[u8]) -> Vec<u8> {
         let field = |of: &[u8], number| message(of, number).unwrap().unwrap_or_default().to_vec();
-        let (mut response, mut claim) = (Vec::new(), self.claim.borrow_mut());
+        let mut response = Vec::new();
+        let mut claim = self.claim.borrow_mut();
         if path.ends_with("/Txn") {
             let put = field(&field(request, 2), 2);
             claim.clear();
@@ -59,7 +60,9 @@ pub(crate) fn start(behaviour: fn(u64) -> Reply) -> String {
     let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        let (puts, first_put, started) = (Cell::new(0), Cell::new(None), Instant::now());
+        let puts = Cell::new(0);
+        let first_put = Cell::new(None);
+        let started = Instant::now();
         let state =
             Rc::new(State { behaviour, puts, first_put, started, claim: RefCell::default() });
         LocalSet::new().block_on(&runtime, async {

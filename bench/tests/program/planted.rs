@@ -44,8 +44,8 @@ fn each_case(server: &Server, label: &str, faults: &[Fault], check: impl Fn(Case
                 "--prefix /{name}/ --endpoints {}",
                 proxies.each_ref().map(|proxy| &*proxy.address).join(",")
             );
-            let (case, check) =
-                (Case { fault, faulty, proxies, files: scratch(&name), target }, &check);
+            let case = Case { fault, faulty, proxies, files: scratch(&name), target };
+            let check = &check;
             scope.spawn(move || check(case));
         }
     });

@@ -192,8 +192,8 @@ fn a_server_that_restarts_empty_is_not_measured() {
 
 #[test]
 fn the_cost_of_a_process_that_exits_is_unknown() {
-    let (files, address) =
-        (scratch("test-cost-exit"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let files = scratch("test-cost-exit");
+    let address = mock::start(|_| Reply::After(Duration::ZERO));
     // The benchmark opens this file after it has checked the process, and before its load.
     assert!(Command::new("mkfifo").arg(files.path().join("log")).status().unwrap().success());
     let mut process = Command::new("sleep").arg("120").spawn().unwrap();
@@ -215,7 +215,8 @@ fn the_cost_of_a_process_that_exits_is_unknown() {
 
 #[test]
 fn a_process_with_two_addresses_counts_once() {
-    let (files, address) = (scratch("test-aliases"), mock::start(|_| Reply::After(Duration::ZERO)));
+    let files = scratch("test-aliases");
+    let address = mock::start(|_| Reply::After(Duration::ZERO));
     let alias = address.replace("127.0.0.1", "localhost");
     bench_in(&files, 0, &format!("etcd --endpoints {address},{alias} --total 5 --json run"));
     assert_eq!(

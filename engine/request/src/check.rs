@@ -14,8 +14,8 @@ const STEP_WORK: usize = 32;
 const UNTIMED_WORK: usize = 256 << 10;
 /// A smaller allocation can wait for the next step.
 const UNRESERVED_BYTES: usize = 1 << 20;
-/// Ends a slice whose steps are slow. Unoptimized code is about ten times slower.
-const SLICE_CPU_NS: u64 = if cfg!(debug_assertions) { 100_000_000 } else { 10_000_000 };
+/// Ends an inline budget whose steps are slow. Unoptimized code is about ten times slower.
+const INLINE_CPU_NS: u64 = if cfg!(debug_assertions) { 100_000_000 } else { 10_000_000 };
 /// Ends a computation that has no deadline, such as one for a watch: kube-apiserver's request timeout.
 const COMPUTATION_CPU_NS: u64 = 60_000_000_000;
 
@@ -23,7 +23,7 @@ const COMPUTATION_CPU_NS: u64 = 60_000_000_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stop {
     /// It takes too long for this thread.
-    Slice,
+    InlineBudget,
     /// It needs more memory than one request may have.
     TooLarge {
         limit_bytes: usize,
@@ -90,20 +90,20 @@ fn judge(state: &State) -> Result<(), Stop> {
     if check_work == 0 {
         with_owner(|owner| owner.map_or(Ok(()), |owner| owner.count_test_step()))?;
     }
-    let slice_work = state.slice_work.get();
-    if work > UNTIMED_WORK || slice_work == 0 {
+    let inline_budget = state.inline_budget.get();
+    if work > UNTIMED_WORK || inline_budget == 0 {
         end_interval(state);
     }
     let cpu_ns = state.progress.get().cpu_ns;
-    if section.has_slice() && (work > slice_work || cpu_ns > SLICE_CPU_NS) {
-        Err(Stop::Slice)
+    if section.has_inline_budget() && (work > inline_budget || cpu_ns > INLINE_CPU_NS) {
+        Err(Stop::InlineBudget)
     } else if !section.is_limited() {
         charge_owner(state.bytes.get());
         Ok(())
     } else if cpu_ns > COMPUTATION_CPU_NS {
         Err(Stop::Deadline)
     } else {
-        let is_long = work > slice_work;
+        let is_long = work > inline_budget;
         with_owner(|owner| owner.map_or(Ok(()), |owner| owner.check(state.bytes.get(), is_long)))
     }
 }

@@ -26,6 +26,6 @@ pub use self::{
     lazy::Lazy,
     lock::{Guard, Lock, LockGuard, ReadGuard, SharedLock, WriteGuard},
     owner::{Owner, carry, enter, with_owner, without_request},
-    section::{Section, Unmetered, check_every_step, set_slice_of_thread},
+    section::{Section, Unmetered, check_every_step, set_inline_budget_of_thread},
     unchecked::{UNCHECKED_BYTES, Unchecked},
 };

@@ -51,11 +51,6 @@ pub trait Owner: Any + Send + Sync {
     fn timings(&self) -> Option<&dyn Any> {
         None
     }
-
-    /// The feature gates, unless they are the default ones.
-    fn features(&self) -> Option<&dyn Any> {
-        None
-    }
 }
 
 /// Runs `work` for `owner`.
@@ -104,6 +99,7 @@ pub fn without_request<T>(work: impl FnOnce() -> T) -> T {
 /// Wraps a job for another thread, where it has the caller's owner. If the caller can be interrupted,
 /// so can the job, whose unwinding must then be passed on to the caller.
 pub fn carry<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
-    let (owner, section) = (with_owner(|owner| owner.cloned()), Section::current());
-    move || enter(owner.as_ref(), || section.without_slice().within(work))
+    let owner = with_owner(|owner| owner.cloned());
+    let section = Section::current();
+    move || enter(owner.as_ref(), || section.without_inline_budget().within(work))
 }

@@ -9,10 +9,10 @@ use std::task::Poll;
 use crate::state::{Progress, STATE};
 use crate::{Stop, check};
 
-/// Marks the calling thread as one that serves clients. A section with a slice may do this much `work`
+/// Marks the calling thread as one that serves clients. A section with an inline budget may do this much `work`
 /// on it without a pause.
-pub fn set_slice_of_thread(work: usize) {
-    STATE.with(|state| state.slice_work.set(work));
+pub fn set_inline_budget_of_thread(work: usize) {
+    STATE.with(|state| state.inline_budget.set(work));
 }
 
 /// Makes the calling thread check at every step, so that a test can interrupt at each.
@@ -24,7 +24,7 @@ pub fn check_every_step() {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Section(u8);
 
-const SLICE: u8 = 4;
+const INLINE_BUDGET: u8 = 4;
 
 impl Section {
     pub(crate) const NONE: Section = Section(0);
@@ -41,20 +41,20 @@ impl Section {
     /// Also stops work that takes too long for this thread, so that it can be repeated on another.
     #[inline]
     #[must_use]
-    pub fn with_slice(self) -> Section {
-        let serves_clients = STATE.with(|state| state.slice_work.get() > 0);
-        if serves_clients { Section(self.0 | SLICE) } else { self }
+    pub fn with_inline_budget(self) -> Section {
+        let serves_clients = STATE.with(|state| state.inline_budget.get() > 0);
+        if serves_clients { Section(self.0 | INLINE_BUDGET) } else { self }
     }
 
     #[inline]
     #[must_use]
-    pub fn without_slice(self) -> Section {
-        Section(self.0 & !SLICE)
+    pub fn without_inline_budget(self) -> Section {
+        Section(self.0 & !INLINE_BUDGET)
     }
 
     #[inline]
-    pub fn has_slice(self) -> bool {
-        self.0 & SLICE != 0
+    pub fn has_inline_budget(self) -> bool {
+        self.0 & INLINE_BUDGET != 0
     }
 
     #[inline]
@@ -101,8 +101,8 @@ impl Section {
 
         let outer = STATE.with(|state| {
             let outer = state.section.replace(*self);
-            // A nested section shares the slice, since many short ones could otherwise hold the thread.
-            if outer == Section::NONE || (self.has_slice() && !outer.has_slice()) {
+            // A nested section shares the inline budget, since many short ones could otherwise hold the thread.
+            if outer == Section::NONE || (self.has_inline_budget() && !outer.has_inline_budget()) {
                 state.work_left.set(state.work_left.get().max(0).min(state.check_work.get()));
                 state.progress.set(Progress::NONE);
             }
@@ -123,7 +123,7 @@ impl Section {
         self.catch(work)
     }
 
-    /// Like [`call`](Self::call). Each poll has a slice of its own.
+    /// Like [`call`](Self::call). Each poll has an inline budget of its own.
     pub fn run<F: Future + ?Sized>(
         mut self,
         mut work: Pin<&mut F>,
@@ -137,9 +137,9 @@ impl Section {
     /// Runs `work` as a part of the current section. `None` if it takes too long for this thread.
     #[inline]
     pub fn attempt<T>(work: impl FnOnce() -> T) -> Option<T> {
-        match Section::current().with_slice().call(work) {
+        match Section::current().with_inline_budget().call(work) {
             Ok(result) => Some(result),
-            Err(Stop::Slice) => None,
+            Err(Stop::InlineBudget) => None,
             Err(stop) => resume_unwind(Box::new(stop)),
         }
     }

@@ -21,8 +21,8 @@ pub(crate) struct State {
     pub(crate) owner: Cell<*const Arc<dyn Owner>>,
     pub(crate) section: Cell<Section>,
     pub(crate) progress: Cell<Progress>,
-    /// The work of one slice; 0 on a thread that may do long work.
-    pub(crate) slice_work: Cell<usize>,
+    /// The work that a section may do inline; 0 on a thread that may do long work.
+    pub(crate) inline_budget: Cell<usize>,
 }
 
 impl State {
@@ -60,7 +60,7 @@ thread_local! {
             owner: Cell::new(std::ptr::null()),
             section: Cell::new(Section::NONE),
             progress: Cell::new(Progress::NONE),
-            slice_work: Cell::new(0),
+            inline_budget: Cell::new(0),
         }
     };
 }

@@ -83,12 +83,12 @@ fn a_job_has_the_limits_of_its_caller() {
 }
 
 #[test]
-fn nested_attempts_share_a_slice() {
+fn nested_attempts_share_an_inline_budget() {
     assert_eq!(Section::attempt(grow), Some(()));
-    set_slice_of_thread(LIMIT);
+    set_inline_budget_of_thread(LIMIT);
     let many = || (0..100).all(|_| Section::attempt(|| steps(1000)).is_some());
     assert_eq!((many(), Section::attempt(many)), (true, Some(false)));
-    set_slice_of_thread(0);
+    set_inline_budget_of_thread(0);
 }
 
 #[test]

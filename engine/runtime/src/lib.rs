@@ -4,7 +4,7 @@
 //! `scheduler` runs a core on a thread, and the `poller` waits when none of its tasks is runnable,
 //! in the core's `ring` or in epoll.
 //! [`io_backend`] chooses between io_uring and threads, and `simulated` lets a simulator take the
-//! place of both. Modules that are hidden from the documentation serve only this project's crates.
+//! place of both.
 
 pub mod affinity;
 pub mod backoff;
@@ -36,6 +36,7 @@ pub mod signal;
 pub mod simulated;
 pub mod standby;
 mod tasks;
+pub mod test_switches;
 pub mod thread;
 pub mod timer;
 mod timer_queue;

@@ -128,7 +128,8 @@ mod tests {
     #[test]
     fn caches_shrink_before_clients_are_shed_and_writes_refused() {
         let levels = [0, 740, 750, 820, 880, 5000].map(|used| Level::of(used, 1000));
-        let (normal, refuse) = (Level::Normal, Level::Refuse);
+        let normal = Level::Normal;
+        let refuse = Level::Refuse;
         assert_eq!(levels, [normal, normal, Level::Shrink, Level::Shed, refuse, refuse]);
         assert_eq!(Level::of(1 << 40, u64::MAX), normal);
     }

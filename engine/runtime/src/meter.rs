@@ -129,7 +129,8 @@ impl Stopwatch {
     /// A lap that may be long gets no more than the CPU time that is not charged yet.
     #[cold]
     fn lap_with_reading(&self, meter: Option<&Meter>, ticks: u64, lap_ticks: u64) {
-        let (monotonic_ns, cpu_ns) = (read_ns(ClockId::Monotonic), read_ns(ClockId::ThreadCPUTime));
+        let monotonic_ns = read_ns(ClockId::Monotonic);
+        let cpu_ns = read_ns(ClockId::ThreadCPUTime);
         let last = self.reading.replace(Reading { ticks, monotonic_ns, cpu_ns });
         let passed_ns = u128::from(monotonic_ns - last.monotonic_ns);
         let rate = passed_ns * u128::from(ONE) / u128::from(ticks.wrapping_sub(last.ticks));

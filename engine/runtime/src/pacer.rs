@@ -107,7 +107,8 @@ mod tests {
     #[test]
     fn a_busy_core_gets_rounds_between_slices_and_does_not_starve_them() {
         on_each_backend(|| async {
-            let (rounds, mut seen) = (count_rounds(), Vec::new());
+            let rounds = count_rounds();
+            let mut seen = Vec::new();
             for _ in 0..5 {
                 pace().await;
                 seen.push(rounds.get());
@@ -120,7 +121,8 @@ mod tests {
     #[test]
     fn a_fan_out_pays_for_the_tasks_that_it_wakes() {
         on_each_backend(|| async {
-            let (rounds, mut seen) = (count_rounds(), Vec::new());
+            let rounds = count_rounds();
+            let mut seen = Vec::new();
             fan_out(|_| {
                 spawn_local(async {
                     yield_now().await;

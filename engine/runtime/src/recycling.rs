@@ -36,7 +36,8 @@ const fn class_of(bytes: usize) -> (usize, usize) {
 
 /// [`class_of`] by `(bytes - 1) / 16`, with the size in the same units.
 static CLASS_TABLE: [(u16, u16); LARGEST_BYTES / 16] = {
-    let (mut table, mut index) = ([(0, 0); _], 0);
+    let mut table = [(0, 0); _];
+    let mut index = 0;
     while index < table.len() {
         let (class, bytes) = class_of(16 * index + 1);
         table[index] = (class as u16, (bytes / 16) as u16);
@@ -89,6 +90,16 @@ pub fn begin_on_this_thread() {
         let slots = vec![Cell::new(ptr::null_mut()); blocks].leak();
         STACKS.with(|stacks| stacks[class].slots.set(slots));
     }
+}
+
+/// The bytes of the free blocks in this thread's cache.
+pub fn cached_bytes() -> usize {
+    let mut block_bytes = 0;
+    let of_class = |stack: &Stack| {
+        block_bytes = class_of(block_bytes + 1).1;
+        stack.length.get() * block_bytes
+    };
+    STACKS.with(|stacks| stacks.iter().map(of_class).sum())
 }
 
 /// An allocator wrapped with the per-core cache. It also counts the memory of each request.
@@ -240,7 +251,8 @@ mod tests {
     #[test]
     fn the_last_piece_comes_first_and_few_are_kept() {
         with_stacks(|memory| {
-            let (layout, cached) = (Layout::new::<[u8; 1024]>(), CACHED_BYTES / 1024);
+            let layout = Layout::new::<[u8; 1024]>();
+            let cached = CACHED_BYTES / 1024;
             // SAFETY: each block is freed once, with its layout.
             unsafe {
                 let blocks: Vec<_> = (0..2 * cached).map(|_| memory.alloc(layout)).collect();

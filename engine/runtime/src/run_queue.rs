@@ -84,7 +84,8 @@ fn poll_task(index: usize, handle: Arc<Handle>) {
 
 /// Runs tasks until `main` has completed and none is runnable, then drops the remaining ones.
 pub(crate) fn run<F: Future>(main: F) -> F::Output {
-    let (mut main, mut output) = (pin!(main), None);
+    let mut main = pin!(main);
+    let mut output = None;
     Handle::new(None).wake();
     while let Some(handle) = QUEUE.with_borrow_mut(|queue| queue.runnable.pop_front()) {
         if handle.is_finished.load(Ordering::Relaxed) {

@@ -122,7 +122,8 @@ pub(crate) fn spawn(task: impl Future<Output = ()> + 'static) {
 /// Runs a test on a new core with each back end, sleeping and polling.
 #[cfg(test)]
 pub(crate) fn on_each_backend<F: Future<Output = ()> + 'static>(test: fn() -> F) {
-    let (threads, best) = (IoBackend::Threads, io_backend::current());
+    let threads = IoBackend::Threads;
+    let best = io_backend::current();
     on_core(threads, Polling::Off, test);
     on_core(threads, Polling::Yielding, test);
     for polling in [Polling::Off, Polling::Yielding, Polling::WithThread] {

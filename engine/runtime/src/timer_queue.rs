@@ -187,7 +187,8 @@ mod tests {
 
     #[test]
     fn removing_an_timer_leaves_the_new_owner_of_its_slot() {
-        let (mut timers, waker) = (Timers::new(), Waker::noop());
+        let mut timers = Timers::new();
+        let waker = Waker::noop();
         let slot = timers.add((10, 0), waker.clone());
         timers.add((5, 0), waker.clone());
         assert_eq!(timers.take_due(5).len(), 1);

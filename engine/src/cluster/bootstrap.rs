@@ -63,6 +63,18 @@ pub enum BootstrapError {
     )]
     RemovedFromRunning { by: u64 },
     #[error(
+        "--force-new-cluster was already used at this member's last start, and would now remove the \
+         members that have joined since. Remove the flag. If the quorum is lost again, start the \
+         member once without the flag, stop it, and then give the flag again"
+    )]
+    ForcedBefore,
+    #[error(
+        "--force-new-cluster rescues the data of a member that has run in its cluster, and this \
+         directory is empty or was just restored, so the flag would split the cluster. Remove it. To \
+         begin with one member, name no others in the flags of the server and of the restore"
+    )]
+    NothingToForce,
+    #[error(
         "this member's data is damaged, and the other members that respond are not a quorum from \
          which it could get it again. Start them, and then this one. If that is not possible: \
          {damage}"
@@ -91,7 +103,8 @@ pub(crate) fn check_first_start(
         let is_formed = report.members.iter().any(|member| report.has_started(member.id));
         let url = url.clone();
         if report.cluster_id != cluster_id && (is_formed || lists) {
-            let (theirs, own) = (report.cluster_id, cluster_id);
+            let theirs = report.cluster_id;
+            let own = cluster_id;
             return Err(BootstrapError::OtherCluster { url, theirs, own });
         }
         if is_formed && !lists {
@@ -149,10 +162,12 @@ pub(crate) fn check_force(
     }
     let voters = members.iter().filter(|member| !member.is_learner);
     let is_running = |voter: &&MemberInfo| reactions.iter().any(|(id, _)| *id == voter.id);
-    let (running, voters) = (voters.clone().filter(is_running).count(), voters.count());
-    match running > voters / 2 {
-        true => Err(BootstrapError::QuorumIsRunning { running, voters }),
-        false => Ok(()),
+    let running = voters.clone().filter(is_running).count();
+    let voters = voters.count();
+    if running > voters / 2 {
+        Err(BootstrapError::QuorumIsRunning { running, voters })
+    } else {
+        Ok(())
     }
 }
 
@@ -235,7 +250,8 @@ mod tests {
             ("m2", "url1", true),
             ("m2", "url2", false),
         ] {
-            let (name, peer_urls) = (name.to_owned(), vec![url.to_owned()]);
+            let name = name.to_owned();
+            let peer_urls = vec![url.to_owned()];
             let options = ClusterOptions { name, peer_urls, ..ClusterOptions::default() };
             assert_eq!(check_owner(1, &members(&[1, 2], true), &options).is_ok(), allowed, "{url}");
         }

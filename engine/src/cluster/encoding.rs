@@ -26,7 +26,8 @@ impl MemberInfo {
             return None;
         }
         let name = text(&mut content)?;
-        let (peer_urls, client_urls) = (texts(&mut content)?, texts(&mut content)?);
+        let peer_urls = texts(&mut content)?;
+        let client_urls = texts(&mut content)?;
         content.is_empty().then_some(MemberInfo {
             name,
             peer_urls,

@@ -48,7 +48,8 @@ impl Attachments {
         after: Option<&Record>,
     ) {
         let lease_of = |record: Option<&Record>| record.map_or(0, Record::lease);
-        let (before, after) = (lease_of(before), lease_of(after));
+        let before = lease_of(before);
+        let after = lease_of(after);
         if before == after {
             return;
         }

@@ -38,7 +38,7 @@ pub struct Appender {
     reached: LogPosition,
     /// The terms of at least all entries that may be overwritten.
     terms: Terms,
-    /// The revision before the segment, or before this process's first append to it.
+    /// The revision before the segment.
     base: Revision,
 }
 
@@ -51,6 +51,11 @@ impl Appender {
         let base = reached.revision;
         let terms = Terms::new(reached.index, reached.term);
         Appender { salt, segment, capacity, offset, position, crc, reached, terms, base }
+    }
+
+    /// Sets the revision before the segment, if that has entries already.
+    pub(crate) fn with_base(self, base: Option<Revision>) -> Appender {
+        Appender { base: base.unwrap_or(self.base), ..self }
     }
 
     /// Sets the terms of the entries that may be overwritten.

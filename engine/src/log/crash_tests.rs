@@ -14,7 +14,9 @@ use super::append::{Appender, EntryMeta, FrameMeta};
 use super::decode::decode_hard_state;
 use super::encode::{HardState, encode};
 use super::error::LogError;
-use super::frame::{BLOCK_BYTES, FrameKind, HEADER_BYTES, frame_bytes, payload_crc, read_header};
+use super::frame::{
+    BLOCK_BYTES, FrameKind, HEADER_BYTES, SECTOR_BYTES, frame_bytes, payload_crc, read_header,
+};
 use super::replay::{Commitment, LogPosition, Replay, Voter};
 use super::scan::{KnownEnd, LogEnd, Scanner};
 use super::segment::{FORMAT_VERSION, Restart, SegmentBytes, SegmentStart, file_name};
@@ -22,7 +24,6 @@ use crate::effect::{Batch, Change, Effect, Item};
 use crate::record::Record;
 
 const SALT: u64 = 0x5a17;
-const SECTOR_BYTES: usize = 512;
 const CAPACITY: usize = 12 * BLOCK_BYTES;
 /// The number of segments, used or not.
 const SEGMENTS: usize = 4;
@@ -63,7 +64,7 @@ impl Image {
         let mut segments = vec![vec![0; CAPACITY]; SEGMENTS];
         if recycled {
             for (number, segment) in segments.iter_mut().enumerate().skip(1) {
-                let mut writer = Writer::new();
+                let mut writer = Writer::new(true);
                 writer.appender = Appender::new(
                     SALT,
                     &LogEnd { segment: number as u64 + 90, ..empty_end() },
@@ -151,12 +152,19 @@ struct Writer {
     appender: Appender,
     index: u64,
     writes: Vec<Write>,
+    /// All segments but the first have old frames.
+    recycles: bool,
 }
 
 impl Writer {
-    fn new() -> Writer {
+    fn new(recycles: bool) -> Writer {
         let appender = Appender::new(SALT, &empty_end(), CAPACITY as u64, LogPosition::default());
-        Writer { appender, index: 0, writes: Vec::new() }
+        Writer { appender, index: 0, writes: Vec::new(), recycles }
+    }
+
+    fn segment_start(&self) -> SegmentStart {
+        let was_zeroed = !self.recycles || self.appender.segment() == 1;
+        SegmentStart { format_version: FORMAT_VERSION, capacity: CAPACITY as u64, was_zeroed }
     }
 
     /// Appends an entry of `size` bytes, and a segment start if needed, with the given durable
@@ -166,7 +174,7 @@ impl Writer {
             self.appender.change_segment(CAPACITY as u64);
         }
         if self.appender.at_segment_start() {
-            let start = SegmentStart { format_version: FORMAT_VERSION, capacity: CAPACITY as u64 };
+            let start = self.segment_start();
             self.place(FrameKind::SegmentStart, &start.encode(), None, durable_position);
         }
         let revision_before = self.index as i64 + 1;
@@ -180,7 +188,8 @@ impl Writer {
     /// Appends the entry after `reached`, which may overwrite an existing one.
     fn append_entry(&mut self, reached: &mut LogPosition, term: u64, size: usize) {
         let before = *reached;
-        let (index, revision) = (before.index + 1, before.revision + 1);
+        let index = before.index + 1;
+        let revision = before.revision + 1;
         *reached = LogPosition { index, term, revision };
         let record = Record::new(b"key", &vec![term as u8; size], revision, revision, 1, 0);
         let changes = vec![Change { record, previous: None }];
@@ -201,7 +210,7 @@ impl Writer {
             if self.appender.replaces(&entry) {
                 self.appender.begin_replacing(&entry);
             }
-            let start = SegmentStart { format_version: FORMAT_VERSION, capacity: CAPACITY as u64 };
+            let start = self.segment_start();
             self.place(FrameKind::SegmentStart, &start.encode(), None, 0);
         }
         self.place(FrameKind::Entry, &payload, Some(entry), 0);
@@ -221,7 +230,7 @@ impl Writer {
 
     fn restart(&mut self, reached: LogPosition, hard_state: HardState) {
         self.appender.change_segment(CAPACITY as u64);
-        let start = SegmentStart { format_version: FORMAT_VERSION, capacity: CAPACITY as u64 };
+        let start = self.segment_start();
         let membership = Membership::of_voters(&[1, 2, 3]);
         let payload = Restart { start, hard_state, membership }.encode();
         let entry = EntryMeta { revision_before: reached.revision, reached };
@@ -260,8 +269,8 @@ impl Writer {
 }
 
 /// A log over two segments, with frames of one and of several blocks.
-fn sample() -> Vec<Write> {
-    let mut writer = Writer::new();
+fn sample(recycles: bool) -> Vec<Write> {
+    let mut writer = Writer::new(recycles);
     for size in [100, 9000, 700, 5000, 12_000, 30, 4016, 4017] {
         writer.append(size, 0);
     }
@@ -279,8 +288,8 @@ fn in_flight(writes: &[Write], acknowledged: usize) -> &[Write] {
 
 /// A cluster member's writes: entries, overwrites, a membership change and a restart after a
 /// snapshot.
-fn sample_of_a_cluster() -> Vec<Write> {
-    let mut writer = Writer::new();
+fn sample_of_a_cluster(recycles: bool) -> Vec<Write> {
+    let mut writer = Writer::new(recycles);
     let mut reached = LogPosition { index: 0, term: 0, revision: 0 };
     for size in [100, 5000, 300] {
         writer.append_entry(&mut reached, 1, size);
@@ -304,10 +313,14 @@ fn sample_of_a_cluster() -> Vec<Write> {
     writer.writes
 }
 
-/// Visits every possible crash image, with the number of acknowledged and in-flight writes.
-fn for_every_crash(writes: &[Write], mut inspect: impl FnMut(&Image, usize, usize)) -> usize {
+/// Visits every possible crash image, with the writes, and the number of acknowledged and in-flight ones.
+fn for_every_crash(
+    sample: fn(bool) -> Vec<Write>,
+    mut inspect: impl FnMut(&Image, &[Write], usize, usize),
+) -> usize {
     let mut images = 0;
     for recycled in [false, true] {
+        let writes = &sample(recycled);
         let mut acknowledged_image = Image::unused(recycled);
         for acknowledged in 0..=writes.len() {
             let unacknowledged = in_flight(writes, acknowledged);
@@ -319,12 +332,15 @@ fn for_every_crash(writes: &[Write], mut inspect: impl FnMut(&Image, usize, usiz
                         for tail in [false, true] {
                             let mut image = acknowledged_image.clone();
                             for (number, write) in unacknowledged.iter().enumerate() {
-                                image.apply(write, |sector| match number == torn {
-                                    true => (sector < cut) != tail,
-                                    false => others & (1 << number) != 0,
+                                image.apply(write, |sector| {
+                                    if number == torn {
+                                        (sector < cut) != tail
+                                    } else {
+                                        others & (1 << number) != 0
+                                    }
                                 });
                             }
-                            inspect(&image, acknowledged, unacknowledged.len());
+                            inspect(&image, writes, acknowledged, unacknowledged.len());
                             images += 1;
                         }
                     }
@@ -340,10 +356,7 @@ fn for_every_crash(writes: &[Write], mut inspect: impl FnMut(&Image, usize, usiz
 
 #[test]
 fn every_crash_recovers_to_what_the_acknowledgements_allow() {
-    let writes = sample();
-    let images = for_every_crash(&writes, |image, acknowledged, unacknowledged| {
-        check(image, &writes, acknowledged, unacknowledged);
-    });
+    let images = for_every_crash(sample, check);
     assert!(images > 2000, "{images}");
 }
 
@@ -389,42 +402,43 @@ fn meaning(writes: &[Write]) -> Meaning {
 
 #[test]
 fn the_log_of_a_member_means_after_every_crash_what_was_written() {
-    let writes = sample_of_a_cluster();
+    let writes = sample_of_a_cluster(true);
     let mut kinds: Vec<u8> = writes.iter().map(|write| write.bytes[16]).collect();
     kinds.sort_unstable();
     kinds.dedup();
     assert_eq!(kinds, [1, 2, 3, 4, 5], "every kind of frame");
     let voter = Voter { id: 1, memberships: meaning(&[]).memberships, ..Voter::default() };
     let mut prefixes = BTreeSet::new();
-    let images = for_every_crash(&writes, |image, acknowledged, unacknowledged| {
-        check(image, &writes, acknowledged, unacknowledged);
-        let commitment = Commitment::HardState(voter.clone());
-        let mut replay = Replay::new(image.scanner(None), commitment);
-        let mut applied = 0;
-        while let Some(batch) = replay.next_raw().unwrap() {
-            assert!(batch.index() > applied);
-            applied = batch.index();
-        }
-        let replayed = replay.finish();
-        let count = replayed.end.position as usize;
-        let expected = meaning(&writes[..count]);
-        prefixes.insert(count);
-        let base = expected.begins_after;
-        let terms = |upto: u64| -> Vec<(u64, u64)> {
-            let known = (base + 1..=upto).map(|index| (index, replayed.terms.at(index)));
-            known.map(|(index, term)| (index, term.expect("a term"))).collect()
-        };
-        let last = expected.entries.last().map_or(base, |last| last.0);
-        assert_eq!(replayed.reached.index, last);
-        assert_eq!(terms(last), expected.entries);
-        assert_eq!(replayed.memberships, expected.memberships);
-        let commit = expected.hard_state.commit.max(base).min(last);
-        assert_eq!(replayed.hard_state, HardState { commit, ..expected.hard_state });
-        assert_eq!(replayed.applied.index, commit);
-        let pending: Vec<(u64, u64)> =
-            replayed.pending.iter().map(|entry| (entry.index, entry.term)).collect();
-        assert_eq!(pending[..], expected.entries[(commit - base) as usize..]);
-    });
+    let images =
+        for_every_crash(sample_of_a_cluster, |image, writes, acknowledged, unacknowledged| {
+            check(image, writes, acknowledged, unacknowledged);
+            let commitment = Commitment::HardState(voter.clone());
+            let mut replay = Replay::new(image.scanner(None), commitment);
+            let mut applied = 0;
+            while let Some(batch) = replay.next_raw().unwrap() {
+                assert!(batch.index() > applied);
+                applied = batch.index();
+            }
+            let replayed = replay.finish();
+            let count = replayed.end.position as usize;
+            let expected = meaning(&writes[..count]);
+            prefixes.insert(count);
+            let base = expected.begins_after;
+            let terms = |upto: u64| -> Vec<(u64, u64)> {
+                let known = (base + 1..=upto).map(|index| (index, replayed.terms.at(index)));
+                known.map(|(index, term)| (index, term.expect("a term"))).collect()
+            };
+            let last = expected.entries.last().map_or(base, |last| last.0);
+            assert_eq!(replayed.reached.index, last);
+            assert_eq!(terms(last), expected.entries);
+            assert_eq!(replayed.memberships, expected.memberships);
+            let commit = expected.hard_state.commit.max(base).min(last);
+            assert_eq!(replayed.hard_state, HardState { commit, ..expected.hard_state });
+            assert_eq!(replayed.applied.index, commit);
+            let pending: Vec<(u64, u64)> =
+                replayed.pending.iter().map(|entry| (entry.index, entry.term)).collect();
+            assert_eq!(pending[..], expected.entries[(commit - base) as usize..]);
+        });
     assert_eq!(prefixes.len(), writes.len() + 1, "every prefix: {images} images");
 }
 
@@ -436,13 +450,12 @@ fn check(image: &Image, writes: &[Write], acknowledged: usize, unacknowledged: u
 }
 
 #[test]
-fn damage_before_an_acknowledgement_is_reported_at_its_place() {
-    let writes = sample();
+fn a_flipped_bit_is_reported_at_its_place_also_in_the_last_frames() {
+    let writes = sample(true);
     let mut whole = Image::unused(true);
     for write in &writes {
         whole.apply(write, |_| true);
     }
-    let known_durable = writes.iter().map(|write| write.durable_position).max().unwrap();
     let mut index = 0;
     for write in &writes {
         let payload = write.bytes[20..24].try_into().map(u32::from_le_bytes).unwrap() as usize;
@@ -450,13 +463,7 @@ fn damage_before_an_acknowledgement_is_reported_at_its_place() {
         for byte in (0..HEADER_BYTES + payload).step_by(step) {
             let mut image = whole.clone();
             image.0[write.segment - 1][write.offset + byte] ^= 0x10;
-            let found = image.recover(&writes);
-            if write.position > known_durable {
-                // No later frame proves that it was acknowledged.
-                assert_eq!(found.unwrap().position, write.position - 1);
-                continue;
-            }
-            match found {
+            match image.recover(&writes) {
                 Err(LogError::Corrupt { file, offset, expected_index, revision, .. }) => {
                     // A damaged first block is reported at the end of the previous segment.
                     let (expected_file, expected_offset) = match (write.segment, write.offset) {
@@ -475,6 +482,22 @@ fn damage_before_an_acknowledgement_is_reported_at_its_place() {
     }
 }
 
+#[test]
+fn a_last_frame_with_any_changed_bytes_is_damage_where_its_old_contents_are_known() {
+    for (size, recycles, is_noticed) in
+        [(400, true, true), (9000, false, true), (9000, true, false)]
+    {
+        let mut writer = Writer::new(recycles);
+        [40_000, 8000, size].into_iter().for_each(|size| writer.append(size, 0));
+        let mut image = Image::unused(recycles);
+        writer.writes.iter().for_each(|write| image.apply(write, |_| true));
+        let last = writer.writes.last().unwrap();
+        assert_eq!(last.segment, 2);
+        image.0[1][last.offset + size..][..5].copy_from_slice(b"wrong");
+        assert_eq!(image.recover(&writer.writes).is_err(), is_noticed, "{size} {recycles}");
+    }
+}
+
 fn end_of_segment(writes: &[Write], segment: usize) -> usize {
     let last = writes.iter().rfind(|write| write.segment == segment).unwrap();
     last.offset + last.bytes.len()
@@ -482,7 +505,7 @@ fn end_of_segment(writes: &[Write], segment: usize) -> usize {
 
 #[test]
 fn a_lost_or_misplaced_acknowledged_write_is_reported() {
-    let writes = sample();
+    let writes = sample(true);
     let known_durable = writes.iter().map(|write| write.durable_position).max().unwrap() as usize;
     for recycled in [false, true] {
         for lost in 0..known_durable {
@@ -494,7 +517,8 @@ fn a_lost_or_misplaced_acknowledged_write_is_reported() {
             assert!(matches!(found, Err(LogError::Corrupt { .. })), "{lost} {found:?}");
             // An intact frame from another position is detected too.
             let mut misplaced = writes[(lost + 1) % known_durable].clone();
-            (misplaced.segment, misplaced.offset) = (writes[lost].segment, writes[lost].offset);
+            misplaced.segment = writes[lost].segment;
+            misplaced.offset = writes[lost].offset;
             misplaced.bytes.truncate(writes[lost].bytes.len());
             image.apply(&misplaced, |_| true);
             let found = image.recover(&writes);
@@ -520,7 +544,8 @@ fn a_missing_segment_is_reported() {
 fn a_frame_that_followed_another_one_does_not_connect() {
     // Two continuations of one log, as a crash and a lost wipe would leave them: the third frame of
     // one and the fourth of the other, both intact and at the right offsets.
-    let (mut first, mut second) = (Writer::new(), Writer::new());
+    let mut first = Writer::new(true);
+    let mut second = Writer::new(true);
     for (size, other) in [(10, 10), (20, 21), (30, 30)] {
         first.append(size, 0);
         second.append(other, 0);
@@ -535,7 +560,7 @@ fn a_frame_that_followed_another_one_does_not_connect() {
 
 #[test]
 fn a_noted_end_shows_damage_to_the_last_frame() {
-    let writes = sample();
+    let writes = sample(true);
     let mut image = Image::unused(true);
     for write in &writes {
         image.apply(write, |_| true);
@@ -584,8 +609,9 @@ fn crashes_one_after_another_never_lose_or_invent_anything() {
 /// Runs a log through several crashes in which random sectors of in-flight writes persist.
 fn crash_repeatedly(seed: u64) {
     let mut random = Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
-    let mut image = Image::unused(random.below(2) == 0);
-    let mut writer = Writer::new();
+    let recycles = random.below(2) == 0;
+    let mut image = Image::unused(recycles);
+    let mut writer = Writer::new(recycles);
     for _ in 0..4 {
         // Everything recovered counts as durable from here on.
         let recovered = writer.writes.len();

@@ -4,10 +4,14 @@
 //! the log's salt and the segment's sequence number, so neither a recycled segment's old blocks nor
 //! client data can pass as a frame.
 
+use super::torn::Link;
 use crate::record::Revision;
 
 /// Frames start at multiples of this many bytes, and are written in multiples of it.
 pub const BLOCK_BYTES: usize = 4096;
+
+/// The most that a disk is assumed to write whole or not at all.
+pub const SECTOR_BYTES: usize = 512;
 
 /// The size of a frame header. The payload follows directly.
 pub const HEADER_BYTES: usize = 80;
@@ -148,13 +152,24 @@ pub(super) fn unverified_payload_length(header: &[u8; HEADER_BYTES]) -> usize {
     u32::from_le_bytes([header[20], header[21], header[22], header[23]]) as usize
 }
 
+/// `header` with the magic and the fields of `link`, and whether it had that position and predecessor.
+pub(super) fn with_link(header: &[u8; HEADER_BYTES], link: Link) -> ([u8; HEADER_BYTES], bool) {
+    let mut linked = *header;
+    linked[12..16].copy_from_slice(&link.previous_crc.to_le_bytes());
+    linked[32..40].copy_from_slice(&link.position.to_le_bytes());
+    let has_link = linked == *header;
+    linked[0..4].copy_from_slice(&MAGIC);
+    linked[24..32].copy_from_slice(&link.segment.to_le_bytes());
+    (linked, has_link)
+}
+
 /// A header that was read, with its checksums.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReadHeader {
     pub header: FrameHeader,
     /// This header's own checksum.
     pub crc: u32,
-    payload_crc: u32,
+    pub(super) payload_crc: u32,
 }
 
 impl ReadHeader {

@@ -215,9 +215,12 @@ pub(crate) fn find_last<E>(
 ) -> Result<Option<(u64, KeyPosition)>, E> {
     let target = KeyPosition { hash, age, block: u32::MAX };
     // The entry, if any, is in blocks `low..high` or is the last one before `low`.
-    let (mut low, mut high, mut step) = (0, header.blocks(), 1);
+    let mut low = 0;
+    let mut high = header.blocks();
+    let mut step = 1;
     let mut guess = ((u128::from(hash) * u128::from(high)) >> 64) as u64;
-    let (mut lower_seen, mut upper_seen) = (false, false);
+    let mut lower_seen = false;
+    let mut upper_seen = false;
     let mut best = None;
     while low < high {
         let Block(items) = read(guess)?;
@@ -313,7 +316,8 @@ mod tests {
     fn searches_equal_a_scan() {
         for seed in 0..60 {
             let mut random = Random(seed);
-            let (keys, changes) = ([1, 7, 3000][seed as usize % 3], random.below(6000));
+            let keys = [1, 7, 3000][seed as usize % 3];
+            let changes = random.below(6000);
             let positions = positions(&mut random, keys, changes);
             let header = header(positions.len());
             let bytes = encode(&header, &positions, SALT);

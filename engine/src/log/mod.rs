@@ -1,4 +1,4 @@
-//! The WAL format and its recovery rules, without I/O, which is in `runtime::disk`. See
+//! The WAL format and its recovery rules, without I/O, which is in `driver::disk`. See
 //! `docs/internals/storage-format.md`.
 
 pub mod append;
@@ -15,6 +15,7 @@ pub mod replay;
 pub mod scan;
 pub mod segment;
 pub(crate) mod terms;
+mod torn;
 pub(crate) mod verify;
 
 #[cfg(test)]

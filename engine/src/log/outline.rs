@@ -33,7 +33,8 @@ pub(crate) fn outline(
     let mut positions: Vec<FramePosition> = Vec::new();
     let mut window = Vec::new();
     let mut window_start = 0;
-    let (mut offset, mut before): (u64, Option<ReadHeader>) = (0, None);
+    let mut offset: u64 = 0;
+    let mut before: Option<ReadHeader> = None;
     loop {
         if before.is_some_and(|last| {
             last.header.position + 1 == next.position && last.crc == next.previous_crc

@@ -96,7 +96,8 @@ impl<W: Write> Packer<W> {
             hasher.update(bytes);
             self.output.write_all(bytes)?;
         }
-        (piece.crc, self.written) = (hasher.finalize(), end);
+        piece.crc = hasher.finalize();
+        self.written = end;
         Ok(())
     }
 
@@ -203,13 +204,16 @@ impl Layout {
             return Err(io::Error::new(io::ErrorKind::InvalidData, text));
         }
         let next = self.pieces.get(number + 1).map_or(u64::MAX, Piece::segment_offset);
-        let (mut frames, mut at, mut free) = (Vec::new(), 0, piece.segment_offset());
+        let mut frames = Vec::new();
+        let mut at = 0;
+        let mut free = piece.segment_offset();
         while let Some(header) = bytes.get(at + PREFIX_BYTES..).and_then(<[u8]>::first_chunk) {
             let offset = u64::from(u32_at(&bytes, at)) * BLOCK_BYTES as u64;
             if !(free..next).contains(&offset) {
                 break;
             }
-            let (start, length) = (at + PREFIX_BYTES, unverified_payload_length(header));
+            let start = at + PREFIX_BYTES;
+            let length = unverified_payload_length(header);
             at = bytes.len().min(start + HEADER_BYTES + length);
             free = offset + frame_bytes(length) as u64;
             frames.push((offset, piece.offset + start as u64..piece.offset + at as u64));
@@ -368,13 +372,17 @@ mod tests {
 
     /// A segment with entries of these payload lengths, and its packed form.
     fn segment(lengths: &[usize], history_end: Option<(u64, Revision)>) -> (Vec<u8>, Vec<u8>) {
-        let (stale_bytes, stale_segments) = (0, false);
+        let stale_bytes = 0;
+        let stale_segments = false;
         let end =
             LogEnd { segment: 1, offset: 0, position: 0, crc: 0, stale_bytes, stale_segments };
         let mut appender = Appender::new(SALT, &end, CAPACITY, LogPosition::default());
-        let (mut plain, mut packed) = (vec![0; CAPACITY as usize], Vec::new());
+        let mut plain = vec![0; CAPACITY as usize];
+        let mut packed = Vec::new();
         let mut packer = Packer::new(&mut packed).unwrap();
-        let start = SegmentStart { format_version: 1, capacity: CAPACITY }.encode().to_vec();
+        let start = SegmentStart { format_version: 1, capacity: CAPACITY, was_zeroed: false }
+            .encode()
+            .to_vec();
         let entries = lengths.iter().map(|&length| (0..length).map(|at| at as u8 | 1).collect());
         for (index, payload) in std::iter::once(start).chain(entries).enumerate() {
             let reached = LogPosition { index: index as u64, term: 1, revision: 0 };
@@ -408,7 +416,8 @@ mod tests {
             assert_eq!(unpacked.length(), CAPACITY);
             let used = unpacked.footer().unwrap().end as usize + BLOCK_BYTES;
             for _ in 0..50 {
-                let (offset, mut read) = (random.below(used), vec![9; random.below(100_000)]);
+                let offset = random.below(used);
+                let mut read = vec![9; random.below(100_000)];
                 unpacked.read(offset as u64, &mut read).unwrap();
                 assert!(read == plain[offset..][..read.len()], "seed {seed}, offset {offset}");
             }

@@ -82,7 +82,8 @@ impl Arena {
         &self,
         frames: impl IntoIterator<Item = (&'a [u8; HEADER_BYTES], &'a Bytes)>,
     ) -> Option<usize> {
-        let (mut state, mut all) = (self.lock(), None);
+        let mut state = self.lock();
+        let mut all = None;
         for (header, payload) in frames {
             let offset = payload.as_ptr().addr().checked_sub(self.address(HEADER_BYTES).addr())?;
             let Range { end, .. } = all.get_or_insert(offset..offset);
@@ -117,7 +118,8 @@ impl Lease {
     }
 
     pub(crate) fn bytes_mut(&mut self) -> &mut [u8] {
-        let (start, length) = (self.arena.address(self.offset()), self.blocks.len() * BLOCK_BYTES);
+        let start = self.arena.address(self.offset());
+        let length = self.blocks.len() * BLOCK_BYTES;
         // SAFETY: the blocks are initialized, and belong to this lease alone.
         unsafe { std::slice::from_raw_parts_mut(start, length) }
     }
@@ -191,7 +193,8 @@ impl From<Payload> for Bytes {
             Place::Heap(heap) => return heap.into(),
             Place::Arena(lease, end) => (lease, end),
         };
-        let (length, count) = (end - HEADER_BYTES, end.div_ceil(BLOCK_BYTES));
+        let length = end - HEADER_BYTES;
+        let count = end.div_ceil(BLOCK_BYTES);
         lease.bytes_mut()[end..count * BLOCK_BYTES].fill(0);
         let mut state = lease.arena.lock();
         state.leased &= !bits(&(lease.blocks.start + count..lease.blocks.end));
@@ -225,7 +228,8 @@ mod tests {
     fn neighbours_become_padded_frames_without_a_copy() {
         let arena = Arena::offer();
         drop(build(20_000, 20_000, 9));
-        let (first, second) = (build(20_000, 5000, 1), build(10, 10, 2));
+        let first = build(20_000, 5000, 1);
+        let second = build(10, 10, 2);
         assert_eq!(place(&arena, &[&first, &second]), Some(0));
         let mut expected = Vec::new();
         for payload in [&first, &second] {

@@ -50,7 +50,8 @@ pub enum Step<'a> {
 impl RawBatch {
     /// Validates an entry frame's payload. Fails exactly when [`decode`](decode::decode) does.
     pub(crate) fn read(header: FrameHeader, payload: Bytes) -> Result<RawBatch, DecodeError> {
-        let (mut changes, mut controls) = (Vec::new(), Vec::new());
+        let mut changes = Vec::new();
+        let mut controls = Vec::new();
         decode::walk(&header, &payload, |walked| match walked {
             Walked::Effect { changes: count, .. } => changes.reserve(count),
             Walked::Change { offset, change } => {
@@ -65,9 +66,10 @@ impl RawBatch {
 
     /// The batch of a Raft entry; an empty one if the entry is Raft's own.
     pub fn of(entry: &LogEntry) -> Result<RawBatch, DecodeError> {
-        let payload = match entry.kind == EntryKind::Normal && !entry.payload.is_empty() {
-            true => entry.payload.clone(),
-            false => Bytes::from_static(&EMPTY_BATCH),
+        let payload = if entry.kind == EntryKind::Normal && !entry.payload.is_empty() {
+            entry.payload.clone()
+        } else {
+            Bytes::from_static(&EMPTY_BATCH)
         };
         let header = FrameHeader {
             kind: FrameKind::Entry,

@@ -299,7 +299,8 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     fn take(&mut self, frame: BufferedFrame) -> Result<(), LogError> {
-        let (segment, offset) = (frame.header.segment, frame.offset);
+        let segment = frame.header.segment;
+        let offset = frame.offset;
         self.positions.push(FramePosition::of(&frame.header, offset));
         if frame.header.kind.begins_segment() {
             self.find_overwritten(segment)?;
@@ -500,7 +501,8 @@ impl<S: SegmentBytes> Replay<S> {
     }
 
     fn mismatch(&self, header: &FrameHeader) -> Option<String> {
-        let (index, revision_before) = (header.index, header.revision_before);
+        let index = header.index;
+        let revision_before = header.revision_before;
         let expected = self.reached.index + 1;
         if index != expected {
             return Some(format!("found entry {index}, expected {expected}"));

@@ -3,10 +3,13 @@
 //! Writes are acknowledged in order but several are in flight, so after a crash an intact frame may
 //! follow a torn one. The log ends at the first frame that is damaged or breaks the chain, *unless*
 //! a later intact frame's `durable_position`, or a record beside the log, shows that it had been
-//! durable. Then an acknowledged write is damaged, which is an error. No frame is ever skipped.
+//! durable, or no [torn write](super::torn) looks like it. Then an acknowledged write is damaged, which
+//! is an error. No frame is ever skipped.
 //!
 //! A cluster member may [tolerate](Scanner::tolerate_damage) an acknowledged entry with an intact
 //! header and a damaged payload, because peers have a copy.
+
+use std::fmt;
 
 use mainstay_runtime::memory::spill::Buffer;
 
@@ -16,6 +19,7 @@ use super::frame::{
     read_header,
 };
 use super::segment::{FORMAT_VERSION, Restart, SegmentBytes, SegmentStart, file_name, read_large};
+use super::torn::{Link, header_damage, payload_damage};
 use crate::limits;
 
 /// Read size.
@@ -51,8 +55,8 @@ pub struct LogEnd {
     pub position: u64,
     /// The last frame's checksum.
     pub crc: u32,
-    /// Bytes after `offset` in `segment` that hold intact but unacknowledged frames. They must be
-    /// zeroed before any new write.
+    /// Bytes after `offset` in `segment` that hold intact but unacknowledged frames, or in a segment
+    /// that began as zeros, anything else. They must be zeroed before any new write.
     pub stale_bytes: u64,
     /// Whether later segments hold such frames and must be deleted.
     pub stale_segments: bool,
@@ -72,8 +76,19 @@ pub struct CutTail {
     pub file: String,
     pub offset: u64,
     pub reason: String,
-    /// Intact frames after the cut, which were in flight and never acknowledged.
+    /// Intact frames after the cut, which were in flight.
     pub frames: u64,
+}
+
+impl fmt::Display for CutTail {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let CutTail { file, offset, reason, frames } = self;
+        write!(
+            formatter,
+            "the unfinished end of the log at byte {offset} of {file} ({reason}), with {frames} \
+             later frames. A crash leaves this of writes that it interrupts"
+        )
+    }
 }
 
 /// Iterates over the frames of a log, holding one payload and one read buffer.
@@ -90,6 +105,8 @@ pub struct Scanner<S> {
     offset: u64,
     /// The size that the current segment's first frame records.
     recorded_bytes: u64,
+    /// That frame says that the segment began as zeros.
+    was_zeroed: bool,
     /// The position of the last frame.
     position: u64,
     crc: u32,
@@ -106,7 +123,7 @@ pub struct Scanner<S> {
 enum Found {
     Frame(ReadHeader, Buffer),
     /// An intact header with a damaged payload.
-    Header(ReadHeader),
+    Header(ReadHeader, Buffer),
     Not(FrameDefect),
 }
 
@@ -135,6 +152,7 @@ impl<S: SegmentBytes> Scanner<S> {
             current: 0,
             offset: 0,
             recorded_bytes: 0,
+            was_zeroed: false,
             position: 0,
             crc: 0,
             index: 0,
@@ -180,13 +198,13 @@ impl<S: SegmentBytes> Scanner<S> {
             Found::Frame(read, payload) if self.continues(&read.header) => {
                 return self.accept(read, payload).map(Some);
             }
-            Found::Header(read) if self.continues(&read.header) => {
+            Found::Header(read, _) if self.continues(&read.header) => {
                 if let Some(frame) = self.pass_damage(&read)? {
                     return Ok(Some(frame));
                 }
                 FrameDefect::PayloadChecksum.to_string()
             }
-            Found::Header(_) => FrameDefect::PayloadChecksum.to_string(),
+            Found::Header(..) => FrameDefect::PayloadChecksum.to_string(),
             Found::Frame(..) => "a frame does not continue the previous one".to_owned(),
             Found::Not(defect) => defect.to_string(),
         };
@@ -250,14 +268,16 @@ impl<S: SegmentBytes> Scanner<S> {
                     && read.header.position == self.position + 1
                     && read.header.previous_crc == self.crc
             }
-            Found::Header(_) | Found::Not(_) => false,
+            Found::Header(..) | Found::Not(_) => false,
         })
     }
 
     fn accept(&mut self, read: ReadHeader, payload: Buffer) -> Result<BufferedFrame, LogError> {
         let header = read.header;
         if header.kind.begins_segment() {
-            self.recorded_bytes = self.check_start(header.kind, &payload)?.capacity;
+            let start = self.check_start(header.kind, &payload)?;
+            self.recorded_bytes = start.capacity;
+            self.was_zeroed = start.was_zeroed;
         }
         let offset = self.pass(&read);
         Ok(BufferedFrame { header, payload, offset, is_damaged: false })
@@ -282,14 +302,18 @@ impl<S: SegmentBytes> Scanner<S> {
             return Ok(None);
         }
         let missing = self.position + 1;
+        let is_written = self.damage_at(self.current, self.offset)?.is_some();
         let acknowledged = match self.known_end {
             Some(known) => known.position >= missing,
             None if self.durable_position >= missing => true,
+            None if is_written => true,
             None => {
                 // Look for proof in later frames. The stale ranges only matter at the real end.
-                let (bytes, segments) = (self.stale_bytes, self.stale_segments);
+                let bytes = self.stale_bytes;
+                let segments = self.stale_segments;
                 let proof = self.scan_tail(missing, "");
-                (self.stale_bytes, self.stale_segments) = (bytes, segments);
+                self.stale_bytes = bytes;
+                self.stale_segments = segments;
                 match proof {
                     Ok(_) => false,
                     Err(LogError::Corrupt { .. }) => true,
@@ -369,6 +393,18 @@ impl<S: SegmentBytes> Scanner<S> {
             );
             return Err(self.corrupt(defect, evidence));
         }
+        if let Some(evidence) = self.damage_at(self.current, self.offset)? {
+            return Err(self.corrupt(defect, evidence.to_owned()));
+        }
+        // A frame that does not fit begins the next segment, but never the first frame of a log.
+        let next = self.current + 1;
+        if self.position > 0
+            && next < self.segments.len()
+            && let Some(evidence) = self.damage_at(next, 0)?
+        {
+            let name = self.segments[next].name();
+            return Err(self.corrupt(defect, format!("The next frame begins {name}. {evidence}")));
+        }
         if frames > 0 || defect == FrameDefect::PayloadChecksum.to_string() {
             self.cut = Some(CutTail {
                 file: self.segments[self.current].name(),
@@ -378,6 +414,25 @@ impl<S: SegmentBytes> Scanner<S> {
             });
         }
         Ok(())
+    }
+
+    /// The evidence that the next frame was written whole at this place, and is damaged.
+    fn damage_at(&mut self, number: usize, offset: u64) -> Result<Option<&'static str>, LogError> {
+        let segment = self.segments[number].sequence();
+        let link = Link { segment, position: self.position + 1, previous_crc: self.crc };
+        Ok(match self.frame_at(number, offset)? {
+            Found::Header(read, payload)
+                if read.header.position == link.position
+                    && read.header.previous_crc == link.previous_crc =>
+            {
+                payload_damage(&read, &payload, self.was_zeroed && number == self.current)
+            }
+            Found::Not(FrameDefect::Magic | FrameDefect::HeaderChecksum) => self
+                .window
+                .read(&self.segments[number], number, offset, HEADER_BYTES)?
+                .and_then(|bytes| header_damage(bytes.first_chunk()?, link, self.salt)),
+            Found::Frame(..) | Found::Header(..) | Found::Not(_) => None,
+        })
     }
 
     /// Describes a truncated segment at the end of the log. A segment has its full size before it
@@ -390,7 +445,8 @@ impl<S: SegmentBytes> Scanner<S> {
             .iter()
             .zip(expected.map(|bytes| bytes.max(BLOCK_BYTES as u64)))
             .find(|(segment, expected)| segment.length() < *expected)?;
-        let (name, length) = (segment.name(), segment.length());
+        let name = segment.name();
+        let length = segment.length();
         Some(format!("{name} was truncated: it has {length} bytes and had at least {expected}"))
     }
 
@@ -422,7 +478,16 @@ impl<S: SegmentBytes> Scanner<S> {
                         self.stale_segments = true;
                     }
                 }
+                let block = offset;
                 offset += BLOCK_BYTES as u64;
+                // The remains of a torn frame would make the next one in its place look written.
+                if number == self.current && self.was_zeroed {
+                    let bytes =
+                        self.window.read(&self.segments[number], number, block, BLOCK_BYTES)?;
+                    if bytes != Some(&[0; BLOCK_BYTES]) {
+                        self.stale_bytes = self.stale_bytes.max(offset - self.offset);
+                    }
+                }
             }
         }
         Ok(frames)
@@ -461,7 +526,7 @@ impl<S: SegmentBytes> Scanner<S> {
         };
         Ok(match read.check_payload(&payload) {
             Ok(()) => Found::Frame(read, payload),
-            Err(_) => Found::Header(read),
+            Err(_) => Found::Header(read, payload),
         })
     }
 }

@@ -39,12 +39,15 @@ pub struct SegmentStart {
     pub format_version: u32,
     /// The file size.
     pub capacity: u64,
+    /// The file is known to have held only zeros, which a recycled one did not.
+    pub was_zeroed: bool,
 }
 
 impl SegmentStart {
     pub fn encode(&self) -> [u8; START_BYTES] {
         let mut bytes = [0; START_BYTES];
         bytes[0..4].copy_from_slice(&self.format_version.to_le_bytes());
+        bytes[4] = self.was_zeroed.into();
         bytes[8..16].copy_from_slice(&self.capacity.to_le_bytes());
         bytes
     }
@@ -52,11 +55,12 @@ impl SegmentStart {
     /// `None` if the payload is too short. Newer versions may append fields.
     pub(crate) fn decode(payload: &[u8]) -> Option<SegmentStart> {
         let (words, _) = payload.as_chunks::<4>();
-        let [version, _, low, high, ..] = words else { return None };
+        let [version, flags, low, high, ..] = words else { return None };
         Some(SegmentStart {
             format_version: u32::from_le_bytes(*version),
             capacity: u64::from(u32::from_le_bytes(*low))
                 | u64::from(u32::from_le_bytes(*high)) << 32,
+            was_zeroed: flags[0] & 1 == 1,
         })
     }
 }
@@ -143,7 +147,7 @@ mod tests {
 
     #[test]
     fn starts_read_back() {
-        let start = SegmentStart { format_version: 1, capacity: 5 << 40 };
+        let start = SegmentStart { format_version: 1, capacity: 5 << 40, was_zeroed: true };
         assert_eq!(SegmentStart::decode(&start.encode()), Some(start));
         assert_eq!(SegmentStart::decode(&[0; 15]), None);
         let hard_state = HardState { term: 4, vote: 9, commit: 7 };

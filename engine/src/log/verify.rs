@@ -79,7 +79,8 @@ impl Verifier {
             let payload =
                 piece[at + HEADER_BYTES..].get(..length).ok_or("the file is truncated")?;
             if let Err(defect) = found.check_payload(payload) {
-                let (reason, entry) = (defect.to_string(), damage_of(&found.header));
+                let reason = defect.to_string();
+                let entry = damage_of(&found.header);
                 findings.push(Finding { offset: self.offset, reason, entry });
             }
             self.offset += frame_bytes(length) as u64;
@@ -96,9 +97,10 @@ impl Verifier {
             None => found.header.kind.begins_segment(),
             Some(previous) => found.header.previous_crc == previous.crc,
         };
-        match continues {
-            true => Ok(found),
-            false => Err("a frame does not continue the previous one".to_owned()),
+        if continues {
+            Ok(found)
+        } else {
+            Err("a frame does not continue the previous one".to_owned())
         }
     }
 }
@@ -159,9 +161,12 @@ mod tests {
 
     /// A segment with unused blocks at its end, and the offsets of its frames.
     fn segment() -> (Vec<u8>, Vec<usize>) {
-        let (mut bytes, mut offsets, mut crc) = (Vec::new(), Vec::new(), 0);
+        let mut bytes = Vec::new();
+        let mut offsets = Vec::new();
+        let mut crc = 0;
         for (position, length) in (1..).zip(PAYLOADS) {
-            let (mut frame, payload) = (vec![0; frame_bytes(length)], vec![7; length]);
+            let mut frame = vec![0; frame_bytes(length)];
+            let payload = vec![7; length];
             frame[HEADER_BYTES..][..length].copy_from_slice(&payload);
             crc = seal(&header(position, length, crc), payload_crc(&payload), SALT, &mut frame);
             offsets.push(bytes.len());
@@ -174,7 +179,8 @@ mod tests {
     /// The offset and the entry of each finding.
     fn verify(bytes: Vec<u8>, max_bytes: usize) -> Vec<(usize, Option<u64>)> {
         let mut verifier = Verifier::new(SALT, header(PAYLOADS.len() as u64 + 1, 0, 0));
-        let (segment, mut findings) = (Segment(bytes), Vec::new());
+        let segment = Segment(bytes);
+        let mut findings = Vec::new();
         while !verifier.is_done() {
             let bytes = verifier.step(&segment, max_bytes, &mut findings);
             assert!(bytes as usize <= max_bytes.max(4 * BLOCK_BYTES));

@@ -117,7 +117,8 @@ impl Mvcc {
     /// order, as from a snapshot, [`settle`](Self::settle) its revision first; compactions up to it
     /// may then be deferred to the next later one.
     pub fn install(&mut self, record: Record) -> Option<Record> {
-        let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
+        let revision = record.mod_revision();
+        let tombstone = record.is_tombstone();
         self.count_in(&record);
         let hash = placement::hash(record.key());
         let Some(handle) = self.handle_of(record.key(), hash) else {
@@ -166,7 +167,8 @@ impl Mvcc {
 
     /// Restores a key, except in the hash index.
     fn restore_unhashed(&mut self, record: Record, previous: Revision) -> Handle {
-        let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
+        let revision = record.mod_revision();
+        let tombstone = record.is_tombstone();
         assert!(previous < revision);
         self.count_in(&record);
         let handle = self.add_entry(record, previous);

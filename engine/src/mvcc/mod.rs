@@ -20,8 +20,8 @@ pub use index::{Mvcc, Usage};
 pub(crate) use range::{Chunk, CountChunk};
 pub use range::{Lookup, Settled, SettledChunk};
 pub(crate) use restoring::Restoring;
-pub(crate) use transaction::{Evaluation, Gathered, fill_in_historical, historical_ranges};
-pub use transaction::{View, evaluate};
+pub(crate) use transaction::{Evaluation, Gathered, historical_ranges};
+pub use transaction::{View, evaluate, fill_in_historical};
 pub(crate) use version::Visible;
 
 #[cfg(test)]

@@ -35,7 +35,8 @@ pub(super) struct Leaf {
 
 impl Leaf {
     fn built(entries: &Entries, handles: Vec<Handle>) -> Leaf {
-        let (mut live, mut settled) = (0, 0);
+        let mut live = 0;
+        let mut settled = 0;
         for &handle in &handles {
             let newest = entries.get(handle).newest();
             let tombstone = newest.is_tombstone();
@@ -169,7 +170,8 @@ impl Order {
     fn join_next(&mut self, key: &[u8]) {
         let beyond = (Bound::Excluded(key), Bound::Unbounded);
         let Some((bound, next)) = self.leaves.range::<[u8], _>(beyond).next() else { return };
-        let (bound, next_length) = (bound.clone(), next.handles.len());
+        let bound = bound.clone();
+        let next_length = next.handles.len();
         if self.leaf_mut(key).handles.len() + next_length > LEAF / 2 {
             return;
         }

@@ -192,7 +192,8 @@ impl Mvcc {
             chunk.add(key, self.get_at(key, revision));
             return chunk;
         }
-        let (mut keys_left, mut last) = (max_keys.max(1), None);
+        let mut keys_left = max_keys.max(1);
+        let mut last = None;
         for run in self.runs_from(range, after) {
             // One more key tells whether the range goes on.
             let run = &run[..run.len().min(keys_left.saturating_add(1))];
@@ -265,15 +266,17 @@ impl Mvcc {
                 return chunk;
             }
             work += 1;
-            let (live, all) = (part.leaf.live_at(revision), Order::handles(part.leaf));
+            let live = part.leaf.live_at(revision);
+            let all = Order::handles(part.leaf);
             if let Some(live) = live.filter(|_| part.whole) {
                 chunk.count += live;
                 continue;
             }
             let key = |handle: &Handle| self.entries.get(*handle).key();
-            let rest = match bound < start {
-                true => &all[all.partition_point(|handle| key(handle) < start)..],
-                false => all,
+            let rest = if bound < start {
+                &all[all.partition_point(|handle| key(handle) < start)..]
+            } else {
+                all
             };
             let inside = self.up_to_end_of(range, rest);
             if live == Some(all.len()) {
@@ -314,10 +317,7 @@ impl Mvcc {
     /// The keys of `run` that are in `range`. None of them may come before it.
     fn up_to_end_of<'a>(&self, range: &KeyRange, run: &'a [Handle]) -> &'a [Handle] {
         let is_inside = |&handle: &Handle| range.contains(self.entries.get(handle).key());
-        match run.last().is_none_or(is_inside) {
-            true => run,
-            false => &run[..run.partition_point(is_inside)],
-        }
+        if run.last().is_none_or(is_inside) { run } else { &run[..run.partition_point(is_inside)] }
     }
 }
 

@@ -31,7 +31,8 @@ impl Mvcc {
             Some(next) => next,
             None if scan.end == 0 || scan.events == sparse_events() => return true,
             None => {
-                (scan.events, scan.scanned_end) = (sparse_events(), 0);
+                scan.events = sparse_events();
+                scan.scanned_end = 0;
                 0
             }
         };

@@ -70,7 +70,8 @@ impl Restoring {
         hash: u64,
         record: Record,
     ) -> Option<(Option<Record>, &Record)> {
-        let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
+        let revision = record.mod_revision();
+        let tombstone = record.is_tombstone();
         let Some(handle) = self.mvcc.handle_of(record.key(), hash) else {
             let handle = self.add(hash, record);
             return Some((None, self.mvcc.entries.get(handle).newest()));
@@ -99,7 +100,8 @@ impl Restoring {
     fn add(&mut self, hash: u64, record: Record) -> Handle {
         let mvcc = &mut self.mvcc;
         mvcc.count_in(&record);
-        let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
+        let revision = record.mod_revision();
+        let tombstone = record.is_tombstone();
         let handle = mvcc.add_key(hash, record, 0);
         if tombstone {
             mvcc.tombstones.insert((revision, handle));

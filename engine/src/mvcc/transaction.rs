@@ -22,7 +22,8 @@ mod gathered;
 mod historical;
 mod written;
 pub(crate) use gathered::Gathered;
-pub(crate) use historical::{fill_in_historical, historical_ranges};
+pub use historical::fill_in_historical;
+pub(crate) use historical::historical_ranges;
 use mainstay_request::{allocation, steps};
 use written::Written;
 
@@ -209,12 +210,12 @@ fn check<'a, V: View>(
                 historical.outcome.as_ref().map_err(Clone::clone)?;
             }
             Operation::Put(put) => {
+                if !put.ignore_lease && put.lease != 0 && !tracked.view.lease_exists(put.lease) {
+                    return Err(StoreError::LeaseNotFound(put.lease));
+                }
                 let keeps = put.ignore_value || put.ignore_lease;
                 if keeps && !will_exist(tracked, &put.key, &checked.operations) {
                     return Err(StoreError::KeyNotFound);
-                }
-                if !put.ignore_lease && put.lease != 0 && !tracked.view.lease_exists(put.lease) {
-                    return Err(StoreError::LeaseNotFound(put.lease));
                 }
             }
             Operation::DeleteRange(delete) => {
@@ -302,7 +303,8 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
 
     /// The number of live keys in a range after the operations so far.
     fn count_in(&mut self, range: &KeyRange) -> usize {
-        let (tracked, written) = (self.tracked, &mut self.written);
+        let tracked = self.tracked;
+        let written = &mut self.written;
         let mut count = written.apply_to(range, Vec::new()).len();
         tracked.view.newest_in(range, &mut |record| {
             tracked.note(record);

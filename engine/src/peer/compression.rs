@@ -28,7 +28,9 @@ pub(super) fn may_compress(message: &PeerMessage) -> bool {
         PeerMessage::Request { request: Request::Transact(transaction), .. } => {
             is_harmless_transaction(transaction)
         }
-        PeerMessage::Request { .. } | PeerMessage::Answer { .. } => false,
+        PeerMessage::Request { .. } | PeerMessage::Report { .. } | PeerMessage::Answer { .. } => {
+            false
+        }
     }
 }
 
@@ -80,8 +82,8 @@ impl Compressor {
             encoder
         });
         self.output.resize(limits::FRAME_BYTES, 0);
-        let (mut input, mut output) =
-            (InBuffer::around(plain), OutBuffer::around(&mut self.output[..]));
+        let mut input = InBuffer::around(plain);
+        let mut output = OutBuffer::around(&mut self.output[..]);
         encoder.run(&mut input, &mut output).expect(VALID);
         let unwritten = encoder.flush(&mut output).expect(VALID);
         assert_eq!(
@@ -109,8 +111,8 @@ impl Decompressor {
             decoder.set_parameter(DParameter::WindowLogMax(limits::COMPRESSION_WINDOW_LOG)).ok()?;
             self.output.resize(limits::COMPRESSED_FRAME_BYTES + 1, 0);
         }
-        let (mut input, mut output) =
-            (InBuffer::around(compressed), OutBuffer::around(&mut self.output[..]));
+        let mut input = InBuffer::around(compressed);
+        let mut output = OutBuffer::around(&mut self.output[..]);
         self.decoder.as_mut()?.run(&mut input, &mut output).ok()?;
         let length = output.pos();
         let is_whole = input.pos() == compressed.len() && length <= limits::COMPRESSED_FRAME_BYTES;

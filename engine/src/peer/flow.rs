@@ -96,7 +96,8 @@ impl Flow {
         }
         let window = self.window(now_us);
         let room = window.saturating_sub(self.sent - self.confirmed);
-        let (room, step) = (room as usize, (window / PINGS_PER_WINDOW) as usize);
+        let room = room as usize;
+        let step = (window / PINGS_PER_WINDOW) as usize;
         for _ in 0..PINGS_PER_WINDOW {
             let unpinged =
                 self.sent + batch.len() as u64 - self.last_ping.map_or(0, |last| last.position);
@@ -140,7 +141,8 @@ impl Flow {
         let round_trip_us = now_us.saturating_sub(ping.sent_us);
         self.last_round_trip_us = round_trip_us;
         if ping.in_flight < FRAME_BYTES_MIN as u64 || round_trip_us < self.base_us {
-            (self.base_us, self.measured_us) = (round_trip_us, now_us);
+            self.base_us = round_trip_us;
+            self.measured_us = now_us;
         }
         if round_trip_us <= 2 * self.base_us {
             self.undelayed_bytes = self.undelayed_bytes.max(2 * ping.in_flight);

@@ -288,10 +288,12 @@ impl Reader {
     /// [`next_message`](Reader::next_message) has returned `None`.
     pub fn space(&mut self) -> &mut [u8] {
         if self.start == self.end {
-            (self.start, self.end) = (0, 0);
+            self.start = 0;
+            self.end = 0;
         } else if self.buffer.len() - self.end < HEADER_BYTES + limits::FRAME_BYTES {
             self.buffer.copy_within(self.start..self.end, 0);
-            (self.start, self.end) = (0, self.end - self.start);
+            self.end -= self.start;
+            self.start = 0;
         }
         &mut self.buffer[self.end..]
     }
@@ -334,7 +336,9 @@ impl Reader {
         let Some(payload) = bytes[HEADER_BYTES..].get(..length) else { return Ok(None) };
         let expected = checksum(&head[..12], payload);
         if header.crc != expected {
-            let (kind, length, found) = (header.kind, header.length, header.crc);
+            let kind = header.kind;
+            let length = header.length;
+            let found = header.crc;
             return Err(FrameError::Checksum { kind, length, found, expected });
         }
         let at = self.start + HEADER_BYTES;
@@ -343,7 +347,9 @@ impl Reader {
 
     /// Validates a header before its payload has arrived.
     fn check(&self, header: &Header) -> Result<(), FrameError> {
-        let (kind, length, version) = (header.kind, header.length, header.version);
+        let kind = header.kind;
+        let length = header.length;
+        let version = header.version;
         let known = self.kind_of(header);
         let limit = match (self.agreed, known) {
             (None, Some(Kind::Hello | Kind::Refused)) => limits::HANDSHAKE_BYTES,
@@ -372,12 +378,14 @@ impl Reader {
         if header.kind & COMPRESSED != 0 {
             payload = self.decompressor.decompress(payload).ok_or(FrameError::Order { kind })?;
         }
-        let (length, following) = (payload.len(), header.following as usize);
+        let length = payload.len();
+        let following = header.following as usize;
         let position = self.partial.iter().position(|partial| partial.kind == kind);
         let mut partial = match position {
             Some(position) => self.partial.swap_remove(position),
             None => {
-                let (total, limit) = (length as u64 + following as u64, kind.limit());
+                let total = length as u64 + following as u64;
+                let limit = kind.limit();
                 if total > limit as u64 {
                     return Err(FrameError::MessageTooLong { kind, length: total, limit });
                 }
@@ -464,7 +472,8 @@ mod tests {
 
     #[test]
     fn frames_of_different_kinds_interleave() {
-        let (append, snapshot) = (Kind::Append.number(), Kind::Snapshot.number());
+        let append = Kind::Append.number();
+        let snapshot = Kind::Snapshot.number();
         let bytes = [
             frame(append, VERSION, 4, b"ab"),
             frame(snapshot, VERSION, 1, b"x"),

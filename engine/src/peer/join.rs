@@ -50,7 +50,8 @@ mod tests {
     use super::*;
 
     fn response(id: u64, name: &str, url: &str) -> JoinResponse {
-        let (name, peer_urls) = (name.to_owned(), vec![url.to_owned()]);
+        let name = name.to_owned();
+        let peer_urls = vec![url.to_owned()];
         let members = vec![MemberInfo { id, name, peer_urls, ..MemberInfo::default() }];
         JoinResponse::new(7, members, &["own".to_owned()])
     }
@@ -61,8 +62,10 @@ mod tests {
 
     #[test]
     fn lagging_members_do_not_mislead_a_joiner() {
-        let (new, started) = (response(2, "", "own"), response(2, "two", "own"));
-        let (replaced, unaware) = (response(1, "old", "own"), response(3, "three", "other"));
+        let new = response(2, "", "own");
+        let started = response(2, "two", "own");
+        let replaced = response(1, "old", "own");
+        let unaware = response(3, "three", "other");
         assert_eq!(chosen(std::slice::from_ref(&unaware)), None);
         assert_eq!(chosen(&[unaware, replaced, new.clone()]), Some((2, false)));
         assert_eq!(chosen(&[new, started]), Some((2, true)));

@@ -1,5 +1,7 @@
 //! The messages of the peer protocol.
 
+use mainstay_raft::ExpectedDisk;
+
 use crate::cluster::MemberInfo;
 use crate::message::{Outcome, Request};
 
@@ -10,10 +12,45 @@ pub enum PeerMessage {
     Raft(mainstay_raft::Message),
     /// A client's request forwarded to the leader. It gets one response.
     Request { number: u64, request: Request },
+    /// What one member tells or asks another about itself. It gets one response, as a request does.
+    Report { number: u64, report: Report },
     /// The response to the request with this number. The responder had applied up to `index`; the
     /// requester releases the response when it has too, so that clients read their writes on it.
     /// An `index` with its highest bit set marks a response that was sent before the commit.
     Answer { number: u64, outcome: Outcome, index: u64 },
+}
+
+impl PeerMessage {
+    /// The number of a message that gets a response.
+    pub fn request_number(&self) -> Option<u64> {
+        match self {
+            PeerMessage::Request { number, .. } | PeerMessage::Report { number, .. } => {
+                Some(*number)
+            }
+            PeerMessage::Raft(_) | PeerMessage::Answer { .. } => None,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Report {
+    /// The state of the sender's disk.
+    Disk(DiskState),
+    /// What the leader knows of the receiver's disk.
+    ExpectedDisk(ExpectedDisk),
+    /// A former leader is about to stop, and asks whether the receiver still waits for it.
+    Departure,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum DiskState {
+    #[default]
+    Free,
+    Full,
+    /// The member drops the leader's entries.
+    Exhausted,
+    /// It has room, and a write has waited for an election timeout.
+    Stalled,
 }
 
 /// A member's identity in the handshake.

@@ -2,10 +2,9 @@
 //!
 //! It does no I/O: `wire` encodes and decodes messages, `frame` splits and reassembles them,
 //! `outbox` schedules them, `flow` paces them, and `session` is one end of a connection. The sockets are in
-//! [`runtime::peers`](crate::runtime::peers), and docs/internals/peer-protocol.md gives an
+//! [`driver::peers`](crate::driver::peers), and docs/internals/peer-protocol.md gives an
 //! overview.
 
-pub(crate) mod commit_notices;
 mod compression;
 mod flow;
 pub mod frame;
@@ -22,7 +21,9 @@ pub mod wire;
 
 pub use flow::Flow;
 pub use mainstay_runtime::peer::{PeerUrl, UrlError};
-pub use message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason};
+pub use message::{
+    DiskState, Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason, Report,
+};
 pub use outbox::Outbox;
 pub use release::PeerReleaseCondition;
 pub use session::{Event, OutdatedPeer, PeerInfo, Roster, Session, SessionError};

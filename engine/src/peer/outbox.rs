@@ -136,10 +136,7 @@ impl Outbox {
 
     /// Queues a message.
     pub fn push(&mut self, message: &PeerMessage) -> Pushed {
-        let request = match message {
-            PeerMessage::Request { number, .. } => Some(*number),
-            _ => None,
-        };
+        let request = message.request_number();
         let Some(version) = self.version else {
             return if request.is_some() {
                 refused(StoreError::NoLeader)
@@ -324,7 +321,9 @@ mod tests {
                 prev_index + 1
             }
             PeerMessage::Raft(Message { body: Body::SnapshotPart(part), .. }) => part.offset,
-            PeerMessage::Request { number, .. } | PeerMessage::Answer { number, .. } => number,
+            PeerMessage::Request { number, .. }
+            | PeerMessage::Report { number, .. }
+            | PeerMessage::Answer { number, .. } => number,
             PeerMessage::Raft(_) => 0,
         }
     }
@@ -393,7 +392,8 @@ mod tests {
         outbox.fill(&mut batch);
         assert_eq!(outbox.push(&append(2, 10)), Pushed::Queued, "nothing may go");
         assert_eq!(outbox.push(&append(3, 10)), Pushed::Dropped(1), "the second may");
-        let (mut bytes, mut rest) = (batch.len(), Vec::new());
+        let mut bytes = batch.len();
+        let mut rest = Vec::new();
         while !outbox.is_empty() {
             rest.clear();
             outbox.fill(&mut rest);

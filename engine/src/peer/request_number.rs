@@ -4,7 +4,7 @@
 //! | bits | request |
 //! |---|---|
 //! | `0` | a forwarded request |
-//! | `100` | a report about a disk, a departure or commit notices |
+//! | `100` | a report about a disk or a departure |
 //! | `101` | a forwarded request, with its [`AuthVersion`] in the next 28 bits |
 //! | `11` | a request for a member's hash |
 
@@ -33,11 +33,6 @@ pub(crate) fn auth_version(number: u64) -> Option<AuthVersion> {
 
 pub(crate) fn of_report(count: u64) -> u64 {
     REPORT << TAG_SHIFT | count
-}
-
-/// Permissions are counted apart from the other reports.
-pub(crate) fn of_permission(count: u64) -> u64 {
-    of_report(1 << (TAG_SHIFT - 1) | count)
 }
 
 pub(crate) fn is_of_report(number: u64) -> bool {

@@ -185,7 +185,9 @@ impl Session {
     }
 
     fn new(own: Identity, side: Side) -> Session {
-        let (reader, state, output) = (Reader::default(), State::Greeting, Vec::new());
+        let reader = Reader::default();
+        let state = State::Greeting;
+        let output = Vec::new();
         Session {
             own,
             side,
@@ -200,7 +202,8 @@ impl Session {
     }
 
     fn send_hello(&mut self, to: u64, peer_urls: Vec<String>, is_standby: bool) {
-        let (least_version, newest_version) = (HANDSHAKE_VERSION, NEWEST_VERSION);
+        let least_version = HANDSHAKE_VERSION;
+        let newest_version = NEWEST_VERSION;
         let identity = self.own.clone();
         let hello = Hello { identity, to, least_version, newest_version, peer_urls };
         self.output.extend(wire::flagged_hello(&hello, is_standby));
@@ -337,10 +340,12 @@ impl Session {
     /// accepted: it may be a new leader whose addition has not been replicated here yet.
     fn check(&self, hello: &Hello, roster: &Roster) -> Result<u16, Refusal> {
         let refuse = |reason, text| Err(Refusal { reason, text });
-        let (own, other) = (&self.own, &hello.identity);
+        let own = &self.own;
+        let other = &hello.identity;
         let version = hello.newest_version.min(NEWEST_VERSION);
         if version < hello.least_version {
-            let (least, newest) = (hello.least_version, hello.newest_version);
+            let least = hello.least_version;
+            let newest = hello.newest_version;
             let text = format!(
                 "{} speaks versions {least} to {newest} of the peer protocol, {} speaks \
                  {LEAST_VERSION} to {NEWEST_VERSION}: upgrade the older one",
@@ -433,7 +438,8 @@ impl Session {
         let PeerMessage::Raft(message) = message else { return Ok(()) };
         let from = peer.identity.member_id;
         if message.from != from || message.to != self.own.member_id {
-            let (found, to) = (message.from, message.to);
+            let found = message.from;
+            let to = message.to;
             return Err(SessionError::Impostor { from, found, to });
         }
         Ok(())

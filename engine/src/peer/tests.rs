@@ -181,7 +181,8 @@ fn versions_are_agreed_on() {
 #[test]
 fn a_member_before_0_4_0_is_refused_with_the_remedy_at_either_end() {
     for newest_version in 1..LEAST_VERSION {
-        let (old, own) = (identity(9, 2, "two"), identity(9, 1, "one"));
+        let old = identity(9, 2, "two");
+        let own = identity(9, 1, "one");
         let hello =
             Hello { identity: old, to: 1, least_version: 1, newest_version, peer_urls: urls() };
         for mut session in

@@ -55,8 +55,8 @@ unsafe impl Sync for Chunk {}
 impl ChunkMut {
     /// Maps a zeroed chunk, of which about `bytes` will be used; `None` if the kernel refuses.
     pub(crate) fn new(bytes: usize) -> Option<ChunkMut> {
-        let (access, kind) =
-            (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
+        let access = libc::PROT_READ | libc::PROT_WRITE;
+        let kind = libc::MAP_PRIVATE | libc::MAP_ANONYMOUS;
         // SAFETY: a new anonymous mapping affects no existing memory.
         let mapping = unsafe { libc::mmap(ptr::null_mut(), 2 * CHUNK_BYTES, access, kind, -1, 0) };
         if mapping == libc::MAP_FAILED {

@@ -49,7 +49,8 @@ impl Packer {
         }
         let Some(chunk) = &self.chunk else { return Record(RowRef::new(metadata, key, value)) };
         let offset = self.used_bytes;
-        (self.used_bytes, self.records) = (offset + bytes, self.records + 1);
+        self.used_bytes = offset + bytes;
+        self.records += 1;
         #[allow(unsafe_code)] // the chunk is filled while its earlier rows are in use
         // SAFETY: the offset is a sum of `packed_bytes`, the row fits, and `used_bytes` has just
         // advanced past it, so nothing else refers to these bytes or will write them.
@@ -60,7 +61,8 @@ impl Packer {
         if let Some(chunk) = self.chunk.take() {
             chunk.freeze().finish_with(self.records);
         }
-        (self.used_bytes, self.records) = (0, 0);
+        self.used_bytes = 0;
+        self.records = 0;
     }
 }
 

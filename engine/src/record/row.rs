@@ -292,7 +292,8 @@ mod tests {
 
     #[test]
     fn rows_that_reach_outside_their_chunk_are_rejected() {
-        let (end, field) = (chunk::CAPACITY as i32, offset_of!(Row, data_offset) as i32);
+        let end = chunk::CAPACITY as i32;
+        let field = offset_of!(Row, data_offset) as i32;
         for (offset, key_length, data_start, data_length, is_valid) in [
             (64, 2, 0, 8, true),
             (64, 8, end - 8, 8, true),

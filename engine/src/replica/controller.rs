@@ -15,6 +15,7 @@ use crate::lease::LeaseTable;
 use crate::limits;
 use crate::placement::Placement;
 use crate::record::Revision;
+use crate::revision_jump::RevisionJump;
 use crate::sequencer::{Committed, Progress, Sequencer};
 use crate::shared::Shared;
 
@@ -53,6 +54,7 @@ pub struct StoreController {
     pub(super) relaxed_batches_at_tick: u64,
     pub(super) relaxed_quiet_ticks: u32,
     pub(super) cluster: ClusterState,
+    pub(super) revision_jump: RevisionJump,
 }
 
 #[derive(Debug, Default)]
@@ -89,6 +91,7 @@ impl StoreController {
             checkpoint_slices: 0,
             relaxed_batches_at_tick: 0,
             relaxed_quiet_ticks: 0,
+            revision_jump: RevisionJump::default(),
         }
     }
 
@@ -181,12 +184,23 @@ impl StoreController {
         self.sequencer.classes().has_replicated()
     }
 
-    /// Skips revisions that may have been visible but are not in the log (see
-    /// docs/reference/durability.md). Returns the revision to continue after. Must be called before
-    /// the start.
+    /// Must be called before the start.
+    pub(crate) fn set_revision_jump(&mut self, jump: RevisionJump) {
+        self.revision_jump = jump;
+    }
+
+    /// The target of the jump that a store at `revision` has yet to make.
+    pub(crate) fn due_jump(&self, revision: Revision) -> Option<Revision> {
+        self.revision_jump.due_at(revision, &self.documents)
+    }
+
+    /// Has a single node skip revisions that may have been visible but are not in the log: those of an
+    /// earlier history, or of relaxed writes (see docs/reference/durability.md). Returns the revision to
+    /// continue after. Must be called before the start.
     pub(crate) fn skip_what_was_lost(&mut self, reached: Revision) -> Revision {
         let ceiling = self.documents.get(CEILING).and_then(|content| read_ceiling(content));
-        let Some(skip) = durability::skip(reached, ceiling.unwrap_or(0)) else { return reached };
+        let relaxed = durability::skip(reached, ceiling.unwrap_or(0));
+        let Some(skip) = relaxed.max(self.due_jump(reached)) else { return reached };
         self.sequencer.skip_to(skip);
         self.compact_requested = self.compact_requested.max(skip);
         skip
@@ -222,12 +236,14 @@ impl StoreController {
         shared: &Shared,
         outbox: &mut Outbox<'_>,
     ) -> bool {
+        self.coordinator.work_slice(shared, outbox);
         if !self.leads() || self.is_giving_up_leadership() {
             return false;
         }
         // While the disk is stalled or revocations are queued, more work would only queue.
         if shared.is_overloaded() || self.controls_are_full() || shared.refuses_deletions() {
-            (self.expiring, self.checkpoint_slices) = (false, 0);
+            self.expiring = false;
+            self.checkpoint_slices = 0;
         }
         if self.expiring && self.coordinator.has_revocations_waiting() {
             self.expiring = false;

@@ -61,13 +61,13 @@ impl StoreController {
     ) {
         match message {
             // An effect of an earlier leadership epoch has been rolled back.
-            Message::Effect { effect, reign: epoch } if epoch == self.cluster.epoch => {
+            Message::Effect { effect, epoch } if epoch == self.cluster.epoch => {
                 self.sequencer.effect(effect);
             }
             Message::Effect { .. } => {}
-            Message::Forward { token: request_id, request } => {
+            Message::Forward { request_id, request } => {
                 self.forwarded(
-                    GlobalRequestId { core: from, token: request_id },
+                    GlobalRequestId { core: from, local_id: request_id },
                     request,
                     now_ms,
                     shared,
@@ -78,7 +78,7 @@ impl StoreController {
             Message::Replicated { job, .. } => {
                 self.cluster.applying.replicated(from, job, shared, outbox);
             }
-            Message::SteppedDown { reign: epoch } => self.stepped_down(epoch, shared),
+            Message::SteppedDown { epoch } => self.stepped_down(epoch, shared),
             Message::Gathered { job, gathered } => {
                 self.coordinator.gathered(from, job, gathered, &self.leases, shared, outbox);
                 self.finish_job(job, now_ms, shared, outbox);
@@ -103,7 +103,7 @@ impl StoreController {
         shared: &Shared,
         outbox: &mut Outbox<'_>,
     ) {
-        let state = shared.admission().receive_state(requester.core, requester.local_id());
+        let state = shared.leader_gate().receive_state(requester.core, requester.local_id());
         let skips_pause = self.leads() && is_about_leases(&request);
         let outcome = match request {
             Request::Document { name } => {
@@ -111,7 +111,7 @@ impl StoreController {
             }
             Request::Members { .. } => Ok(Response::Members(self.members())),
             Request::ClusterStatus => Ok(Response::ClusterStatus(Box::new(self.status(shared)))),
-            _ if skips_pause && shared.admission().is_stale(state.auth) => {
+            _ if skips_pause && shared.leader_gate().is_stale(state.auth) => {
                 Err(StoreError::AuthChanged)
             }
             request if skips_pause || state.admitted_in == Some(self.cluster.epoch) => {
@@ -312,14 +312,17 @@ impl StoreController {
         self.sequencer.control(control, after, requester);
     }
 
-    /// A large transaction was evaluated by another thread.
+    /// A large request was evaluated by another thread.
     pub(super) fn evaluated(
         &mut self,
         done: OffloadedResult,
+        now_ms: u64,
         shared: &Shared,
         outbox: &mut Outbox<'_>,
     ) {
+        let job = done.job;
         self.coordinator.evaluated(done, shared, outbox);
+        self.finish_job(job, now_ms, shared, outbox);
     }
 
     fn finish_job(&mut self, job: u64, now_ms: u64, shared: &Shared, outbox: &mut Outbox<'_>) {
@@ -363,10 +366,10 @@ impl StoreController {
     ) {
         let needs_read_index = needs_read_index && self.is_clustered();
         let condition =
-            ReleaseCondition { visible_at, reign: self.cluster.epoch, confirm: needs_read_index };
+            ReleaseCondition { visible_at, epoch: self.cluster.epoch, confirm: needs_read_index };
         outbox.send(
             requester.core,
-            Message::Forwarded { token: requester.local_id(), outcome, due: condition },
+            Message::Forwarded { request_id: requester.local_id(), outcome, due: condition },
         );
     }
 }
@@ -441,6 +444,7 @@ fn ids_from(random: LeaseId) -> impl FnMut() -> u64 {
 
 /// Sends a response that depends on no commit.
 pub(super) fn reply(requester: GlobalRequestId, outcome: Outcome, outbox: &mut Outbox<'_>) {
-    let (request_id, condition) = (requester.local_id(), ReleaseCondition::default());
-    outbox.send(requester.core, Message::Forwarded { token: request_id, outcome, due: condition });
+    let request_id = requester.local_id();
+    let condition = ReleaseCondition::default();
+    outbox.send(requester.core, Message::Forwarded { request_id, outcome, due: condition });
 }

@@ -8,34 +8,34 @@ use crate::watch::Summary;
 impl Replica {
     pub(super) fn handle(&mut self, from: usize, message: Message, now_ms: u64, out: &mut Output) {
         match message {
-            Message::Evaluate { token: request_id, transaction, reign: epoch } => {
-                let requester = GlobalRequestId { core: from, token: request_id };
+            Message::Evaluate { request_id, transaction, epoch } => {
+                let requester = GlobalRequestId { core: from, local_id: request_id };
                 self.receive_transaction(requester, transaction, epoch, out);
             }
-            Message::Evaluated { token: request_id, outcome, due: condition }
-            | Message::Forwarded { token: request_id, outcome, due: condition } => {
+            Message::Evaluated { request_id, outcome, due: condition }
+            | Message::Forwarded { request_id, outcome, due: condition } => {
                 self.respond_when_committed(request_id, outcome, condition, out);
             }
             Message::Replicate { job, records } => self.replicate(job, records, out),
-            Message::TakeLead { reign: epoch } => self.take_lead(epoch),
-            Message::StepDown { reign: epoch } => self.step_down(epoch, out),
+            Message::TakeLead { epoch } => self.take_lead(epoch),
+            Message::StepDown { epoch } => self.step_down(epoch, out),
             Message::Confirmed { number, result } => self.confirmed(number, result, out),
             Message::Replace(replacement) => self.replace(*replacement, out),
             Message::Committed(batch) => self.committed(&batch, &Summary::of(&batch), out),
             Message::ReadSlice { .. } | Message::Count { .. } => {
                 self.serve_shard_read(from, message, out);
             }
-            Message::SliceRead { token: request_id, result } => {
+            Message::SliceRead { request_id, result } => {
                 self.advance_read(request_id, out, |read| Ok(read.slice_read(from, result?)));
             }
-            Message::Counted { token: request_id, result } => {
+            Message::Counted { request_id, result } => {
                 self.advance_read(request_id, out, |read| Ok(read.slice_counted(from, result?)));
             }
-            Message::TakeSlice { token: request_id, part } => {
+            Message::TakeSlice { request_id, part } => {
                 let slice = self.snapshot_slice(part);
-                self.send(from, Message::SliceTaken { token: request_id, slice }, out);
+                self.send(from, Message::SliceTaken { request_id, slice }, out);
             }
-            Message::SliceTaken { token: request_id, slice } => {
+            Message::SliceTaken { request_id, slice } => {
                 self.respond(request_id, Ok(Response::SnapshotSlice(slice)), out);
             }
             Message::Gather(gather) => {
@@ -46,25 +46,26 @@ impl Replica {
                 }
             }
             Message::Install { job, changes } => {
-                // The keys of a revoked lease may be the whole store.
+                // A transaction that puts a key may also delete the whole store.
                 let _long = mainstay_runtime::standby::enter_long_pass();
                 for change in changes {
                     self.shard.install(change.record);
                 }
                 self.note_usage();
                 // Leases are held until their revocation is applied here.
-                if !self.ending_freezes.contains_key(&job) {
+                if !self.holds.contains_key(&job) {
                     self.release(job, out);
                 }
                 self.send(from, Message::Installed { job }, out);
             }
-            Message::End { job, ended: range_deletion } => {
-                self.shard.begin_ending(job, range_deletion.revision, range_deletion.ranges);
+            Message::End { job, revision, keys } => {
+                self.shard.begin_ending(job, revision, *keys);
+                *self.holds.entry(job).or_default() += 1;
                 out.work = true;
                 self.send(from, Message::Installed { job }, out);
             }
             // Core 0 returns a request that has waited for its admission.
-            Message::Forward { token: request_id, request } if self.core != 0 => {
+            Message::Forward { request_id, request } if self.core != 0 => {
                 self.begin_request(request_id, request, out)
             }
             Message::Forward { .. }

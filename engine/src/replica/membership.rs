@@ -278,7 +278,8 @@ impl StoreController {
             },
             Stage::Committing(index) if index <= shared.committed_index() => {
                 if let MemberChange::Remove { id } = change {
-                    let (name, content) = (MemberInfo::document_name(id), Bytes::new());
+                    let name = MemberInfo::document_name(id);
+                    let content = Bytes::new();
                     self.order_document(name, content, AfterCommit::Nothing);
                     outbox.out.pump = true;
                 }
@@ -303,7 +304,8 @@ impl StoreController {
             MemberChange::Add { id, peer_urls, .. } => {
                 let peer_urls = peer_urls.clone();
                 let info = MemberInfo { peer_urls, ..MemberInfo::default() };
-                let (name, content) = (MemberInfo::document_name(*id), info.encode());
+                let name = MemberInfo::document_name(*id);
+                let content = info.encode();
                 self.order_document(name, content, AfterCommit::ContinueChange);
                 outbox.out.pump = true;
                 Stage::Documenting

@@ -4,11 +4,11 @@
 //! as method calls; all external actions go out in [`Output`]. Core 0 also holds the `controller`:
 //! ordering, leases and cross-shard coordination.
 
-mod admission;
 mod controller;
 mod dispatch;
 mod garbage;
 mod handling;
+mod leader_gate;
 mod leadership;
 mod membership;
 mod output;
@@ -24,10 +24,10 @@ mod write;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use admission::{OpenRequests, Verdict};
 pub use controller::StoreController;
 use dispatch::reply;
 pub(crate) use dispatch::{is_repeatable, may_write};
+use leader_gate::{OpenRequests, Verdict};
 pub(crate) use leadership::incarnation::incarnation_after;
 pub(crate) use leadership::installing::Installed;
 pub use leadership::raft_driver::Rules;
@@ -85,8 +85,8 @@ pub struct Replica {
     unknown_lease: VecDeque<(u64, GlobalRequestId, Transaction)>,
     /// Leases that are held back for their revocation, and the freeze that does it.
     ending_leases: HashMap<LeaseId, shard::FreezeId>,
-    /// How many such leases each of these freezes still holds back.
-    ending_freezes: HashMap<shard::FreezeId, usize>,
+    /// For each freeze that outlasts its installation, the revocations and bulk deletions that it waits for.
+    holds: HashMap<shard::FreezeId, usize>,
     /// Gather requests that wait behind other freezes.
     waiting_gathers: HashMap<shard::FreezeId, Gather>,
     collecting: VecDeque<Collecting>,
@@ -155,7 +155,7 @@ impl Replica {
             pending_responses: VecDeque::new(),
             unknown_lease: VecDeque::new(),
             ending_leases: HashMap::new(),
-            ending_freezes: HashMap::new(),
+            holds: HashMap::new(),
             waiting_gathers: HashMap::new(),
             collecting: VecDeque::new(),
             dropping: Vec::new(),
@@ -279,7 +279,7 @@ impl Replica {
                     Part::Entries { shard, .. } => self.placement.owner_of_shard(*shard),
                     Part::Leases { .. } | Part::Documents { .. } => 0,
                 };
-                self.send(core, Message::TakeSlice { token: request_id, part }, out);
+                self.send(core, Message::TakeSlice { request_id, part }, out);
             }
             Request::Confirm if !self.shared.is_clustered() => {
                 self.respond(request_id, Ok(Response::Done), out);
@@ -515,15 +515,11 @@ impl Replica {
         }
         match self.evaluator_of(&transaction) {
             Owner::One(core) if core == self.core => {
-                self.evaluate(GlobalRequestId { core, token: request_id }, transaction, out);
+                self.evaluate(GlobalRequestId { core, local_id: request_id }, transaction, out);
             }
             Owner::One(core) => {
                 let epoch = self.epoch;
-                self.send(
-                    core,
-                    Message::Evaluate { token: request_id, transaction, reign: epoch },
-                    out,
-                );
+                self.send(core, Message::Evaluate { request_id, transaction, epoch }, out);
             }
             Owner::Many => self.forward(request_id, Request::Transact(transaction), out),
         }

@@ -91,7 +91,7 @@ impl Outbox<'_> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct GlobalRequestId {
     pub core: usize,
-    pub token: RequestId,
+    pub local_id: RequestId,
 }
 
 impl GlobalRequestId {
@@ -108,12 +108,12 @@ impl GlobalRequestId {
 
     pub(super) fn unpack(id: shard::RequestId) -> GlobalRequestId {
         let core = (id >> Self::LOCAL_BITS) as usize;
-        GlobalRequestId { core, token: id & ((1 << Self::LOCAL_BITS) - 1) }
+        GlobalRequestId { core, local_id: id & ((1 << Self::LOCAL_BITS) - 1) }
     }
 
     #[inline]
     pub(crate) fn local_id(&self) -> RequestId {
-        self.token
+        self.local_id
     }
 }
 

@@ -21,9 +21,10 @@ pub(super) fn of_transaction(transaction: &Transaction, placement: Placement) ->
 
 /// The core that can evaluate a write alone, given copies of what it compares.
 pub(super) fn of_operations(transaction: &Transaction, placement: Placement) -> Owner {
-    match placement.cores() > 1 && writes(transaction) {
-        true => of_ranges(placement, |visit| visit_operations(transaction, visit)),
-        false => Owner::Many,
+    if placement.cores() > 1 && writes(transaction) {
+        of_ranges(placement, |visit| visit_operations(transaction, visit))
+    } else {
+        Owner::Many
     }
 }
 

@@ -56,9 +56,10 @@ fn a_count_over_old_revisions_comes_in_slices() {
 
 /// Core 0 gets such a transaction from a core that has not heard of its election yet.
 fn forwarded_to_the_leader(transaction: Transaction) -> Vec<(RequestId, crate::message::Outcome)> {
-    let (mut replica, mut out) = (single_core(), Output::default());
+    let mut replica = single_core();
+    let mut out = Output::default();
     let request = Request::Transact(transaction);
-    replica.receive(0, Message::Forward { token: 7, request }, 0, &mut out);
+    replica.receive(0, Message::Forward { request_id: 7, request }, 0, &mut out);
     (0..10).for_each(|_| replica.resume(0, &mut out));
     out.answers
 }

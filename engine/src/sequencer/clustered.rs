@@ -6,6 +6,8 @@ use mainstay_raft::{Body, Entry, EntryKind, Message, Node, Ready, RepairResult};
 use super::tail::{Own, Tail};
 use super::write::{LogEntry, LogWrite, revisions};
 use super::{Contents, Next, Payload, Sequencer};
+use crate::effect::{Batch, Control, Item};
+use crate::log::encode::encode;
 use crate::log::raw::RawBatch;
 use crate::record::Revision;
 
@@ -42,7 +44,8 @@ impl Sequencer {
     /// Switches a single node to cluster mode.
     pub(crate) fn enter_cluster_mode(&mut self) {
         assert!(self.is_paused && self.is_settled() && self.tail.is_none());
-        let (index, revision) = (self.node.last_index(), self.next_revision - 1);
+        let index = self.node.last_index();
+        let revision = self.next_revision - 1;
         self.tail = Some(Tail::new(index, revision, Vec::new(), &[]));
         self.is_paused = false;
     }
@@ -81,6 +84,24 @@ impl Sequencer {
         assert!(self.effects.is_empty() && self.controls.is_empty());
     }
 
+    /// Proposes an entry that skips to `revision` and compacts. It precedes the leadership, and so is
+    /// applied like another leader's. Returns whether Raft has taken it.
+    pub(crate) fn propose_jump(&mut self, revision: Revision) -> bool {
+        let last_index = self.tail().last_index();
+        let before = self.tail().last_revision();
+        if self.node.last_index() != last_index {
+            return false;
+        }
+        let batch = Batch {
+            index: last_index + 1,
+            term: self.node.term(),
+            revision_before: before,
+            revision_after: revision,
+            items: vec![Item::Control(Control::Compact { revision })],
+        };
+        self.node.propose(add_trailer(encode(&batch).payload.into(), before, revision)).is_ok()
+    }
+
     /// Drops queued items after a loss of leadership.
     pub(crate) fn end_leadership(&mut self) {
         self.effects.clear();
@@ -109,9 +130,10 @@ impl Sequencer {
         };
         // The leader judges requests by its committed leases, compactions and documents, so no follower
         // may show a change of those first. Each has an ID.
-        let index = match allows_follower_commit && control_ids.is_empty() {
-            true => self.node.propose_for_follower_commit(data),
-            false => self.node.propose(data),
+        let index = if allows_follower_commit && control_ids.is_empty() {
+            self.node.propose_for_follower_commit(data)
+        } else {
+            self.node.propose(data)
         };
         assert_eq!(index.expect("it may propose"), batch.index);
         self.tail_mut().push(entry, Some(Own { batch, control_ids, bytes: effect_bytes }));
@@ -122,9 +144,10 @@ impl Sequencer {
     pub(crate) fn take_ready(&mut self) -> (Option<LogWrite>, Ready) {
         // A commit makes room for the batch that waits, whose entry can announce it.
         let proposes = self.has_work() && self.tail().has_backlog_room();
-        let mut ready = match proposes && self.node.may_propose().is_ok() {
-            true => self.node.ready_before_proposal(),
-            false => self.node.ready(),
+        let mut ready = if proposes && self.node.may_propose().is_ok() {
+            self.node.ready_before_proposal()
+        } else {
+            self.node.ready()
         };
         let entries = std::mem::take(&mut ready.entries);
         let entries: Vec<LogEntry> = entries.iter().map(|entry| self.append_entry(entry)).collect();
@@ -146,7 +169,8 @@ impl Sequencer {
 
     /// Takes an entry that Raft wants written, and returns its log form.
     fn append_entry(&mut self, entry: &Entry) -> LogEntry {
-        let (index, term) = (entry.index, entry.term);
+        let index = entry.index;
+        let term = entry.term;
         let is_known = self.tail().get(index).is_some_and(|known| known.term == term);
         let entry = self.tail_mut().append(entry);
         if !is_known && let Ok(batch) = RawBatch::of(&entry) {
@@ -158,7 +182,8 @@ impl Sequencer {
 
     /// The batch of a committed entry that was not evaluated here.
     pub(crate) fn take_parsed(&mut self, entry: &LogEntry) -> RawBatch {
-        let (index, term) = (entry.index, entry.term);
+        let index = entry.index;
+        let term = entry.term;
         let batch = self.parsed.take(index, term).map_or_else(|| RawBatch::of(entry), Ok);
         // The entry is committed, so this member cannot continue without it.
         batch.unwrap_or_else(|error| panic!("entry {index} of term {term}: {error}"))

@@ -44,7 +44,8 @@ pub(crate) struct EncodedEffect {
 impl EncodedEffect {
     pub(crate) fn of(effect: &Effect) -> EncodedEffect {
         let (first, others) = effect.changes.split_first().expect("an effect changes something");
-        let (first, others) = (Derived::of(first), others.iter().map(Derived::of).collect());
+        let first = Derived::of(first);
+        let others = others.iter().map(Derived::of).collect();
         EncodedEffect { item: encode_effect(effect), bytes: effect.bytes(), first, others }
     }
 }
@@ -166,7 +167,8 @@ mod tests {
         fn the_result_does_not_depend_on_who_encodes(
             items in vec((vec("[/ab]{1,8}", 0..4), any::<bool>()), 0..200),
         ) {
-            let (mut packing, mut revision) = (Packing::default(), 100);
+            let mut packing = Packing::default();
+            let mut revision = 100;
             for (keys, is_encoded) in items {
                 if keys.is_empty() {
                     packing.add_control(Control::Compact { revision });

@@ -26,7 +26,8 @@ impl Sequencer {
             _ => batch.effects().map(Effect::bytes_with_previous).sum(),
         };
         let append = self.append(batch, staged);
-        let (batch, write) = (Arc::clone(&append.batch), append.write.number);
+        let batch = Arc::clone(&append.batch);
+        let write = append.write.number;
         self.in_flight.push_back(InFlight {
             batch,
             write,
@@ -62,8 +63,12 @@ impl Sequencer {
             items,
         });
         let append = self.append(batch, None);
-        let (batch, write) = (Arc::clone(&append.batch), append.write.number);
-        let (class, effect_bytes, weight, ceiling) = (Class::Fsync, 0, 0, None);
+        let batch = Arc::clone(&append.batch);
+        let write = append.write.number;
+        let class = Class::Fsync;
+        let effect_bytes = 0;
+        let weight = 0;
+        let ceiling = None;
         self.in_flight.push_back(InFlight {
             batch,
             write,

@@ -175,7 +175,9 @@ impl Tail {
         if repaired.revision_after != waiting.entry.revision_after {
             return None;
         }
-        (waiting.entry, waiting.own, waiting.is_absent) = (repaired.clone(), None, false);
+        waiting.entry = repaired.clone();
+        waiting.own = None;
+        waiting.is_absent = false;
         Some(repaired)
     }
 
@@ -239,7 +241,8 @@ impl Tail {
                 self.durable_index = index;
             }
         }
-        (self.index, self.revision) = (index, revision);
+        self.index = index;
+        self.revision = revision;
         self.durable_index = self.durable_index.max(index);
     }
 
@@ -320,7 +323,8 @@ mod tests {
 
     #[test]
     fn nothing_behind_an_entry_that_is_missed_is_applied_before_its_copy_is_here() {
-        let (fifth, sixth) = (entry(5, 2, 10, 12), entry(6, 2, 12, 14));
+        let fifth = entry(5, 2, 10, 12);
+        let sixth = entry(6, 2, 12, 14);
         let missed = LogEntry { payload: Bytes::new(), ..LogEntry::of(&fifth, 10).unwrap() };
         let pending = vec![missed, LogEntry::of(&sixth, 12).unwrap()];
         let mut tail = Tail::new(4, 10, pending, &[5]);

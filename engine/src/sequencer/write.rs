@@ -112,7 +112,9 @@ impl LogEntry {
 
     /// Converts back to a Raft entry.
     pub(crate) fn to_entry(&self) -> Entry {
-        let (index, term, kind) = (self.index, self.term, self.kind);
+        let index = self.index;
+        let term = self.term;
+        let kind = self.kind;
         let data = if kind == EntryKind::Normal && !self.payload.is_empty() {
             with_trailer(&self.payload, self.revision_before, self.revision_after)
         } else {
@@ -135,7 +137,8 @@ pub(crate) fn with_trailer(payload: &[u8], before: Revision, after: Revision) ->
 pub(crate) fn revisions(data: &[u8]) -> Option<(Revision, Revision)> {
     let trailer = data.get(data.len().checked_sub(TRAILER_BYTES)?..)?;
     let (words, _) = trailer.as_chunks::<8>();
-    let (before, after) = (i64::from_le_bytes(words[0]), i64::from_le_bytes(words[1]));
+    let before = i64::from_le_bytes(words[0]);
+    let after = i64::from_le_bytes(words[1]);
     (data.len() > TRAILER_BYTES && 0 <= before && before <= after).then_some((before, after))
 }
 

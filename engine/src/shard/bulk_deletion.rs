@@ -7,14 +7,21 @@ use bytes::Bytes;
 
 use super::{FreezeId, Shard};
 use crate::mvcc::{CountChunk, Settled, SettledChunk};
-use crate::record::{Record, Revision};
+use crate::record::{LeaseId, Record, Revision};
 use crate::request::KeyRange;
+
+/// The live keys in some frozen ranges: all of them, or those of one lease.
+#[derive(Debug, Clone)]
+pub struct DeletedKeys {
+    pub(crate) ranges: Vec<KeyRange>,
+    pub(crate) lease: Option<LeaseId>,
+}
 
 #[derive(Debug)]
 pub(super) struct BulkDeletion {
     freeze_id: FreezeId,
     revision: Revision,
-    ranges: Vec<KeyRange>,
+    keys: DeletedKeys,
     /// The number of finished ranges; `after` is the position in the next.
     done: usize,
     after: Option<Bytes>,
@@ -28,21 +35,22 @@ impl BulkDeletion {
 
     fn covers(&self, record: &Record) -> bool {
         record.mod_revision() < self.revision
-            && self.ranges.iter().any(|range| range.contains(record.key()))
+            && self.keys.lease.is_none_or(|lease| record.lease() == lease)
+            && self.keys.ranges.iter().any(|range| range.contains(record.key()))
     }
 }
 
 impl Shard {
-    /// Deletes all keys in `ranges`, which are frozen under `freeze_id`, at `revision`. Call
+    /// Deletes `keys`, which are frozen under `freeze_id`, at `revision`. Call
     /// [`end_slice`](Shard::end_slice) until it is complete.
     pub(crate) fn begin_ending(
         &mut self,
         freeze_id: FreezeId,
         revision: Revision,
-        ranges: Vec<KeyRange>,
+        keys: DeletedKeys,
     ) {
         assert!(self.freezes.is_frozen(freeze_id), "only what is frozen can be ended");
-        self.endings.push_back(BulkDeletion { freeze_id, revision, ranges, done: 0, after: None });
+        self.endings.push_back(BulkDeletion { freeze_id, revision, keys, done: 0, after: None });
     }
 
     /// Whether any bulk deletion has tombstones left to install.
@@ -54,20 +62,33 @@ impl Shard {
     /// which can then be released.
     pub(crate) fn end_slice(&mut self, max_keys: usize) -> Option<FreezeId> {
         let deletion = self.endings.front_mut()?;
-        if let Some(range) = deletion.ranges.get(deletion.done) {
-            let chunk = self.mvcc.newest_chunk(range, deletion.after.as_deref(), max_keys);
-            if chunk.resume_after.is_none() {
-                deletion.done += 1;
-            }
-            deletion.after = chunk.resume_after;
+        if let Some(range) = deletion.keys.ranges.get(deletion.done) {
+            let after = deletion.after.take();
             let revision = deletion.revision;
-            for record in chunk.records {
+            let records;
+            (records, deletion.after) = match deletion.keys.lease {
+                Some(lease) => {
+                    let keys: Vec<&[u8]> =
+                        self.attachments.keys_after(lease, after.as_deref(), max_keys).collect();
+                    let covered = keys.iter().filter(|key| range.contains(key));
+                    let records =
+                        covered.filter_map(|key| self.mvcc.newest(key)).cloned().collect();
+                    (records, keys.get(max_keys - 1).map(|last| Bytes::copy_from_slice(last)))
+                }
+                None => {
+                    let chunk = self.mvcc.newest_chunk(range, after.as_deref(), max_keys);
+                    (chunk.records, chunk.resume_after)
+                }
+            };
+            deletion.done += usize::from(deletion.after.is_none());
+            for record in records {
                 if !record.is_tombstone() && record.mod_revision() < revision {
                     self.install(record.deleted_at(revision));
                 }
             }
         }
-        let complete = self.endings.front().is_some_and(|front| front.done >= front.ranges.len());
+        let complete =
+            self.endings.front().is_some_and(|front| front.done >= front.keys.ranges.len());
         if complete { self.endings.pop_front().map(|deletion| deletion.freeze_id) } else { None }
     }
 
@@ -123,8 +144,9 @@ impl Shard {
     }
 
     fn is_ending_in(&self, range: &KeyRange, revision: Revision) -> bool {
-        let overlaps =
-            |deletion: &BulkDeletion| deletion.ranges.iter().any(|theirs| theirs.overlaps(range));
+        let overlaps = |deletion: &BulkDeletion| {
+            deletion.keys.ranges.iter().any(|theirs| theirs.overlaps(range))
+        };
         self.endings.iter().any(|deletion| deletion.revision <= revision && overlaps(deletion))
     }
 }

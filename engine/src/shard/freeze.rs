@@ -70,7 +70,7 @@ impl FreezeTable {
     }
 
     pub(super) fn freeze(&mut self, freeze_id: FreezeId, access: Access) {
-        assert!(!self.is_frozen(freeze_id), "a token freezes once");
+        assert!(!self.is_frozen(freeze_id), "an ID freezes once");
         self.frozen.push((freeze_id, access));
     }
 

@@ -224,9 +224,11 @@ fn keys_that_are_ending_are_gone_at_once() {
         store.done(put(key, 0));
     }
     store.done(delete(single("a2")));
-    let (ending, old) = (store.revision + 1, store.revision);
+    let ending = store.revision + 1;
+    let old = store.revision;
     assert!(store.shard.freeze(1, vec![KeyRange::prefix(b"a")], vec![]));
-    store.shard.begin_ending(1, ending, vec![KeyRange::prefix(b"a")]);
+    let keys = super::DeletedKeys { ranges: vec![KeyRange::prefix(b"a")], lease: None };
+    store.shard.begin_ending(1, ending, keys);
     store.revision = ending;
     store.committed = ending;
     store.done(put("c", 0));
@@ -235,7 +237,8 @@ fn keys_that_are_ending_are_gone_at_once() {
     let mut slices = 0;
     loop {
         let count = |revision| {
-            let (mut count, mut from) = (0, None);
+            let mut count = 0;
+            let mut from = None;
             loop {
                 let slice = store.shard.count_chunk(&everything, revision, from.as_deref(), 2);
                 count += slice.count;
@@ -349,7 +352,8 @@ fn a_transaction_over_two_shards_equals_one_over_one() {
                 assert!(shard.freeze(1, footprint.ranges.clone(), footprint.leases.clone()));
                 gathered.add_newest(gather(shard, &footprint.ranges));
             }
-            let (committed, next) = (whole.revision, whole.revision + 1);
+            let committed = whole.revision;
+            let next = whole.revision + 1;
             let read = |shards: &[&Shard], request: &RangeRequest| {
                 let read = |shard: &&Shard| {
                     range_at(shard.mvcc(), &request.range, request.revision, nothing_evicted)
@@ -386,7 +390,8 @@ fn a_transaction_over_two_shards_equals_one_over_one() {
 
 #[test]
 fn shared_freezes_wait_only_for_writers() {
-    let (mut shard, key) = (Shard::default(), || vec![KeyRange::Single("a".into())]);
+    let mut shard = Shard::default();
+    let key = || vec![KeyRange::Single("a".into())];
     let release =
         |shard: &mut Shard, freeze_id| shard.release(freeze_id, 1, &mut || unreachable!());
     assert!(shard.freeze_shared(1, key(), Vec::new()) && shard.freeze_shared(2, key(), Vec::new()));

@@ -329,7 +329,8 @@ impl Header {
             return Err(Defect::Magic("a snapshot"));
         }
         let mut fields = Fields { bytes, offset: 8 };
-        let (version, crc) = (fields.u32(), fields.u32());
+        let version = fields.u32();
+        let crc = fields.u32();
         let own = Fields { bytes, offset: SALT_OFFSET }.u64();
         let salt = if version >= VERSION_CLUSTER { own } else { owner.salt };
         if crc != header_crc(seed(salt, index), bytes) {
@@ -413,10 +414,13 @@ impl BlockHeader {
         if crc != checksum(seed, &bytes[8..]) {
             return Err(Defect::Checksum("a block's header"));
         }
-        let (payload_crc, previous_crc, number) = (fields.u32(), fields.u32(), fields.u32());
+        let payload_crc = fields.u32();
+        let previous_crc = fields.u32();
+        let number = fields.u32();
         let kind = BlockKind::from_number(fields.u32());
         let kind = kind.ok_or(Defect::Wrong("a block of unknown kind"))?;
-        let (payload_length, run) = (fields.u32(), fields.u32());
+        let payload_length = fields.u32();
+        let run = fields.u32();
         if payload_length as usize > PAYLOAD_BYTES_MAX {
             return Err(Defect::Wrong("a block that is too large"));
         }

@@ -156,7 +156,9 @@ impl Layout {
     /// The runs that may hold keys of shard `shard` of `shards`.
     pub(crate) fn runs_of_shard(&self, shard: usize, shards: usize) -> std::ops::Range<u32> {
         // Runs and shards both divide the hash space into equal ranges.
-        let (runs, shard, shards) = (u128::from(self.header.runs), shard as u128, shards as u128);
+        let runs = u128::from(self.header.runs);
+        let shard = shard as u128;
+        let shards = shards as u128;
         let first = shard * runs / shards;
         let end = ((shard + 1) * runs).div_ceil(shards);
         first as u32..end as u32

@@ -213,7 +213,9 @@ mod tests {
         for (snapshot_every, compact_every, behind) in
             [(1, 50, 50), (7, 50, 50), (50, 7, 7), (1, 1, 0), (30, 31, 300), (100, 10, 0)]
         {
-            let (mut retained, mut compacted, mut log_from) = (Vec::new(), 0, 0);
+            let mut retained = Vec::new();
+            let mut compacted = 0;
+            let mut log_from = 0;
             for now in 1..5000 {
                 if now % snapshot_every == 0 {
                     retained.push(RetainedSnapshot { index: now as u64 - 1, end: now });

@@ -120,8 +120,10 @@ impl ArchivedRecordRow<'_> {
     /// The entry, if the row is valid. A live record stays in `chunk` if the row is there.
     pub(super) fn entry(&self, chunk: Option<&Chunk>) -> Option<Settled> {
         let key_length = self.key_length.to_native() as usize;
-        let (create, modified) = (self.create_revision.to_native(), self.mod_revision.to_native());
-        let (version, lease) = (self.version.to_native(), self.lease.to_native());
+        let create = self.create_revision.to_native();
+        let modified = self.mod_revision.to_native();
+        let version = self.version.to_native();
+        let lease = self.lease.to_native();
         let previous = self.previous.to_native();
         let sound = modified > 0 && (0..modified).contains(&previous);
         if !sound || key_length > self.joined.len() {

@@ -117,7 +117,9 @@ impl Cursor {
         max_bytes: usize,
     ) -> Option<WatchBatch> {
         let (_, last) = self.span?;
-        let (mut events, mut bytes, mut looked_at) = (Vec::new(), 0, 0);
+        let mut events = Vec::new();
+        let mut bytes = 0;
+        let mut looked_at = 0;
         for revised in revised.take_while(|revised| revised.revision() <= last) {
             let enough = bytes >= max_bytes && !events.is_empty();
             if enough || looked_at >= WATCH_STEP_CHANGES {
@@ -158,7 +160,9 @@ impl Cursor {
         max_bytes: usize,
     ) -> Option<WatchBatch> {
         let (first, last) = self.span?;
-        let (mut events, mut bytes, mut current) = (Vec::new(), 0, first);
+        let mut events = Vec::new();
+        let mut bytes = 0;
+        let mut current = first;
         for (looked_at, change) in page.candidates(range, first).enumerate() {
             let revision = change.record.mod_revision();
             if revision > last {

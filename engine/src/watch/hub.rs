@@ -245,7 +245,8 @@ impl WatchHub {
     pub fn restart(&mut self, revision: Revision) -> Vec<WatcherId> {
         let missed_from = self.head + 1;
         // The events of `revision` itself are unavailable too.
-        (self.head, self.compacted) = (revision, self.compacted.max(revision + 1));
+        self.head = revision;
+        self.compacted = self.compacted.max(revision + 1);
         self.gone.extend(self.ring.clear());
         let mut wake = Vec::new();
         for (index, watcher) in self.watchers.iter_mut() {
@@ -318,7 +319,8 @@ impl WatchHub {
     /// The watcher's next events, in revision order: about `max_bytes` of them, whole revisions,
     /// at least one.
     pub fn next(&mut self, id: WatcherId, max_bytes: usize) -> Step {
-        let (head, compacted) = (self.head, self.compacted);
+        let head = self.head;
+        let compacted = self.compacted;
         let Some((first, last)) = self.get(id).cursor.span else { return Step::Wait };
         if !self.ring.reaches_back_to(first) {
             return if first < compacted {

@@ -39,9 +39,10 @@ impl<'a> Search<'a> {
     fn is_before(&mut self, bound: Option<&'a Bytes>) -> bool {
         let Some(bound) = bound else { return true };
         let is_before = self.key < &bound[..];
-        match is_before {
-            true => self.end = Some(self.end.map_or(bound, |end| end.min(bound))),
-            false => self.start = self.start.max(Some(bound)),
+        if is_before {
+            self.end = Some(self.end.map_or(bound, |end| end.min(bound)))
+        } else {
+            self.start = self.start.max(Some(bound))
         }
         is_before
     }
@@ -96,7 +97,8 @@ impl Intervals {
         if !self.last.as_ref().is_some_and(holds) {
             let mut search = Search { key, start: None, end: None, values: Vec::new() };
             self.find_below(self.root, &mut search);
-            let (start, end) = (search.start.cloned().unwrap_or_default(), search.end.cloned());
+            let start = search.start.cloned().unwrap_or_default();
+            let end = search.end.cloned();
             self.last = Some(CachedRegion { start, end, values: search.values });
         }
         self.last.iter().flat_map(|last| &last.values).copied().for_each(found);
@@ -208,7 +210,9 @@ impl Intervals {
             }
         }
         let node = self.nodes.get_mut(tree);
-        (node.left, node.right, node.reach) = (left, right, reach);
+        node.left = left;
+        node.right = right;
+        node.reach = reach;
     }
 }
 
@@ -217,7 +221,8 @@ fn is_after(end: &Option<Bytes>, key: &[u8]) -> bool {
 }
 
 fn later(one: Option<Bytes>, other: &Option<Bytes>) -> Option<Bytes> {
-    let (one, other) = (one?, other.as_ref()?);
+    let one = one?;
+    let other = other.as_ref()?;
     Some(if one < *other { other.clone() } else { one })
 }
 
@@ -232,9 +237,11 @@ mod tests {
         fn what_was_found_before_changes_no_answer(
             steps in prop::collection::vec((0..8_u8, 0..20_u8, 1..8_u8), 0..200),
         ) {
-            let (mut intervals, mut model) = (Intervals::default(), Vec::new());
+            let mut intervals = Intervals::default();
+            let mut model = Vec::new();
             for (number, (kind, key, width)) in (0..).zip(steps) {
-                let (start, end) = (Bytes::from(vec![key]), Bytes::from(vec![key + width]));
+                let start = Bytes::from(vec![key]);
+                let end = Bytes::from(vec![key + width]);
                 if kind == 0 {
                     let range = match width {
                         7 => KeyRange::From(start),

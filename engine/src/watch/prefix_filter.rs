@@ -50,7 +50,8 @@ impl PrefixFilter {
     }
 
     fn set(&mut self, bit: usize, value: bool) {
-        let (word, mask) = (&mut self.0[bit / 64], 1 << (bit % 64));
+        let word = &mut self.0[bit / 64];
+        let mask = 1 << (bit % 64);
         *word = if value { *word | mask } else { *word & !mask };
     }
 
@@ -106,6 +107,7 @@ impl SharedFilter {
         words.any(|(shared, &word)| word != 0 && shared.load(Ordering::Relaxed) & word != 0)
     }
 
+    #[cfg(test)]
     pub(crate) fn is_empty(&self) -> bool {
         !self.intersects(&PrefixFilter::EVERYTHING)
     }

@@ -66,10 +66,11 @@ impl Store {
         changes
             .filter(|change| (from..=to).contains(&change.record.mod_revision()))
             .filter(|change| request.range.contains(change.record.key()))
-            .filter(|change| match change.record.is_tombstone() {
-                true => !request.no_delete,
-                false => !request.no_put,
-            })
+            .filter(
+                |change| {
+                    if change.record.is_tombstone() { !request.no_delete } else { !request.no_put }
+                },
+            )
             .map(|change| Event {
                 record: change.record.clone(),
                 previous: change.previous.clone().filter(|_| request.previous),
@@ -433,10 +434,12 @@ fn intervals_find_what_a_scan_finds() {
                 let (range, value) = scan.swap_remove(random.below(scan.len()));
                 intervals.remove(&range, value);
             }
-            let (start, end) = (random_key(&mut random), random_key(&mut random));
-            let range = match random.chance(10) {
-                true => KeyRange::From(start.into()),
-                false => KeyRange::Interval { start: start.into(), end: end.into() },
+            let start = random_key(&mut random);
+            let end = random_key(&mut random);
+            let range = if random.chance(10) {
+                KeyRange::From(start.into())
+            } else {
+                KeyRange::Interval { start: start.into(), end: end.into() }
             };
             intervals.insert(&range, value);
             scan.push((range, value));

@@ -6,7 +6,7 @@ use std::sync::mpsc;
 
 use futures_util::FutureExt;
 use mainstay_engine::Store;
-use mainstay_engine::runtime::{Core, Recovered, StartError};
+use mainstay_engine::driver::{Core, Recovered, StartError};
 
 /// Runs `work` on every core, and requests a shutdown when the first is done.
 ///
@@ -19,7 +19,8 @@ where
 {
     let (results, received) = mpsc::channel();
     let stopped = store.run(move |core| {
-        let (work, results) = (work.clone(), results.clone());
+        let work = work.clone();
+        let results = results.clone();
         async move {
             let shutdown = core.shutdown.clone();
             let result = AssertUnwindSafe(work(core)).catch_unwind().await;

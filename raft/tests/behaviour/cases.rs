@@ -35,7 +35,9 @@ fn change(text: &str) -> Change {
 /// `cluster voters=1,2,3 others=4 pre-vote=off ...`
 fn cluster(words: &[&str]) -> Cluster {
     let mut options = Options { pre_vote: false, check_quorum: false, ..Options::default() };
-    let (mut voters, mut others, mut slow_disks) = (Vec::new(), Vec::new(), false);
+    let mut voters = Vec::new();
+    let mut others = Vec::new();
+    let mut slow_disks = false;
     for word in words {
         let (name, value) = word.split_once('=').expect("name=value");
         match name {
@@ -152,7 +154,9 @@ fn status(cluster: &mut Cluster) {
 
 fn peers(cluster: &mut Cluster, id: u64) {
     for (peer, known) in cluster.node(id).peers() {
-        let (state, matched, next) = (known.state, known.matched, known.next);
+        let state = known.state;
+        let matched = known.matched;
+        let next = known.next;
         let line = format!("{peer}: {state:?}, matched {matched}, next {next}");
         cluster.record(&format!("{line}, in flight {}", known.in_flight));
     }

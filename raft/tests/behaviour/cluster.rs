@@ -44,7 +44,8 @@ pub(crate) struct Cluster {
 }
 
 pub(crate) fn describe(entry: &Entry) -> String {
-    let (index, term) = (entry.index, entry.term);
+    let index = entry.index;
+    let term = entry.term;
     match entry.kind {
         EntryKind::Normal if entry.data.is_empty() => format!("{index}@{term}"),
         EntryKind::Normal => {
@@ -107,7 +108,8 @@ fn describe_body(body: &Body) -> String {
         Body::ReadResponse { index, .. } => format!("read at {index}"),
         Body::SnapshotPart(part) => {
             let end = if part.done { ", the end" } else { "" };
-            let (index, bytes) = (part.snapshot.index, part.data.len());
+            let index = part.snapshot.index;
+            let bytes = part.data.len();
             format!("snapshot of {index}: {bytes} bytes from {} on{end}", part.offset)
         }
         Body::SnapshotResponse { snapshot, received } => {
@@ -133,9 +135,10 @@ impl Cluster {
     pub(crate) fn new(voters: &[u64], others: &[u64], options: Options) -> Cluster {
         let mut cluster = Cluster { options, ..Cluster::default() };
         for id in voters.iter().chain(others) {
-            let membership = match voters.contains(id) {
-                true => Membership::of_voters(voters),
-                false => Membership::default(),
+            let membership = if voters.contains(id) {
+                Membership::of_voters(voters)
+            } else {
+                Membership::default()
             };
             let disk = Disk { membership: (0, membership), ..Disk::default() };
             let member = Member { node: None, disk, pending: VecDeque::new(), commit: 0 };
@@ -274,7 +277,8 @@ impl Cluster {
             let start = content.len().min(request.offset as usize);
             let end = content.len().min(start + request.max_bytes);
             let data = Bytes::copy_from_slice(&content.as_bytes()[start..end]);
-            let (offset, done) = (start as u64, end == content.len());
+            let offset = start as u64;
+            let done = end == content.len();
             self.node(id).snapshot_part(request.to, (base, base), offset, data, done);
         }
     }
@@ -314,7 +318,8 @@ impl Cluster {
                 let tail = disk.log.split_off(&(index + 1));
                 disk.log = if install.keeps_tail { tail } else { BTreeMap::new() };
                 disk.damaged.retain(|damaged| *damaged > index && install.keeps_tail);
-                (disk.base, disk.membership) = ((index, term), (index, membership));
+                disk.base = (index, term);
+                disk.membership = (index, membership);
                 let content = String::from_utf8_lossy(&bytes).into_owned();
                 self.record(&format!("{id} installs {content:?}"));
             }
@@ -355,7 +360,8 @@ impl Cluster {
     /// Delivers the oldest message. Whether there was one.
     pub(crate) fn deliver_one(&mut self) -> bool {
         let Some(message) = self.messages.pop_front() else { return false };
-        let (from, to) = (message.from, message.to);
+        let from = message.from;
+        let to = message.to;
         let lost = self.isolated.contains(&from) || self.isolated.contains(&to);
         let up = self.members.get(&to).is_some_and(|member| member.node.is_some());
         if lost || !up {

@@ -369,7 +369,8 @@ fn a_snapshot_that_was_received_before_a_restart_is_installed() {
         membership: mainstay_raft::Membership::of_voters(&[1, 2, 3]),
     };
     let send = |cluster: &mut Cluster, done| {
-        let (snapshot, data) = (snapshot.clone(), Bytes::from_static(b"everything"));
+        let snapshot = snapshot.clone();
+        let data = Bytes::from_static(b"everything");
         let part = mainstay_raft::SnapshotPart { snapshot, offset: 0, data, done };
         let body = Body::SnapshotPart(part);
         let message = mainstay_raft::Message { from: 1, to: 3, term: 1, incarnation: 0, body };
@@ -392,7 +393,8 @@ fn an_installation_waits_for_the_write_of_an_empty_last_part() {
     let snapshot = mainstay_raft::Snapshot { index: 9, term: 1, fingerprint: 1, membership };
     let node = cluster.node(3);
     let [first, last] = [false, true].map(|done| {
-        let (snapshot, data) = (snapshot.clone(), Bytes::from_static(b"everything"));
+        let snapshot = snapshot.clone();
+        let data = Bytes::from_static(b"everything");
         let body =
             Body::SnapshotPart(mainstay_raft::SnapshotPart { snapshot, offset: 0, data, done });
         let message = mainstay_raft::Message { from: 1, to: 3, term: 1, incarnation: 0, body };
@@ -412,7 +414,8 @@ fn signs_of_life_keep_the_leader_and_confirm_nothing() {
     cluster.node(1).campaign();
     cluster.settle();
     tick_and_settle(&mut cluster, 2);
-    let (term, commit) = (cluster.node(1).term(), cluster.node(1).commit());
+    let term = cluster.node(1).term();
+    let commit = cluster.node(1).commit();
     for (held, other) in [(1, 2), (2, 1)] {
         let signs = cluster.node(held).signs_of_life();
         if other == 1 {

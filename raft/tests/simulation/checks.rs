@@ -28,7 +28,9 @@ impl Checks {
             member.led = None;
             return;
         }
-        let (id, term, last) = (member.id, node.term(), node.last_index());
+        let id = member.id;
+        let term = node.term();
+        let last = node.last_index();
         let leader = *self.leaders.entry(term).or_insert(id);
         assert_eq!(leader, id, "Election Safety: two leaders in term {term}");
         match member.led {
@@ -78,7 +80,8 @@ impl Checks {
 pub(crate) fn complete(member: &Member, entry: &Entry) {
     let Some(node) = &member.node else { return };
     if entry.index > member.disk.base.0 {
-        let (id, term) = (member.id, node.term());
+        let id = member.id;
+        let term = node.term();
         assert_eq!(
             node.term_at(entry.index),
             Some(entry.term),

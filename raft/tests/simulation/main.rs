@@ -72,9 +72,10 @@ fn world(seed: u64, bug: Option<Bug>) -> World {
         delay: random.between(5, 120),
         long_delay: random.between(100, 3000),
         write_delay: random.pick(&[10, 50, 150, 150, 800]).unwrap_or(50),
-        clocks: match !lease_reads && random.chance(300) {
-            true => (TICK / 3, TICK * 3),
-            false => (TICK * 9 / 10, TICK * 11 / 10),
+        clocks: if !lease_reads && random.chance(300) {
+            (TICK / 3, TICK * 3)
+        } else {
+            (TICK * 9 / 10, TICK * 11 / 10)
         },
         snapshot_every: random.between(5, 60),
         idle: random.pick(&[TICK / 2, TICK * 2]).unwrap_or(TICK),
@@ -112,7 +113,8 @@ fn provoke(
         Bug::CommitsOlderTermByCounting => {
             options.pre_vote = false;
             options.check_quorum = options.lease_reads;
-            (options.message_bytes, options.inflight_messages) = (1, 1);
+            options.message_bytes = 1;
+            options.inflight_messages = 1;
             weather.idle = TICK / 2;
             weather.fault_interval = 10 * TICK;
             weather.delay = TICK / 2;

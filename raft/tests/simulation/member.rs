@@ -116,18 +116,18 @@ impl Member {
     pub(crate) fn counted(&self) -> u64 {
         let Some(node) = &self.node else { return 0 };
         let peers = node.peers();
-        let held = |id: &u64| match *id == self.id {
-            true => self.disk.last().0,
-            false => peers.get(id).map_or(0, |peer| peer.matched),
+        let held = |id: &u64| {
+            if *id == self.id {
+                self.disk.last().0
+            } else {
+                peers.get(id).map_or(0, |peer| peer.matched)
+            }
         };
         let mut indexes: Vec<u64> = node.membership().voters.iter().map(held).collect();
         indexes.sort_unstable();
         let position = indexes.len().saturating_sub(1) / 2;
         let index = indexes.get(position).copied().unwrap_or(0);
         let older = node.term_at(index).is_some_and(|term| term < node.term());
-        match older && self.leads() && !node.membership().is_joint() {
-            true => index,
-            false => 0,
-        }
+        if older && self.leads() && !node.membership().is_joint() { index } else { 0 }
     }
 }

@@ -209,7 +209,9 @@ impl World {
         if restart {
             self.start(id);
         } else {
-            let (index, term, kind) = (entry.index, entry.term, entry.kind);
+            let index = entry.index;
+            let term = entry.term;
+            let kind = entry.kind;
             self.with(id, |node| node.damaged(Damage { index, term, kind }));
         }
     }
@@ -222,10 +224,11 @@ impl World {
         self.statistics.losses += 1;
         self.crash(id);
         self.log(|| format!("{id} loses its disk"));
-        let membership = match self.bug.is_some() {
+        let membership = if self.bug.is_some() {
             // With a planted bug, the member restarts with its initial membership.
-            true => self.members[&id].disk.membership.1.clone(),
-            false => Membership::default(),
+            self.members[&id].disk.membership.1.clone()
+        } else {
+            Membership::default()
         };
         let bug = self.bug;
         self.members.get_mut(&id).expect("every id is a member").lose_disk(membership, bug);
@@ -282,9 +285,6 @@ impl World {
                 self.crash(id);
             }
         }
-        match self.is_leader(leader) {
-            true => Ok(()),
-            false => Err("the leader resigned".into()),
-        }
+        if self.is_leader(leader) { Ok(()) } else { Err("the leader resigned".into()) }
     }
 }

@@ -167,9 +167,10 @@ impl World {
         assert!(!late, "no entries are taken while a snapshot is being installed");
         let keeps_tail = member.keeps_tail;
         let state: State = member.disk.install(keeps_tail);
-        match keeps_tail {
-            true => member.view = member.view.split_off(&(state.applied + 1)),
-            false => member.view.clear(),
+        if keeps_tail {
+            member.view = member.view.split_off(&(state.applied + 1))
+        } else {
+            member.view.clear()
         }
         if self.bug != Some(Bug::InstallsLogWithoutState) {
             self.checks.installed(state, id);
@@ -265,7 +266,8 @@ impl World {
     }
 
     fn read(&mut self, id: u64) {
-        let (context, floor) = (self.operations, self.checks.floor);
+        let context = self.operations;
+        let floor = self.checks.floor;
         let member = self.members.get_mut(&id).expect("every id is a member");
         if self.bug == Some(Bug::ReadsWithoutAsking) && member.leads() {
             let applied = member.state.applied;

@@ -148,10 +148,8 @@ impl World {
                 Some(Bug::LeasesWithWildClocks) => TICK * 2,
                 _ => random.between(profile.clocks.0, profile.clocks.1),
             };
-            let membership = match id <= voters {
-                true => Membership::of_voters(&first),
-                false => Membership::default(),
-            };
+            let membership =
+                if id <= voters { Membership::of_voters(&first) } else { Membership::default() };
             members.insert(id, Member::new(id, tick, membership));
         }
         let mut world = World {
@@ -195,7 +193,8 @@ impl World {
             return;
         }
         member.start(&self.options, seed, self.bug);
-        let (generation, tick) = (member.generation, member.tick);
+        let generation = member.generation;
+        let tick = member.tick;
         member.disk_busy_until = self.now;
         let first = self.random.between(1, tick);
         self.at(first, Event::Tick { id, generation });
@@ -315,7 +314,8 @@ impl World {
             return;
         }
         let bug = self.bug;
-        let (from, to) = (message.from, message.to);
+        let from = message.from;
+        let to = message.to;
         // An unlucky network, in which figure 8 comes true within a bearable time.
         if bug == Some(Bug::CommitsOlderTermByCounting)
             && let Body::Append { entries, .. } = &message.body

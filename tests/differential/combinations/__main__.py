@@ -81,7 +81,7 @@ def main():
             configure(server, webhooks, has_mutating_policies)
         for server, _ in targets:
             wait_until_configured(server, has_mutating_policies)
-        report = Report(options.log, Comparison(is_older=False, is_exact=False))
+        report = Report(options.log, Comparison(has_other_descriptions=False, is_exact=False))
         stack.callback(report.print)
         for number in range(options.sequences):
             subject = SUBJECTS[number % len(SUBJECTS)]

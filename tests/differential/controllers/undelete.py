@@ -39,7 +39,7 @@ def check(server, directory, mainstayctl):
         before[f"{path}/{name}"] = content(server, f"{path}/{name}")
     server.call("DELETE", f"{NAMESPACE.collection}/shop")
     expect_none("not deleted", lambda: server.call("GET", f"{NAMESPACE.collection}/shop").code != 404)
-    command = [mainstayctl, "undelete", "shop", f"--backup-dir={directory}/backups", f"--kubeconfig={directory}/mainstay/admin.kubeconfig"]
+    command = [mainstayctl, "undelete", "shop", "--accept-loss", f"--backup-dir={directory}/backups", f"--kubeconfig={directory}/mainstay/admin.kubeconfig"]
     report = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
     for path, old in before.items():
         if old["kind"] == "PodCertificateRequest":

@@ -56,7 +56,8 @@ pub async fn get_stream(client: &mut Client) -> Checked {
     }
     let options = || GetOptions::new().with_prefix();
     let mut stream = client.get_stream("stream/", Some(options())).await?;
-    let (mut found, mut responses) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut responses = 0;
     let mut count = 0;
     while let Some(response) = stream.message().await? {
         responses += 1;

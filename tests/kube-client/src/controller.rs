@@ -95,7 +95,8 @@ async fn reconcile(
     finalizer(&greetings, "example.com/goodbye", greeting, async |event| {
         match event {
             Event::Apply(greeting) => {
-                let (name, text) = (greeting.name_any(), &greeting.spec.text);
+                let name = greeting.name_any();
+                let text = &greeting.spec.text;
                 let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"text": text},
                     "metadata": {"name": name,
                         "ownerReferences": [greeting.controller_owner_ref(&())]}});

@@ -27,7 +27,8 @@ impl Relay {
     }
 
     fn listen(&self, tasks: &LocalSet, listener: TcpListener) {
-        let (server, connections) = (self.server.clone(), self.connections.clone());
+        let server = self.server.clone();
+        let connections = self.connections.clone();
         let task = tasks.spawn_local(async move {
             while let Ok((mut client, _)) = listener.accept().await {
                 let Ok(mut server) = TcpStream::connect(&server).await else { continue };

@@ -76,7 +76,8 @@ impl Cluster {
 
     /// The next state, and whether the input had any effect.
     fn apply(&self, before: &State, input: InputId) -> (State, bool) {
-        let (mut table, mut state) = (self.table(), before.clone());
+        let mut table = self.table();
+        let mut state = before.clone();
         let id = table.input(input).0;
         let own = &mut state.members[id as usize - 1];
         let step = table.step(*own, input);

@@ -116,7 +116,8 @@ impl Disk {
 impl Member {
     pub fn new(id: u64, voters: &[u64]) -> Member {
         let (disk, log, lost_disk, pending): (Disk, _, _, _) = Default::default();
-        let (node, initial_voters) = (disk.start(id, voters, 0), voters.to_vec());
+        let node = disk.start(id, voters, 0);
+        let initial_voters = voters.to_vec();
         Member { node, log, disk, lost_disk, pending, initial_voters, starts: 0 }
     }
 

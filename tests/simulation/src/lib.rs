@@ -146,7 +146,8 @@ mod tests {
                 let mut random = Random::new(seed);
                 let mut swarm = Swarm::of_single_node(&mut random, 200, None);
                 swarm.relax_durability();
-                (swarm.fault_weights.stop, swarm.fault_weights.skip_time) = (10, 20);
+                swarm.fault_weights.stop = 10;
+                swarm.fault_weights.skip_time = 20;
                 swarm.fault_weights.slow_disk = 10;
                 World::new(random, swarm, false).run();
             };

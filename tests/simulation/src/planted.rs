@@ -1,6 +1,7 @@
 //! The planted bugs of all three public lists, the conditions that provoke them, and those that
 //! alter a process's state or output. The others are planted in its disk, clock or network.
 
+use mainstay_engine::driver::simulated::last_record_to_install;
 use mainstay_engine::lease::LeaseTable;
 use mainstay_engine::log::replay::Replayed;
 use mainstay_engine::message::{Message, Response};
@@ -8,7 +9,6 @@ use mainstay_engine::mvcc::SettledChunk;
 use mainstay_engine::replica::Output;
 use mainstay_engine::request::KeyRange;
 use mainstay_engine::restored::State;
-use mainstay_engine::runtime::simulated::last_record_to_install;
 use mainstay_engine::shard::Shard;
 use mainstay_engine::shared::Shared;
 use mainstay_engine::snapshot::Slice;
@@ -74,7 +74,9 @@ impl Plant {
         swarm.fault_weights.crash = swarm.fault_weights.crash.max(2);
         match self {
             Plant::ReleaseTooMuch | Plant::WrongVersion => {
-                (swarm.snapshot_bytes, swarm.ring_bytes, swarm.old_reads) = (1, 1, 60);
+                swarm.snapshot_bytes = 1;
+                swarm.ring_bytes = 1;
+                swarm.old_reads = 60;
             }
             Plant::SnapshotSliceOld => (swarm.snapshot_bytes, swarm.cores_max) = (1, 1),
             Plant::WakeLost => swarm.watchers = 5,
@@ -88,7 +90,8 @@ impl Plant {
         swarm.members = swarm.members.max(3);
         swarm.is_recorded = true;
         let faults = &mut swarm.fault_weights;
-        (faults.clear_partitions, faults.nothing) = (3, 1);
+        faults.clear_partitions = 3;
+        faults.nothing = 1;
         match self {
             // Leaders are partitioned during writes, have their entries replaced, and crash soon
             // after.
@@ -101,12 +104,20 @@ impl Plant {
                     ..FaultWeights::default()
                 };
                 let network = &mut swarm.network;
-                (network.lost, network.repeated, network.slow, network.delay_us) = (0, 0, 0, 1_000);
-                (swarm.fault_interval_us, swarm.fault_phase_us) = (1_000_000, 40_000_000);
-                (swarm.clients, swarm.timeout_us, swarm.write_us) = (6, 300_000, 1_000);
+                network.lost = 0;
+                network.repeated = 0;
+                network.slow = 0;
+                network.delay_us = 1_000;
+                swarm.fault_interval_us = 1_000_000;
+                swarm.fault_phase_us = 40_000_000;
+                swarm.clients = 6;
+                swarm.timeout_us = 300_000;
+                swarm.write_us = 1_000;
             }
             Plant::AckBeforeSync => {
-                (faults.crash_all, faults.crash, faults.partition) = (4, 4, 2);
+                faults.crash_all = 4;
+                faults.crash = 4;
+                faults.partition = 2;
                 swarm.fault_interval_us = 1_000_000;
             }
             Plant::VoteTwice => {
@@ -117,34 +128,52 @@ impl Plant {
                     ..FaultWeights::default()
                 };
                 let network = &mut swarm.network;
-                (network.lost, network.repeated, network.slow) = (0, 0, 100);
-                (network.delay_us, network.slow_us) = (100_000, 1_000_000);
-                (swarm.fault_interval_us, swarm.fault_phase_us) = (1_000_000, 40_000_000);
-                (swarm.write_us, swarm.pre_vote) = (1_000, false);
+                network.lost = 0;
+                network.repeated = 0;
+                network.slow = 100;
+                network.delay_us = 100_000;
+                network.slow_us = 1_000_000;
+                swarm.fault_interval_us = 1_000_000;
+                swarm.fault_phase_us = 40_000_000;
+                swarm.write_us = 1_000;
+                swarm.pre_vote = false;
             }
             Plant::StaleRead
             | Plant::ConfirmSkipped
             | Plant::RollbackSkipped
             | Plant::AnswerTooEarly => {
-                (faults.partition, faults.pause, faults.cut_clients) = (8, 3, 0);
-                (swarm.fault_interval_us, swarm.cores_max, swarm.clients) = (1_000_000, 3, 6);
-                (swarm.keys, swarm.lease_reads) = (swarm.keys.min(4), false);
+                faults.partition = 8;
+                faults.pause = 3;
+                faults.cut_clients = 0;
+                swarm.fault_interval_us = 1_000_000;
+                swarm.cores_max = 3;
+                swarm.clients = 6;
+                swarm.keys = swarm.keys.min(4);
+                swarm.lease_reads = false;
                 swarm.request_weights[5] = 8;
             }
             Plant::LeaseNotExtended | Plant::LeasesForgotten => {
-                (faults.crash, faults.transfer) = (5, 5);
-                (swarm.request_weights[8], swarm.request_weights[9]) = (8, 12);
-                (swarm.ttl_max, swarm.checkpoint_seconds) = (6, 300);
+                faults.crash = 5;
+                faults.transfer = 5;
+                swarm.request_weights[8] = 8;
+                swarm.request_weights[9] = 12;
+                swarm.ttl_max = 6;
+                swarm.checkpoint_seconds = 300;
             }
             Plant::ChecksumIgnored | Plant::ReplaySkipsBatch => faults.crash = 6,
             Plant::SnapshotMissesKey | Plant::SnapshotTooEarly => {
-                (faults.crash, faults.slow_disk) = (8, 4);
-                (swarm.fault_interval_us, swarm.write_us) = (1_000_000, 10_000);
+                faults.crash = 8;
+                faults.slow_disk = 4;
+                swarm.fault_interval_us = 1_000_000;
+                swarm.write_us = 10_000;
                 swarm.snapshot_bytes = 1;
             }
             Plant::InstallationForgotten => {
-                (faults.lose_disk, faults.partition, faults.crash) = (6, 1, 1);
-                (swarm.snapshot_bytes, swarm.request_weights[10]) = (1, 3);
+                faults.lose_disk = 6;
+                faults.partition = 1;
+                faults.crash = 1;
+                swarm.snapshot_bytes = 1;
+                swarm.request_weights[10] = 3;
             }
             Plant::ComesBackAsItself => (faults.lose_disk, faults.crash) = (6, 2),
             Plant::ProgressAhead | Plant::EventLost | Plant::EventTwice => {
@@ -193,8 +222,8 @@ impl Planter {
                     forged.push(Message::Confirmed { number: *number, result: Ok(()) });
                     return false;
                 }
-                (Plant::RollbackSkipped, Message::StepDown { reign }) => {
-                    forged.push(Message::SteppedDown { reign: *reign });
+                (Plant::RollbackSkipped, Message::StepDown { epoch }) => {
+                    forged.push(Message::SteppedDown { epoch: *epoch });
                     return false;
                 }
                 (

@@ -1,8 +1,8 @@
 //! The parameters that each seed draws: request weights, and the fault rates of network, disks and
 //! clocks. Many histories with skewed mixes find more than histories with a little of everything.
 
+use mainstay_engine::driver::disk::{Durability, LogOptions};
 use mainstay_engine::limits::WATCH_RING_BYTES;
-use mainstay_engine::runtime::disk::{Durability, LogOptions};
 
 use crate::planted::Plant;
 use crate::random::Random;
@@ -177,7 +177,8 @@ impl Swarm {
         let drawn = Swarm::draw(random, plant);
         let FaultWeights { crash, slow_disk, full_disk, stop, change_auth, .. } =
             drawn.fault_weights;
-        let (skip_time, nothing) = (random.below(4), 2);
+        let skip_time = random.below(4);
+        let nothing = 2;
         let weights = FaultWeights {
             crash,
             slow_disk,
@@ -232,23 +233,34 @@ impl Swarm {
         [faults.small_disk, faults.fail_opens, faults.flip_any_bit] =
             [6, 2, 6].map(|weight| random.pick(&[0, weight]));
         self.fault_phase_us = random.between(2_000_000, self.fault_phase_us as usize) as u64;
-        (self.demands_progress, self.dense_from_us) = (true, 0);
+        self.demands_progress = true;
+        self.dense_from_us = 0;
         self.allow_lagging_wal();
     }
 
     /// Makes everything but the limited links fast, and Raft's messages as large as in production.
     pub(crate) fn make_links_the_limit(&mut self) {
-        (self.network.delay_us, self.write_us, self.task_us) = (200, 100, 2);
-        (self.message_bytes, self.part_bytes, self.inflight_messages) = (4 << 20, 1 << 20, 256);
-        (self.cache_bytes, self.dense_from_us, self.lease_reads) = (8 << 20, 0, false);
+        self.network.delay_us = 200;
+        self.write_us = 100;
+        self.task_us = 2;
+        self.message_bytes = 4 << 20;
+        self.part_bytes = 1 << 20;
+        self.inflight_messages = 256;
+        self.cache_bytes = 8 << 20;
+        self.dense_from_us = 0;
+        self.lease_reads = false;
     }
 
     /// Makes everything fast, and Raft's windows and the segments as wide as in production.
     pub(crate) fn make_flushes_the_limit(&mut self) {
         self.allow_lagging_wal();
-        (self.network.delay_us, self.write_us, self.task_us) = (200, 100, 2);
-        (self.message_bytes, self.inflight_messages) = (4 << 20, 256);
-        (self.log.first_segment_bytes, self.log.segment_bytes) = (8 << 20, 8 << 20);
+        self.network.delay_us = 200;
+        self.write_us = 100;
+        self.task_us = 2;
+        self.message_bytes = 4 << 20;
+        self.inflight_messages = 256;
+        self.log.first_segment_bytes = 8 << 20;
+        self.log.segment_bytes = 8 << 20;
         self.snapshot_bytes = 1 << 40;
     }
 
@@ -256,7 +268,8 @@ impl Swarm {
     pub(crate) fn relax_durability(&mut self) {
         self.is_relaxed = true;
         // These would lose writes that were acknowledged, as the classes allow.
-        (self.fault_weights.crash, self.fault_weights.full_disk) = (0, 0);
+        self.fault_weights.crash = 0;
+        self.fault_weights.full_disk = 0;
         self.allow_lagging_wal();
     }
 

@@ -85,7 +85,8 @@ mod clusters {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970");
         let first = now.as_micros() as u64;
         let started = Instant::now();
-        let (mut total, mut faults) = (Report::default(), Faults::default());
+        let mut total = Report::default();
+        let mut faults = Faults::default();
         for seed in first..first + SEEDS {
             let (report, injected) = check(Scenario { seed, ..Scenario::default() });
             total += report;
@@ -251,6 +252,13 @@ mod clusters {
     }
 
     #[test]
+    fn healthy_quorum_commits_whatever_disks_stall_and_links_are_cut() {
+        for members in [3, 5] {
+            scripted(members, &[Drill::StallDisksAndCutLinks; 12]);
+        }
+    }
+
+    #[test]
     fn catching_up_over_a_slow_link_costs_little_more_than_its_data() {
         scripted(3, &[Drill::EntriesOverSlowLink]);
         assert!(scripted(3, &[Drill::SnapshotOverSlowLink]).installed > 0);
@@ -311,7 +319,8 @@ mod clusters {
         const SEEDS: usize = 100;
         const TIME: Duration = Duration::from_secs(10);
         let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970");
-        let (first, started) = (now.as_micros() as u64, Instant::now());
+        let first = now.as_micros() as u64;
+        let started = Instant::now();
         println!("seeds from {first}");
         let mut total = DrillCounts::default();
         for seed in (first..).take(SEEDS) {
@@ -369,7 +378,8 @@ mod clusters {
     #[test]
     fn leader_with_a_stalled_disk_steps_down_if_its_transfer_is_lost() {
         let scenario = Scenario { seed: 1, members: Some(3), ..Scenario::default() };
-        let (script, bug) = ([Drill::StallLeaderDisk], Some(DrillBug::TransferLost));
+        let script = [Drill::StallLeaderDisk];
+        let bug = Some(DrillBug::TransferLost);
         let failure = cluster::run_drills(scenario, &script, bug).expect_err("it is late");
         assert!(failure.reason.contains("steps down late"), "{}", failure.reason);
     }

@@ -152,7 +152,9 @@ fn run_store(options: &Options) -> Result<bool, String> {
     let named = |name: &String| Bug::from_name(name).ok_or_else(|| no_bug(name, &Bug::ALL));
     let bug = options.bug.as_ref().map(named).transpose()?;
     println!("== one store");
-    let (started, mut total, mut failed) = (Instant::now(), Report::default(), 0);
+    let started = Instant::now();
+    let mut total = Report::default();
+    let mut failed = 0;
     for seed in options.first..options.first + options.seeds {
         match simulation::run(seed, options.requests, bug) {
             Ok(report) => total += report,
@@ -181,7 +183,9 @@ fn run_clusters(options: &Options) -> Result<bool, String> {
     let bug = options.bug.as_ref().map(named).transpose()?;
     println!("== clusters");
     let started = Instant::now();
-    let (mut total, mut faults, mut failed) = (Report::default(), Faults::default(), 0);
+    let mut total = Report::default();
+    let mut faults = Faults::default();
+    let mut failed = 0;
     for seed in options.first..options.first + options.seeds {
         let scenario = Scenario { seed, members: options.members, bug, trace: options.trace };
         match cluster::run(scenario) {
@@ -212,8 +216,10 @@ fn run_drills(options: &Options) -> bool {
     use cluster::{DrillCounts, Faults, Report};
     println!("== recovery drills");
     let started = Instant::now();
-    let (mut total, mut faults) = (Report::default(), Faults::default());
-    let (mut drills, mut failed) = (DrillCounts::default(), 0);
+    let mut total = Report::default();
+    let mut faults = Faults::default();
+    let mut drills = DrillCounts::default();
+    let mut failed = 0;
     for seed in options.first..options.first + options.seeds {
         let scenario = Scenario { seed, members: options.members, bug: None, trace: options.trace };
         match cluster::run_drills(scenario, &[], None) {

@@ -24,7 +24,8 @@ impl SmallDisk {
     /// # Errors
     /// The mount failed; it requires root.
     pub fn new(bytes: u64) -> Result<SmallDisk, String> {
-        let (directory, size) = (Directory::new(), format!("size={bytes}"));
+        let directory = Directory::new();
+        let size = format!("size={bytes}");
         run(Command::new("mount")
             .args(["-t", "tmpfs", "-o", &size, "tmpfs"])
             .arg(directory.path()))?;
@@ -48,10 +49,18 @@ impl SmallDisk {
         let blocks = format!("size={}", sector_bytes.max(4096));
         let mkfs = ["mkfs.xfs", "-q", "-b", &blocks];
         let disk = SmallDisk::formatted(bytes + (320 << 20), &mkfs, sector_bytes)?;
-        let free = mainstay_engine::runtime::free_space::available_bytes(disk.path());
+        let free = mainstay_runtime::free_space::available_bytes(disk.path());
         let surplus = free.ok().flatten().expect("a size").saturating_sub(bytes).to_string();
         run(Command::new("fallocate").args(["-l", &surplus]).arg(disk.path().join("surplus")))?;
         Ok(disk)
+    }
+
+    /// Mounts a new Btrfs of this size.
+    ///
+    /// # Errors
+    /// It requires root, `mkfs.btrfs` and a loop device.
+    pub fn btrfs(bytes: u64) -> Result<SmallDisk, String> {
+        SmallDisk::formatted(bytes, &["mkfs.btrfs", "-q"], SECTOR_BYTES)
     }
 
     /// One disk of each recommended file system, with about `bytes` free. Reports those that cannot be
@@ -69,7 +78,8 @@ impl SmallDisk {
 
     fn formatted(bytes: u64, mkfs: &[&str], sector_bytes: u32) -> Result<SmallDisk, String> {
         let directory = Directory::new();
-        let (image, point) = (directory.path().join("image"), directory.path().join("mount"));
+        let image = directory.path().join("image");
+        let point = directory.path().join("mount");
         File::create(&image).and_then(|file| file.set_len(bytes)).expect("an image file");
         std::fs::create_dir(&point).expect("a mount point");
         let sector = format!("--sector-size={sector_bytes}");
@@ -140,8 +150,9 @@ pub(super) fn run(command: &mut Command) -> Result<(), String> {
 
 fn output(command: &mut Command) -> Result<String, String> {
     let output = command.output().map_err(|error| format!("{command:?} does not run: {error}"))?;
-    match output.status.success() {
-        true => Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned()),
-        false => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
+    if output.status.success() {
+        Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+    } else {
+        Err(String::from_utf8_lossy(&output.stderr).trim().to_owned())
     }
 }

@@ -3,33 +3,22 @@
 //! The device is a loop device on a file that a thread of the test serves through FUSE.
 
 use std::fs::File;
-use std::io::{Read, Write};
-use std::os::unix::fs::{FileExt, PermissionsExt};
+use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use mainstay_fuse::Operation;
+
 use super::disk::{Mount, run};
 use crate::process::Directory;
 
 const SIZE_BYTES: u64 = 400 << 20;
-const TRANSFER_BYTES: u32 = 1 << 20;
 
-/// FUSE's operations, and the sizes of the headers of a request and of a write.
-const FORGET: u32 = 2;
-const GETATTR: u32 = 3;
-const SETATTR: u32 = 4;
-const OPEN: u32 = 14;
-const READ: u32 = 15;
-const WRITE: u32 = 16;
-const RELEASE: u32 = 18;
-const FSYNC: u32 = 20;
-const CLOSE: u32 = 25;
-const INIT: u32 = 26;
-const INTERRUPT: u32 = 36;
-const BATCH_FORGET: u32 = 42;
-const HEADER_BYTES: usize = 40;
+/// More than the requests that a test holds back, unless it holds all.
+const THREADS: usize = 16;
 
 /// A mounted file system that every user may write to, unmounted on drop.
 pub struct FaultyDisk {
@@ -50,9 +39,8 @@ struct Faults {
     flushes: u64,
 }
 
+#[derive(Default)]
 struct Device {
-    fuse: File,
-    blocks: File,
     faults: Mutex<Faults>,
     released: Condvar,
 }
@@ -66,21 +54,22 @@ impl FaultyDisk {
         let fuse =
             open("/dev/fuse".as_ref(), false).map_err(|error| format!("no FUSE: {error}"))?;
         let directory = Directory::new();
-        let (image, point) = (directory.path().join("image"), directory.path().join("mount"));
+        let image = directory.path().join("image");
+        let point = directory.path().join("mount");
         let blocks = open(&directory.path().join("blocks"), true).expect("a file");
         blocks.set_len(SIZE_BYTES).expect("a sparse file");
         File::create(&image).expect("a mount point");
         std::fs::create_dir(&point).expect("a mount point");
 
-        let options = "fd=0,rootmode=100600,user_id=0,group_id=0";
+        let options = &mainstay_fuse::mount_options(0);
         let mut mount = Command::new("mount");
         mount.args(["-i", "-n", "-c", "-t", "fuse", "-o", options, "disk"]).arg(&image);
         run(mount.stdin(fuse.try_clone().expect("a descriptor")))?;
         let image = Mount(image);
-        let (faults, released) = Default::default();
-        let device = Arc::new(Device { fuse, blocks, faults, released });
+        let device = Arc::<Device>::default();
         let served = Arc::clone(&device);
-        std::thread::spawn(move || served.serve());
+        let admit = move |operation: Operation<'_>| served.admit(operation);
+        std::thread::spawn(move || mainstay_fuse::serve(fuse, blocks, THREADS, admit));
 
         let mut attach = Command::new("losetup");
         let attached = attach.args(["--direct-io=on", "--find", "--show"]).arg(&image.0).output();
@@ -147,23 +136,15 @@ impl Drop for Held<'_> {
     }
 }
 
-fn field<const N: usize>(request: &[u8], offset: usize) -> [u8; N] {
-    *request[offset..].first_chunk().expect("a whole request")
-}
-
-fn operation(request: &[u8]) -> u32 {
-    u32::from_le_bytes(field(request, 4))
-}
-
-fn words(words: &[u32]) -> Vec<u8> {
-    words.iter().flat_map(|word| word.to_le_bytes()).collect()
-}
-
 impl Faults {
-    fn holds(&self, request: &[u8]) -> bool {
-        self.held_bytes.as_ref().is_some_and(|held| {
-            held.is_empty() || request.windows(held.len()).any(|window| window == held)
-        })
+    fn holds(&self, operation: Operation<'_>) -> bool {
+        match (&self.held_bytes, operation) {
+            (Some(held), _) if held.is_empty() => true,
+            (Some(held), Operation::Write { data, .. }) => {
+                data.windows(held.len()).any(|window| window == held)
+            }
+            _ => false,
+        }
     }
 }
 
@@ -172,72 +153,19 @@ impl Device {
         self.faults.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs until the image is unmounted.
-    fn serve(self: Arc<Self>) {
-        const FEATURES: u32 = 1 << 5 | 1 << 15 | 1 << 22; // big writes, asynchronous I/O, max_pages
-        let mut buffer = vec![0; 2 * TRANSFER_BYTES as usize];
-        while let Ok(length) = (&self.fuse).read(&mut buffer) {
-            let request = &buffer[..length];
-            let response = match operation(request) {
-                INIT => {
-                    let start = [7, 31, 0, FEATURES, 256 << 16 | 256, TRANSFER_BYTES, 1, 256];
-                    Ok(words(&[start, [0; 8]].concat()))
-                }
-                GETATTR | SETATTR => {
-                    let (bytes, sectors) = (SIZE_BYTES as u32, (SIZE_BYTES / 512) as u32);
-                    let start = [3600, 0, 0, 0, 1, 0, bytes, 0, sectors, 0];
-                    Ok(words(&[&start[..], &[0; 9], &[0o100_600, 1, 0, 0, 0, 4096, 0]].concat()))
-                }
-                OPEN => Ok(vec![0; 16]),
-                RELEASE | CLOSE => Ok(Vec::new()),
-                FORGET | INTERRUPT | BATCH_FORGET => continue,
-                READ | WRITE if !self.faults().holds(request) => self.transfer(request),
-                READ | WRITE | FSYNC => {
-                    let (device, request) = (Arc::clone(&self), request.to_vec());
-                    std::thread::spawn(move || device.respond(&request, device.delay(&request)));
-                    continue;
-                }
-                _ => Err(libc::ENOSYS),
-            };
-            self.respond(request, response);
-        }
-    }
-
-    /// Serves a request that may have to wait.
-    fn delay(&self, request: &[u8]) -> Result<Vec<u8>, i32> {
+    fn admit(&self, operation: Operation<'_>) -> io::Result<()> {
         let mut faults = self.faults();
-        while faults.holds(request) {
+        while faults.holds(operation) {
             faults.held_requests += 1;
             faults = self.released.wait(faults).unwrap_or_else(PoisonError::into_inner);
             faults.held_requests -= 1;
         }
-        if operation(request) != FSYNC {
-            return self.transfer(request);
-        }
+        let Operation::Flush = operation else { return Ok(()) };
         faults.flushes += 1;
-        let (time, fails) = (faults.flush_time, faults.flushes_fail);
+        let time = faults.flush_time;
+        let fails = faults.flushes_fail;
         drop(faults);
         std::thread::sleep(time);
-        if fails { Err(libc::EIO) } else { Ok(Vec::new()) }
-    }
-
-    fn transfer(&self, request: &[u8]) -> Result<Vec<u8>, i32> {
-        let offset = u64::from_le_bytes(field(request, HEADER_BYTES + 8));
-        let length = u32::from_le_bytes(field(request, HEADER_BYTES + 16));
-        let transferred = if operation(request) == READ {
-            let mut bytes = vec![0; length as usize];
-            self.blocks.read_exact_at(&mut bytes, offset).map(|()| bytes)
-        } else {
-            let bytes = &request[2 * HEADER_BYTES..];
-            self.blocks.write_all_at(bytes, offset).map(|()| words(&[length, 0]))
-        };
-        transferred.map_err(|_| libc::EIO)
-    }
-
-    fn respond(&self, request: &[u8], response: Result<Vec<u8>, i32>) {
-        let (body, error) = response.map_or_else(|errno| (Vec::new(), -errno), |body| (body, 0));
-        let header = words(&[16 + body.len() as u32, error.cast_unsigned()]);
-        // It fails if the request was aborted.
-        let _ = (&self.fuse).write(&[&header[..], &request[8..16], &body].concat());
+        if fails { Err(io::Error::from_raw_os_error(libc::EIO)) } else { Ok(()) }
     }
 }

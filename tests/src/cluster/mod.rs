@@ -48,7 +48,9 @@ pub struct Options {
 impl Options {
     /// Three directly connected members.
     pub fn three(kind: Kind) -> Options {
-        let (flags, data_of, kubernetes) = (Vec::new(), None, false);
+        let flags = Vec::new();
+        let data_of = None;
+        let kubernetes = false;
         Options { kind, members: 3, network: NetworkKind::Direct, flags, data_of, kubernetes }
     }
 }
@@ -98,6 +100,11 @@ impl Cluster {
             cluster.launch(number, "new");
         }
         cluster.wait_healthy();
+        // Until then, the directory of a killed member counts as incomplete.
+        for member in &cluster.members {
+            let marker = member.data.join("member/catching-up");
+            wait_for("the member has noted that it has caught up", || !marker.exists());
+        }
         cluster
     }
 

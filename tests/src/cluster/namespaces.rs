@@ -49,7 +49,8 @@ impl Namespaces {
     }
 
     fn bridge(&self) -> Result<(), String> {
-        let (name, subnet) = (&self.name, &self.subnet);
+        let name = &self.name;
+        let subnet = &self.subnet;
         ip(&format!("netns add {name}m"))?;
         ip(&format!("-n {name}m link add bridge type bridge"))?;
         ip(&format!("-n {name}m link set bridge up"))?;
@@ -63,7 +64,9 @@ impl Namespaces {
     /// A namespace for one more member.
     pub(super) fn grow(&mut self, member: usize) -> Result<(), String> {
         assert_eq!(member, self.members, "one after the other");
-        let (name, address, hardware) = (&self.name, self.address(member), hardware(member));
+        let name = &self.name;
+        let address = self.address(member);
+        let hardware = hardware(member);
         ip(&format!("netns add {name}m{member}"))?;
         self.members += 1;
         ip(&format!("-n {name}m link add v{member} type veth peer name e0 netns {name}m{member}"))?;
@@ -99,7 +102,8 @@ impl Namespaces {
 
     /// Sets the MAC address of `other` in the neighbour table of `of`.
     fn neighbour(&self, of: usize, other: usize, hardware: &str) -> Result<(), String> {
-        let (name, address) = (&self.name, self.address(other));
+        let name = &self.name;
+        let address = self.address(other);
         ip(&format!(
             "-n {name}m{of} neighbour replace {address} lladdr {hardware} dev e0 nud permanent"
         ))?;

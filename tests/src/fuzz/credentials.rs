@@ -1,11 +1,11 @@
 //! Fuzz targets for credentials and policy files.
 
-use mainstay_gate::abac::Policies;
-use mainstay_gate::front_proxy::unescape;
-use mainstay_gate::jwt::Unverified;
-use mainstay_gate::key::{self, ALGORITHMS, PublicKey};
-use mainstay_gate::token_file::TokenFile;
-use mainstay_gate::{account_of, bootstrap_token, node_named};
+use mainstay_credentials::abac::Policies;
+use mainstay_credentials::front_proxy::unescape;
+use mainstay_credentials::jwt::Unverified;
+use mainstay_credentials::key::{self, ALGORITHMS, PublicKey};
+use mainstay_credentials::token_file::TokenFile;
+use mainstay_credentials::{account_of, bootstrap_token, node_named};
 use mainstay_json::Value;
 
 /// Parses tokens, keys, user names and policies. An unsigned token must never verify.

@@ -111,7 +111,8 @@ pub fn patch(data: &[u8]) {
     else {
         return;
     };
-    let (document, patch) = (document.into_value(), patch.into_value());
+    let document = document.into_value();
+    let patch = patch.into_value();
     let _refused = patch::json::apply(&document, &patch);
     let mut merged = document.clone();
     if patch::merge::apply(&mut merged, patch.clone()).is_ok() {

@@ -53,8 +53,10 @@ fn run(data: &[u8], step: usize) -> (Vec<String>, Vec<u8>) {
     roster.update([1, 2]);
     let mut session = Session::accept(identity(2));
     // The version of the corpus, whose frames have checksums.
-    let (least_version, newest_version) = (5, 5);
-    let (identity, peer_urls) = (identity(1), Vec::new());
+    let least_version = 5;
+    let newest_version = 5;
+    let identity = identity(1);
+    let peer_urls = Vec::new();
     let hello = Hello { identity, to: 2, least_version, newest_version, peer_urls };
     let hello = wire::hello(&hello);
     let mut events = Vec::new();

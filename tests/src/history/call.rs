@@ -95,11 +95,12 @@ async fn send<Q: Message, A: Message + Default>(
         Ok(Some(Ok(reply))) => read(reply),
         Ok(Some(Err(failure))) => {
             let text = format!("{}: {}", failure.code, failure.message);
-            match UNCERTAIN.contains(&failure.code)
+            if UNCERTAIN.contains(&failure.code)
                 && !WITHOUT_EFFECT.contains(&failure.message.as_str())
             {
-                true => Outcome::Unknown(text),
-                false => Outcome::Refused(text),
+                Outcome::Unknown(text)
+            } else {
+                Outcome::Refused(text)
             }
         }
     }
@@ -127,7 +128,8 @@ fn put(key: &str, value: &str) -> PutRequest {
 }
 
 fn range(key: &str, end: &str, serializable: bool) -> RangeRequest {
-    let (key, range_end) = (key.to_owned().into(), end.to_owned().into());
+    let key = key.to_owned().into();
+    let range_end = end.to_owned().into();
     RangeRequest { key, range_end, serializable, ..Default::default() }
 }
 

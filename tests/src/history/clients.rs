@@ -69,7 +69,8 @@ pub(crate) struct Clients {
 
 impl Clients {
     pub(crate) fn start(clock: Clock, members: &[String], load: &Load) -> Clients {
-        let (stop, answered) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
+        let stop = Arc::new(AtomicBool::new(false));
+        let answered = Arc::new(AtomicU64::new(0));
         let mut work = Vec::new();
         for number in 0..load.clients {
             let worker = Worker {
@@ -141,7 +142,8 @@ impl Worker {
             let returned = self.clock.now();
             self.learn(&call, &outcome);
             let failed = !matches!(outcome, Outcome::Done { .. });
-            let (client, member) = (self.number, self.member);
+            let client = self.number;
+            let member = self.member;
             operations.push(Operation { client, member, call, invoked, returned, outcome });
             if !failed {
                 self.answered.fetch_add(1, Ordering::Relaxed);

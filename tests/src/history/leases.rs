@@ -127,7 +127,8 @@ impl Life {
                 record.forgotten = Some(self.clock.now());
                 return;
             }
-            (record.renewed, record.renewals) = (sent, record.renewals + 1);
+            record.renewed = sent;
+            record.renewals += 1;
         }
     }
 

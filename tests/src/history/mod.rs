@@ -181,7 +181,8 @@ impl Run {
 
     /// Waits for `more` further successful calls.
     pub fn wait_for_responses(&self, more: u64) {
-        let (begin, started) = (self.answered(), Instant::now());
+        let begin = self.answered();
+        let started = Instant::now();
         while self.answered() < begin + more {
             assert!(started.elapsed() < WORK_TIMEOUT, "no {more} answers within {WORK_TIMEOUT:?}");
             std::thread::sleep(Duration::from_millis(5));

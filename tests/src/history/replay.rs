@@ -16,6 +16,7 @@ pub(super) fn replay(history: &History) -> Result<(), String> {
         Some((change.revision, versions.seen(change)))
     });
     let translated = checked::History {
+        jumps: Vec::new(),
         operations: history.operations.iter().map(operation).collect(),
         start_revision: START_REVISION,
         start: Vec::new(),
@@ -64,7 +65,8 @@ fn request(call: &Call) -> checked::Request {
     match call {
         Call::Get { key, serializable } => read(one(key), *serializable),
         Call::List { serializable } => {
-            let (start, end) = (bytes(PREFIX), Some(bytes(PREFIX_END)));
+            let start = bytes(PREFIX);
+            let end = Some(bytes(PREFIX_END));
             read(checked::Keys::Range { start, end }, *serializable)
         }
         Call::Put { key, value } => {

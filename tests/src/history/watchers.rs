@@ -144,7 +144,8 @@ impl Watcher {
     }
 
     fn take(&mut self, response: &WatchResponse) {
-        let (last, now) = (self.last(), self.clock.now());
+        let last = self.last();
+        let now = self.clock.now();
         let changes = changes_of(response);
         // A revision must arrive in one response, or resuming after it would lose the rest.
         if let Some(change) = changes.first().filter(|change| change.revision <= last) {

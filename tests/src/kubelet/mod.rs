@@ -31,9 +31,9 @@ pub struct Kubelet {
 
 /// The head of a request.
 #[derive(Debug)]
-pub(crate) struct Head {
+pub struct Head {
     /// Path and query.
-    pub(crate) target: String,
+    pub target: String,
     text: String,
 }
 
@@ -59,7 +59,8 @@ impl Kubelet {
         let recorded = asked.clone();
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                let (config, recorded) = (config.clone(), recorded.clone());
+                let config = config.clone();
+                let recorded = recorded.clone();
                 // A disconnect ends only that connection.
                 thread::spawn(move || serve(stream, config, &recorded));
             }
@@ -159,10 +160,7 @@ fn upgrade_connection<S: Read + Write>(mut stream: S, head: &Head) -> io::Result
             return stream.write_all(refusal.as_bytes());
         }
         let mut socket = WebSocket::accept(stream, head.header("sec-websocket-key"), expected)?;
-        return match forwards {
-            true => Spdy::new(socket).forward(),
-            false => socket.run(head),
-        };
+        return if forwards { Spdy::new(socket).forward() } else { socket.run(head) };
     }
     let protocol = if forwards { "portforward.k8s.io" } else { "v4.channel.k8s.io" };
     let accepted = format!(

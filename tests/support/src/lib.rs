@@ -1,5 +1,6 @@
 //! Support for the tests of every crate: waiting, reporting a skipped test, and locating recorded data.
 
+pub mod compression;
 pub mod recordings;
 pub mod wait;
 
@@ -31,7 +32,8 @@ pub fn skip(what: &str, reason: impl Display) {
     let verb = if is_deferred { "DEFERRED" } else { "SKIPPED" };
     // The test harness captures `eprintln!`, but not writes to the handle.
     // `tests/run` reads this line, so it is written in one piece.
-    let (reason, thread) = (reason.to_string().replace('\n', " "), std::thread::current());
+    let reason = reason.to_string().replace('\n', " ");
+    let thread = std::thread::current();
     let line = format!("{verb}: {what}: {reason} [in {}]\n", thread.name().unwrap_or(what));
     let _lost = std::io::stderr().write_all(line.as_bytes());
     if let Some(file) = unlisted.filter(|_| !is_deferred) {

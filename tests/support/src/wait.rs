@@ -1,6 +1,8 @@
 //! Waits for a condition by polling. The deadline only ends a test that hangs.
 
 use std::fmt::Display;
+use std::pin::pin;
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 /// How long a test waits for an event on a busy machine.
@@ -121,6 +123,14 @@ impl Wait {
     fn pause(self, waited: Duration, what: &str, found: &str) -> Duration {
         assert!(waited < self.timeout, "not within {:?}: {what}\n{found}", self.timeout);
         waited.clamp(FIRST_PAUSE, self.pause_max)
+    }
+}
+
+/// Runs a future that never waits, as with in-memory storage.
+pub fn done<T>(future: impl Future<Output = T>) -> T {
+    match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
+        Poll::Ready(output) => output,
+        Poll::Pending => panic!("the future waits"),
     }
 }
 

@@ -23,7 +23,8 @@ fn every_service_owns_its_address_after_failovers() {
     let service = json!({"metadata": {"generateName": "s-"}, "spec": {"ports": [{"port": 80}]}});
     for _kill in 0..3 {
         let (leader, followers) = cluster.roles();
-        let (created, is_done) = (AtomicUsize::new(0), AtomicBool::new(false));
+        let created = AtomicUsize::new(0);
+        let is_done = AtomicBool::new(false);
         let create = |member: usize| {
             let mut client = apis[member].connect();
             // Bounded, so that the threads also end when the test fails.

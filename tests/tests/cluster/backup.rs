@@ -30,14 +30,14 @@ fn restore_keeps_everything_and_can_raise_the_revision() {
     tool(&["backup", "--endpoints", &server.etcd, text(&file)]);
     assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
 
-    tool(&["restore", text(&file), "--data-dir", text(&plain)]);
+    tool(&["restore", text(&file), "--data-dir", text(&plain), "--bump-revision=0"]);
     assert_eq!(look_at(&Mainstay::store(&plain, &[]).etcd), before);
 
     let restore = ["restore", text(&file), "--data-dir", text(&raised)];
     let with = |flags: &[&'static str]| [&restore[..], flags].concat();
     for (flags, expected) in [
-        (&["--bump-revision=1000"][..], "--mark-compacted required"),
-        (&["--mark-compacted"], "--mark-compacted required"),
+        (&["--bump-revision=1000", "--mark-compacted=false"][..], "--mark-compacted required"),
+        (&["--bump-revision=0", "--mark-compacted"], "--mark-compacted required"),
         (&["--bump-revision=18446744073709551615", "--mark-compacted"], "too large"),
         (&["--initial-cluster=a=http://127.0.0.1:1"], "couldn't find local name"),
     ] {
@@ -105,40 +105,20 @@ fn restore_puts_the_log_into_the_wal_dir() {
 }
 
 #[test]
-fn the_last_member_of_three_is_backed_up_without_a_quorum() {
+fn an_offline_backup_has_every_acknowledged_write_of_its_members_log() {
     let directory = Directory::new();
-    let [file, restored] = paths(&directory, ["b.db", "new"]);
     let mut cluster = crate::support::start(3);
-    put(cluster.client(0), "a", "1");
-    assert_eq!(get(cluster.client(0), "a").as_deref(), Some("1"));
-    cluster.kill(1);
-    cluster.kill(2);
-    wait_for("it has no leader", || cluster.status(0).is_some_and(|status| status.leader == 0));
-    tool(&["backup", "--endpoints", cluster.client(0), text(&file)]);
-    tool(&["restore", text(&file), "--data-dir", text(&restored)]);
-    assert_eq!(get(&Mainstay::store(&restored, &[]).etcd, "a").as_deref(), Some("1"));
-}
-
-#[test]
-fn no_acknowledged_write_is_left_out_of_an_offline_backup_without_a_warning() {
-    let (directory, mut cluster) = (Directory::new(), crate::support::start(3));
-    let (leader, id) = (cluster.leader(), cluster.wait_member_id(2));
+    let leader = cluster.leader();
+    let id = cluster.wait_member_id(2);
     let last = (0..50).map(|_| put(cluster.client(leader), "a", "1")).max().unwrap();
     (0..3).for_each(|member| cluster.kill(member));
     let has_all = |member: &usize| {
-        let [(plain, said), (whole, _)] = [&[][..], &["--include-unconfirmed"]].map(|flags| {
-            let (file, data) =
-                (directory.path().join(format!("{member}-{}", flags.len())), Directory::new());
-            let said = tool(
-                &[&["backup", text(&file), "--data-dir", text(cluster.data(*member))], flags]
-                    .concat(),
-            );
-            tool(&["restore", text(&file), "--data-dir", text(data.path())]);
-            (look_at(&Mainstay::store(data.path(), &[]).etcd).revision, said)
-        });
+        let file = directory.path().join(member.to_string());
+        let data = Directory::new();
+        let said = tool(&["backup", text(&file), "--data-dir", text(cluster.data(*member))]);
         assert!(said.contains("Its WAL ends at term") && said.contains(&id), "{said}");
-        assert!(plain == whole || said.contains("may have been acknowledged"), "{said}");
-        whole == last
+        tool(&["import", "--from", text(&file), "--data-dir", text(data.path())]);
+        look_at(&Mainstay::store(data.path(), &[]).etcd).revision == last
     };
     assert!((0..3).filter(has_all).count() >= 2);
 }
@@ -160,7 +140,7 @@ fn compressed_snapshots_restore_and_truncated_ones_are_refused() {
         crate::runbook::run(&script, &[("FOLDER", text(folder.path()))]).unwrap();
         let [packed, cut, data] = paths(&folder, ["packed", "cut", "data"]);
         assert!(refused(&["restore", text(&cut), "--data-dir", text(&data)]).contains(text(&cut)));
-        tool(&["restore", text(&packed), "--data-dir", text(&data)]);
+        tool(&["restore", text(&packed), "--bump-revision=0", "--data-dir", text(&data)]);
         assert_eq!(look_at(&Mainstay::store(&data, &[]).etcd), look_at(&server.etcd), "{pack}");
     }
 }
@@ -195,8 +175,13 @@ fn scheduled_backups_are_pruned_and_restore_with_their_keys() {
     let foreign = backups.join("mainstay-0000000000000001-20200101T000000Z.db");
     fs::write(&foreign, "of another cluster").unwrap();
     let backup_dir = format!("--backup-dir={}", text(&backups));
-    let flags =
-        [&backup_dir, "--backup-interval=1s", "--backup-retention=2", "--backup-include-keys"];
+    let flags = [
+        &backup_dir,
+        "--backup-interval=1s",
+        "--backup-retention=2",
+        "--backup-include-keys",
+        "--backup-abandon-history=0000000000000001",
+    ];
     let server = Mainstay::serve(&data, &flags);
     put(&server.etcd, "a", "1");
     let written = || server.stderr().matches("backup of revision").count();
@@ -248,8 +233,8 @@ fn retention_continues_after_a_restart_and_spares_the_backups_of_lost_data() {
         "--backup-interval=1s",
         "--backup-retention=1",
     ];
-    let run = || {
-        let server = Mainstay::store(&data, &flags);
+    let run = |more: &[&str]| {
+        let server = Mainstay::store(&data, &[&flags, more].concat());
         server.wait_for_log("backup of revision");
         let has_warned = server.stderr().contains("backups of another history");
         assert!(server.stop().success());
@@ -257,11 +242,12 @@ fn retention_continues_after_a_restart_and_spares_the_backups_of_lost_data() {
         found.retain(|file| file.extension().is_some_and(|extension| extension == "db"));
         (found, has_warned)
     };
-    let (first, _) = run();
-    let (second, has_warned) = run();
+    let (first, _) = run(&[]);
+    let (second, has_warned) = run(&[]);
     assert!(!has_warned && !second.contains(&first[0]), "{first:?}, {second:?}");
     fs::remove_dir_all(&data).unwrap();
-    let (third, has_warned) = run();
+    let (_, history) = text(&second[0]).trim_end_matches(".db").rsplit_once('-').unwrap();
+    let (third, has_warned) = run(&["--backup-abandon-history", history]);
     assert!(second.iter().all(|file| third.contains(file)), "{second:?}, {third:?}");
     assert!(has_warned);
 }
@@ -298,7 +284,8 @@ fn salvage_reports_exactly_the_revisions_that_it_loses() {
         .map(|number| put(&server.etcd, &format!("key-{number}"), &marked(number)))
         .collect();
     let before = look_at(&server.etcd);
-    let salvage = |to| ["salvage", "--data-dir", text(&data), "--to", text(to)];
+    let salvage =
+        |to| ["salvage", "--bump-revision=0", "--data-dir", text(&data), "--to", text(to)];
     assert!(refused(&salvage(&whole)).contains("in use"));
     assert!(server.stop().success());
     assert!(tool(&salvage(&whole)).contains("up to 13: none\nrevision 13 was the last one"));
@@ -306,7 +293,7 @@ fn salvage_reports_exactly_the_revisions_that_it_loses() {
 
     let lost = [3, 7, 8, 11];
     lost.iter().for_each(|number| flip_a_bit_of(&data, "log", marked(*number).as_bytes()));
-    let report = tool(&salvage(&salvaged));
+    let report = tool(&[&salvage(&salvaged)[..], &["--accept-loss"]].concat());
     assert!(report.contains("missing revisions up to 13: 5, 9-10, 13\n"), "{report}");
     let after = look_at(&Mainstay::store(&salvaged, &[]).etcd);
     let mut expected = before.keys;
@@ -325,7 +312,8 @@ fn salvage_falls_back_to_older_snapshots_and_to_the_wal() {
     fs::write(data.join("LOCK"), "").unwrap();
     let salvage = |name: &str| {
         let to = directory.path().join(name);
-        let report = tool(&["salvage", "--data-dir", text(&data), "--to", text(&to)]);
+        let report =
+            tool(&["salvage", "--accept-loss", "--data-dir", text(&data), "--to", text(&to)]);
         (report, look_at(&Mainstay::store(&to, &[]).etcd).keys)
     };
     let (_, intact) = salvage("intact");

@@ -9,25 +9,19 @@ use mainstay_tests::migration::{text, tool};
 use mainstay_tests::process::{Directory, Mainstay};
 
 use crate::serving::wait_for_state;
-use crate::support::{copy_directory, get, put, start, try_put, wait_for, wait_for_voters};
+use crate::support::{
+    assert_refuses, copy_directory, get, put, start, try_put, wait_for, wait_for_voters,
+};
 
 fn import(cluster: &Cluster, member: usize, file: &Path) {
     fs::remove_dir_all(cluster.data(member)).unwrap();
     tool(&["import", "--from", text(file), "--data-dir", text(cluster.data(member))]);
 }
 
-#[track_caller]
-fn assert_refuses(cluster: &mut Cluster, member: usize, flags: &[&str], expected: &str) {
-    let before = cluster.log(member).len();
-    cluster.start_member_with(member, flags);
-    cluster.wait_exit(member);
-    let log = cluster.log(member).split_off(before);
-    assert!(log.contains(expected), "{log}");
-}
-
 #[test]
 fn imports_of_one_backup_form_one_cluster_and_other_data_is_refused() {
-    let (mut cluster, files) = (start(3), Directory::new());
+    let mut cluster = start(3);
+    let files = Directory::new();
     let [older, newer] = ["older", "newer"].map(|value| {
         let file = files.path().join(value);
         put(cluster.client(0), "kept", value);
@@ -101,9 +95,11 @@ fn old_members_stay_out_after_force_new_cluster() {
 
 #[test]
 fn member_from_an_older_copy_catches_up_and_votes_again() {
-    let (mut cluster, files) = (start(3), Directory::new());
+    let mut cluster = start(3);
+    let files = Directory::new();
     let (leader, followers) = cluster.roles();
-    let (member, copy) = (followers[0], files.path().join("copy"));
+    let member = followers[0];
+    let copy = files.path().join("copy");
     cluster.stop(member);
     copy_directory(cluster.data(member), &copy);
     cluster.start_member(member);

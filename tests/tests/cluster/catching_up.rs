@@ -7,7 +7,7 @@ use std::path::Path;
 
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::{Cluster, Kind, NetworkKind, Options};
-use mainstay_tests::migration::{text, tool};
+use mainstay_tests::migration::{refused, text, tool};
 use mainstay_tests::process::Directory;
 
 use crate::release::served;
@@ -23,7 +23,8 @@ pub(crate) fn write_more_than_arrives_at(cluster: &Cluster, member: usize) {
 
 /// Waits until the WAL has the first values of [`write_more_than_arrives_at`].
 pub(crate) fn wait_for_a_part_of_the_log(data: &Path) {
-    let (wal, value) = (data.join("member/wal"), marked(5));
+    let wal = data.join("member/wal");
+    let value = marked(5);
     wait_for("the member has a part of the log", || {
         let has_value = |content: Vec<u8>| String::from_utf8_lossy(&content).contains(&value);
         wal.is_dir() && files(&wal).iter().any(|path| fs::read(path).is_ok_and(has_value))
@@ -43,10 +44,7 @@ fn a_member_that_repairs_itself_serves_the_clusters_release() {
     write_more_than_arrives_at(&cluster, 2);
     cluster.stop(0);
     cluster.start_member_with(0, &["--emulated-version=1.35"]);
-    wait_for("the record", || {
-        let record = crate::support::get_at(cluster.client(1), "/registry/mainstay-release", 0);
-        record.is_ok_and(|value| value.is_some())
-    });
+    wait_for("the record", || crate::release::records_1_35(cluster.client(1)));
 
     let segment = cluster.data(2).join("member/wal/0000000000000001.log");
     let segment = fs::OpenOptions::new().write(true).open(segment).unwrap();
@@ -85,7 +83,7 @@ fn recoveries_warn_of_a_member_that_has_not_caught_up() {
             ["backup", "--data-dir", data, "--include-unconfirmed", text(&backup)],
             ["salvage", "--data-dir", data, "--to", text(&salvaged)],
         ] {
-            let output = tool(&command);
+            let output = if is_warned_of { refused(&command) } else { tool(&command) };
             assert_eq!(output.contains(WARNING), is_warned_of, "{command:?}: {output}");
         }
         cluster.start_member_with(member, &["--force-new-cluster"]);

@@ -91,7 +91,8 @@ fn counts(members: &[String]) -> [f64; 2] {
 
 fn check_counts(api: &ApiServer, members: &[String]) {
     let mut client = api.connect().patiently();
-    let (space, mut exceeded) = (Namespace::create(&mut client), Vec::new());
+    let space = Namespace::create(&mut client);
+    let mut exceeded = Vec::new();
     for row in &ROWS {
         if row.has_quota {
             space.add_quota(&mut client, REQUESTS);
@@ -117,7 +118,8 @@ fn check_counts(api: &ApiServer, members: &[String]) {
 /// Deletes a namespace while clients of all servers create pods in it.
 fn check_deletion(apis: &[ApiServer]) {
     const CREATORS: usize = 12;
-    let (space, created) = (Namespace::create(&mut apis[0].connect()), AtomicUsize::new(0));
+    let space = Namespace::create(&mut apis[0].connect());
+    let created = AtomicUsize::new(0);
     let versions = at_once(apis, 1 + CREATORS, |client, number| {
         if number == 0 {
             wait_for("the creations are under way", || {
@@ -181,7 +183,8 @@ fn a_burst_of_consistent_gets_lets_other_users_pass() {
     set_round_trip(&cluster, Duration::from_millis(400));
     let served = block_on(async {
         let mut clients = join_all((0..=GETS / 50).map(|_| api.connect_http2())).await;
-        let (node, mut burst) = (clients.pop().unwrap(), FuturesUnordered::new());
+        let node = clients.pop().unwrap();
+        let mut burst = FuturesUnordered::new();
         let get = |path: &str| ::http::Request::get(format!("https://localhost{path}"));
         let send = async |client: SendRequest<Bytes>, request: ::http::request::Builder| {
             let sent = client.ready().await.unwrap().send_request(request.body(()).unwrap(), true);

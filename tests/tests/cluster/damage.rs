@@ -91,7 +91,8 @@ fn lone_server_refuses_damage_to_its_last_writes_and_salvage_keeps_the_rest() {
 
         let directory = Directory::new();
         let new = directory.path().join("new");
-        let report = tool(&["salvage", "--data-dir", text(server.data(0)), "--to", text(&new)]);
+        let data = text(server.data(0));
+        let report = tool(&["salvage", "--accept-loss", "--data-dir", data, "--to", text(&new)]);
         assert!(report.contains("are lost"), "{report}");
         let salvaged = Mainstay::store(&new, &[]);
         for number in 0..10 {
@@ -185,7 +186,8 @@ fn scrubber_of_a_lone_server_saves_its_state_from_damaged_files() {
 fn scrubber_of_a_member_fetches_a_damaged_entry() {
     let mut cluster = start(3);
     let (leader, followers) = cluster.roles();
-    let (member, revision) = (followers[0], seal_a_segment(cluster.client(leader)));
+    let member = followers[0];
+    let revision = seal_a_segment(cluster.client(leader));
     let last = put(cluster.client(leader), "old", "newer");
     cluster.assert_replicas_equal(last);
     cluster.stop(member);

@@ -131,7 +131,8 @@ fn wait_for_member_format(cluster: &Cluster) {
 
 fn alarms(address: &str) -> Vec<i32> {
     let listed: AlarmResponse = block_on(async {
-        let (client, path) = (Client::connect(address).await, "/etcdserverpb.Maintenance/Alarm");
+        let client = Client::connect(address).await;
+        let path = "/etcdserverpb.Maintenance/Alarm";
         client.unary(path, &AlarmRequest::default()).await.expect("the alarms")
     });
     listed.alarms.iter().map(|alarm| alarm.alarm).collect()
@@ -196,7 +197,8 @@ fn delete_and_compact(disk: &SmallDisk) {
     if !has_etcdctl("compaction on a full disk") {
         return;
     }
-    let (data, value) = (disk.path().join("data"), "x".repeat(1_000_000));
+    let data = disk.path().join("data");
+    let value = "x".repeat(1_000_000);
     let server = Mainstay::store(&data, &[]);
     let written =
         (0..200).map_while(|key| try_put(&server.etcd, &format!("k{}", key % 30), &value).ok());
@@ -262,6 +264,36 @@ fn server_starts_on_a_full_disk() {
             disk.empty();
         }
     }
+}
+
+#[test]
+fn full_btrfs_takes_deletions_and_the_doctor_names_it() {
+    let disk = match SmallDisk::btrfs(400 << 20) {
+        Ok(disk) => disk,
+        Err(reason) => return mainstay_tests::skip("a full Btrfs", reason),
+    };
+    let data = disk.path().join("data");
+    let mut doctor = std::process::Command::new(mainstay_tests::process::mainstayctl());
+    let report = doctor.arg("doctor").arg("--data-dir").arg(&data).output().unwrap().stdout;
+    assert!(String::from_utf8_lossy(&report).contains("is on Btrfs"), "{}", report.escape_ascii());
+    let mut server = Mainstay::store(&data, &[]);
+    (0..=200).for_each(|key| _ = put(&server.etcd, &key.to_string(), "value"));
+    for keys in [0..100, 100..200] {
+        disk.fill();
+        block_on(async {
+            let client = Client::connect(&server.etcd).await;
+            for key in keys.map(|key: u32| key.to_string().into()) {
+                let request = DeleteRangeRequest { key, ..DeleteRangeRequest::default() };
+                let response: DeleteRangeResponse =
+                    client.unary("/etcdserverpb.KV/DeleteRange", &request).await.unwrap();
+                assert_eq!(response.deleted, 1);
+            }
+        });
+        server.kill();
+        disk.fill();
+        server = Mainstay::store(&data, &[]);
+    }
+    assert_eq!(get(&server.etcd, "200").as_deref(), Some("value"));
 }
 
 /// XFS keeps a small directory in its inode. A rename needs a block if the second name does not fit there.
@@ -332,7 +364,8 @@ fn workers_of_the_wal_get_their_priority_in_a_pid_namespace() {
             "it is not permitted",
         );
     }
-    let (data, mut command) = (mainstay_tests::process::Directory::new(), unshared());
+    let data = mainstay_tests::process::Directory::new();
+    let mut command = unshared();
     command
         .arg(mainstay_tests::process::binary())
         .args(["store", "--listen-client-urls=http://127.0.0.1:0", "--data-dir"])

@@ -27,7 +27,8 @@ fn run(directory: &Path, variables: &[(&str, &str)], command: &str) -> Result<St
 #[test]
 fn a_backup_skips_members_that_hang_or_are_down_and_needs_no_quorum() {
     let _turn = one_at_a_time();
-    let (mut cluster, work) = (Cluster::start(Options::three(Kind::Mainstay)), Directory::new());
+    let mut cluster = Cluster::start(Options::three(Kind::Mainstay));
+    let work = Directory::new();
     let (leader, followers) = cluster.roles();
     let urls =
         [followers[0], followers[1], leader].map(|one| format!("http://{}", cluster.client(one)));
@@ -38,7 +39,8 @@ fn a_backup_skips_members_that_hang_or_are_down_and_needs_no_quorum() {
     let said = backup("a").unwrap();
     assert!(said.contains(&format!("{}: no response", urls[0])), "{said}");
     followers.iter().for_each(|one| cluster.kill(*one));
-    let said = backup("b").unwrap();
+    assert!(backup("b").unwrap_err().contains("--accept-loss"));
+    let said = backup("b --accept-loss").unwrap();
     assert!(said.contains("no quorum") && said.contains(&format!("using {}", urls[2])), "{said}");
     cluster.kill(leader);
     let said = backup("c").unwrap_err();

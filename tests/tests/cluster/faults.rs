@@ -243,9 +243,10 @@ fn fill_follower(disk: &SmallDisk) {
     while cluster.is_running(member) && full_at.elapsed() < Duration::from_secs(5) {
         std::thread::sleep(Duration::from_millis(50));
     }
-    announce(match cluster.is_running(member) {
-        true => "the member with the full disk goes on",
-        false => "the member with the full disk has ended",
+    announce(if cluster.is_running(member) {
+        "the member with the full disk goes on"
+    } else {
+        "the member with the full disk has ended"
     });
     run.wait_for_responses(RESPONSES);
     cluster.kill(member);

@@ -89,7 +89,8 @@ fn a_held_leader_stays_leader_and_live() {
     let directory = Directory::new();
     let cluster = start(&directory, true);
     (0..3).for_each(|member| wait_until_live(&cluster, member));
-    let ((leader, followers), before) = (cluster.roles(), term(&cluster));
+    let (leader, followers) = cluster.roles();
+    let before = term(&cluster);
     // The standby thread repeats what Raft left at its last tick, which must have reached both followers.
     std::thread::sleep(Duration::from_millis(500));
     let grant = LeaseGrantRequest { id: 7, ttl: 5 };
@@ -105,8 +106,8 @@ fn a_held_leader_stays_leader_and_live() {
     let address = cluster.client(leader).to_owned();
     let renewal = std::thread::spawn(move || {
         block_on(async {
-            let (client, request) =
-                (Client::connect(&address).await, LeaseKeepAliveRequest { id: 7 });
+            let client = Client::connect(&address).await;
+            let request = LeaseKeepAliveRequest { id: 7 };
             let renewed = client.unary("/etcdserverpb.Lease/LeaseKeepAlive", &request).await;
             renewed.map(|renewed: LeaseKeepAliveResponse| renewed.ttl).unwrap()
         })

@@ -15,7 +15,8 @@ fn a_snapshot_of_half_the_budget_is_installed_within_it() {
     let learner = cluster.add_stopped_learner(0);
     let budget = format!("--max-memory-bytes={}", BUDGET_KIB << 10);
     cluster.start_member_with(learner, &["--initial-cluster-state=existing", &budget]);
-    let (leader, value) = (cluster.client(0).to_owned(), "x".repeat(125_000));
+    let leader = cluster.client(0).to_owned();
+    let value = "x".repeat(125_000);
     let keys = BUDGET_KIB / 2 / 125;
     let write =
         |count: usize| (0..count).map(|key| put(&leader, &(key % keys).to_string(), &value)).max();
@@ -55,5 +56,5 @@ fn a_snapshot_of_half_the_budget_is_installed_within_it() {
     };
     let peak = kib("VmHWM:") - kib("RssFile:");
     eprintln!("the peak is {} MiB", peak >> 10);
-    assert!(peak <= BUDGET_KIB);
+    assert!(peak <= BUDGET_KIB, "the peak is {peak} KiB");
 }

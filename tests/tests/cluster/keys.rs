@@ -119,10 +119,7 @@ fn a_node_that_is_restored_without_its_keys_warns_until_they_are_back() {
     assert!(fingerprint.starts_with("SHA-256 "), "{fingerprint}");
 
     let output = tool(&["restore", text(&backup), "--data-dir", text(&new)]);
-    assert!(
-        output.contains("warning: the Kubernetes data came without its certificate"),
-        "{output}"
-    );
+    assert!(output.contains("note: the Kubernetes data came without its certificate"), "{output}");
     // After the first start, only the store's record tells which CA the data had.
     for _ in 0..2 {
         let server = Mainstay::serve(&new, &[]);

@@ -35,9 +35,11 @@ fn under_load(cluster: &mut Cluster, members: &[usize], change: impl FnOnce(&mut
     let addresses =
         Vec::from_iter(members.repeat(4).into_iter().map(|one| cluster.client(one).to_owned()));
     // The clients also end if `change` fails.
-    let (is_done, end) = (AtomicBool::new(false), Instant::now() + TIMEOUT);
+    let is_done = AtomicBool::new(false);
+    let end = Instant::now() + TIMEOUT;
     let run = async |(number, address): (usize, &String)| {
-        let (client, key) = (Client::connect(address).await.requiring_leader(), number.to_string());
+        let client = Client::connect(address).await.requiring_leader();
+        let key = number.to_string();
         for version in
             (1..).take_while(|_| !is_done.load(Ordering::Relaxed) && Instant::now() < end)
         {
@@ -183,7 +185,8 @@ fn a_move_to_an_absent_member_pauses_no_write() {
                 write(&client, "key").await.unwrap();
             }
         };
-        let (moving, writing) = (pin!(moving), pin!(writing));
+        let moving = pin!(moving);
+        let writing = pin!(writing);
         let Either::Right(((), moving)) = select(moving, writing).await else {
             panic!("the writes have waited")
         };

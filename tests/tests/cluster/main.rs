@@ -20,6 +20,7 @@ mod joining;
 mod keys;
 mod lag;
 mod leader_changes;
+mod losses;
 mod manual;
 mod members;
 mod moving;

@@ -92,7 +92,8 @@ fn a_cluster_moves_in_and_out_with_its_keys() {
     let directory = Directory::new();
     let [old, new, keyless] = ["old", "new", "keyless"].map(|name| directory.path().join(name));
     let (etcd, token) = old_cluster(&old);
-    let (url, pki) = (format!("https://{}", etcd.address), old.join("pki"));
+    let url = format!("https://{}", etcd.address);
+    let pki = old.join("pki");
     let variables =
         |data| [("ETCD", &url[..]), ("PKI", text(&pki)), ("DATA_DIR", data), ("FLAGS", PORTS)];
     let start = |data| Mainstay::spawn(shell(&format!("exec {serve}"), &variables(data)));

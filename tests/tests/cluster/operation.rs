@@ -162,7 +162,8 @@ fn leases_outlive_their_leaders() {
     let _exclusive = one_at_a_time();
     let Some(options) = options("leases", NetworkKind::Direct) else { return };
     let mut cluster = Cluster::start(options);
-    let (clock, members) = (Clock::start(), cluster.clients());
+    let clock = Clock::start();
+    let members = cluster.clients();
     // The grace period covers two elections, each of which restarts the full TTL.
     let holder = |number, ttl_seconds, renewed_seconds| LeaseHolder {
         number,

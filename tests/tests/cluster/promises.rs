@@ -26,7 +26,8 @@ fn an_alarm_holds_at_every_member_once_it_is_acknowledged() {
     let cluster = start(3);
     for (kind, text) in [(AlarmType::NoSpace, "space exceeded"), (AlarmType::Corrupt, "corrupt")] {
         for at in 0..3 {
-            let (next, last) = ((at + 1) % 3, (at + 2) % 3);
+            let next = (at + 1) % 3;
+            let last = (at + 2) % 3;
             assert_eq!(alarm(&cluster, at, AlarmAction::Activate, kind), 1);
             let refusal = try_put(cluster.client(next), "a", "1").expect_err("the alarm is raised");
             assert!(refusal.message.contains(text), "{refusal:?}");

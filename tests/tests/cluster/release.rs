@@ -23,6 +23,11 @@ pub(crate) fn served(data: &Path) -> u8 {
     minor
 }
 
+pub(crate) fn records_1_35(endpoint: &str) -> bool {
+    let record = crate::support::get_at(endpoint, KEY, 0);
+    record.is_ok_and(|value| value.is_some_and(|text| text.contains("1.35")))
+}
+
 fn serve(data: &Path) -> Command {
     let mut command = Command::new(binary());
     command.args(["--secure-port=0", "--listen-client-urls=http://127.0.0.1:0"]);
@@ -52,13 +57,30 @@ fn the_flag_precedes_the_variable_and_both_are_remembered() {
 }
 
 #[test]
+fn a_new_cluster_records_the_default_and_an_unrecorded_one_stays_at_1_36() {
+    for (flag, record, minor) in [
+        ("--emulated-version=", Some(r#"{"format":1,"release":"1.37"}"#), 37),
+        ("--emulated-version=1.36", None, 36),
+    ] {
+        let directory = Directory::new();
+        let server = Mainstay::serve(directory.path(), &[flag]);
+        assert_eq!(get(&server.etcd, KEY).as_deref(), record);
+        server.kill();
+        let _server = Mainstay::serve(directory.path(), &[]);
+        assert_eq!(served(directory.path()), minor);
+    }
+}
+
+#[test]
 fn an_external_etcd_keeps_the_release() {
-    let (etcd, first, second) = (Directory::new(), Directory::new(), Directory::new());
+    let etcd = Directory::new();
+    let first = Directory::new();
+    let second = Directory::new();
     let store = Mainstay::store(etcd.path(), &[]);
     let url = format!("http://{}", store.etcd);
     Mainstay::apiserver(first.path(), &url, &["--etcd-prefix=/a", "--emulated-version=1.35"])
         .kill();
-    for (prefix, minor) in [("--etcd-prefix=/a", 35), ("--etcd-prefix=/b", 36)] {
+    for (prefix, minor) in [("--etcd-prefix=/a", 35), ("--etcd-prefix=/b", 37)] {
         let _server = Mainstay::apiserver(second.path(), &url, &[prefix]);
         assert_eq!(served(second.path()), minor);
     }
@@ -87,15 +109,14 @@ fn restarted_new_and_restored_members_take_the_release_from_the_cluster() {
     let backup = files.path().join("backup");
     cluster.stop(0);
     cluster.start_member_with(0, &["--emulated-version=1.35"]);
-    wait_for("the record", || {
-        crate::support::get_at(cluster.client(1), KEY, 0).is_ok_and(|value| value.is_some())
-    });
+    wait_for("the record", || records_1_35(cluster.client(1)));
     cluster.stop(2);
     fs::remove_dir_all(cluster.data(2)).unwrap();
     cluster.join_member(2);
     cluster.wait_healthy();
-    assert_eq!([0, 1, 2].map(|member| served(cluster.data(member))), [35, 36, 35]);
-    let (endpoint, data) = (cluster.client(0), text(cluster.data(0)));
+    assert_eq!([0, 1, 2].map(|member| served(cluster.data(member))), [35, 37, 35]);
+    let endpoint = cluster.client(0);
+    let data = text(cluster.data(0));
     tool(&["backup", "--endpoints", endpoint, "--data-dir", data, "--include-keys", text(&backup)]);
 
     // Without a quorum, a member goes by its own data. After a kill it would not know that the entries of
@@ -107,10 +128,11 @@ fn restarted_new_and_restored_members_take_the_release_from_the_cluster() {
     assert_eq!(ApiServer::new(cluster.data(1)).get("/version").json()["minor"], "35");
     cluster.kill(1);
 
-    // A restored member has applied nothing, so it waits. Its etcd API does not.
+    // A restored member has applied nothing, so it waits. Its etcd API does not, if it keeps its revisions.
     for member in 0..2 {
         fs::remove_dir_all(cluster.data(member)).unwrap();
-        tool(&["restore", text(&backup), "--data-dir", text(cluster.data(member))]);
+        let data = text(cluster.data(member));
+        tool(&["restore", text(&backup), "--bump-revision=0", "--data-dir", data]);
     }
     let before = cluster.log(0).len();
     cluster.start_member(0);

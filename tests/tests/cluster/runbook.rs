@@ -8,7 +8,10 @@ use mainstay_tests::cluster::Cluster;
 use mainstay_tests::migration::text;
 use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
 
-use crate::support::{flip_a_bit_of, get, has_etcdctl, id, marked, put, start, wait_for_voters};
+use crate::support::{
+    assert_old_client_fails, flip_a_bit_of, get, has_etcdctl, id, marked, put, start,
+    wait_for_voters,
+};
 
 const PAGE: &str = include_str!("../../../docs/how-to/backup.md");
 
@@ -141,13 +144,15 @@ fn three_members(runbook: &mut Runbook) {
     assert_ne!(id(&cluster, 2), lost);
     cluster.assert_replicas_equal(put(cluster.client(2), "kept", "2"));
 
-    (1..3).for_each(|member| cluster.kill(member));
     runbook.run_on("Take a backup", &cluster, (0, 0), "");
+    let seen = put(cluster.client(1), "stock", "1");
+    (1..3).for_each(|member| cluster.kill(member));
     cluster.stop(0);
     runbook.run_on("Recover from a lost quorum", &cluster, (0, 0), "");
     cluster.start_member_with(0, &["--force-new-cluster"]);
     cluster.wait_member_healthy(0);
-    let newest = put(cluster.client(0), "kept", "after the backup");
+    assert_old_client_fails(cluster.client(0), "stock", seen);
+    let seen = put(cluster.client(0), "kept", "after the backup");
 
     cluster.stop(0);
     for member in 0..3 {
@@ -155,10 +160,9 @@ fn three_members(runbook: &mut Runbook) {
         cluster.start_member(member);
     }
     wait_for_voters(&cluster, 0..3, 3);
-    let revision = put(cluster.client(1), "written", "1");
-    assert!(revision > newest + 1_000_000);
-    cluster.assert_replicas_equal(revision);
     assert_eq!(get(cluster.client(2), "kept").as_deref(), Some("2"));
+    assert_old_client_fails(cluster.client(1), "kept", seen);
+    cluster.assert_replicas_equal(put(cluster.client(1), "written", "1"));
 }
 
 #[test]

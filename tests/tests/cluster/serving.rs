@@ -44,7 +44,8 @@ fn throttle_all_links_to(cluster: &Cluster, member: usize) {
 
 #[track_caller]
 pub(crate) fn wait_for_state(cluster: &Cluster, member: usize, state: &str) {
-    let (address, line) = (cluster.client(member), format!("serving_state{{state=\"{state}\"}} 1"));
+    let address = cluster.client(member);
+    let line = format!("serving_state{{state=\"{state}\"}} 1");
     wait_for(&format!("member {member} is {state}"), || {
         TcpStream::connect(address).is_ok() && http::get(address, "/metrics").body.contains(&line)
     });
@@ -94,7 +95,8 @@ fn assert_serves_only_probes(cluster: &Cluster, member: usize, reason: &str) {
     assert_eq!(grpc_health(cluster, member), i32::from(ServingStatus::NotServing));
     assert!(!is_usable(&mut dial(address)), "a gRPC client would use this member");
 
-    let (directory, endpoint) = (Directory::new(), format!("--endpoints=http://{address}"));
+    let directory = Directory::new();
+    let endpoint = format!("--endpoints=http://{address}");
     let backup = directory.path().join("backup");
     assert!(refused(&["backup", &endpoint, text(&backup)]).contains(reason));
     assert!(!backup.exists());
@@ -123,7 +125,8 @@ fn assert_kubernetes_serves_only_probes(cluster: &Cluster, member: usize, reason
 fn read_locally(address: &str) -> Option<(i64, Option<String>)> {
     let request = RangeRequest { key: "a".into(), serializable: true, ..RangeRequest::default() };
     block_on(async {
-        let (client, path) = (Client::try_connect(address).await?, "/etcdserverpb.KV/Range");
+        let client = Client::try_connect(address).await?;
+        let path = "/etcdserverpb.KV/Range";
         let response: RangeResponse = client.try_unary(path, &request).await?.ok()?;
         let raw = client.raw(path, &[("content-type", "application/grpc")], frame(&request)).await;
         let warning = raw.headers.get("mainstay-warning");
@@ -323,7 +326,8 @@ fn a_second_replacement_restarts_while_it_replays_its_predecessor() {
             ("add", json!({"peerURLs": [cluster.peer_url(2)]})),
         ];
         for (path, body) in requests {
-            let (path, body) = (format!("/v3/cluster/member/{path}"), body.to_string());
+            let path = format!("/v3/cluster/member/{path}");
+            let body = body.to_string();
             wait_for(&path, || http::post(cluster.client(0), &path, &body).status == 200);
         }
         if is_second {
@@ -362,12 +366,14 @@ fn without_a_quorum_own_data_is_served_with_a_warning() {
     let mut cluster = three_members(true);
     let revision = put(cluster.client(0), "a", "1");
     (1..3).for_each(|member| cluster.kill(member));
-    let (directory, address) = (Directory::new(), cluster.client(0).to_owned());
+    let directory = Directory::new();
+    let address = cluster.client(0).to_owned();
     for start in ["running", "restarted"] {
         // The first backup begins before the member knows that the quorum is lost.
-        let (backup, endpoint) =
-            (directory.path().join(start), format!("--endpoints=http://{address}"));
-        assert!(tool(&["backup", &endpoint, text(&backup)]).contains(OLD), "{start}");
+        let backup = directory.path().join(start);
+        let endpoint = format!("--endpoints=http://{address}");
+        let printed = tool(&["backup", "--accept-loss", &endpoint, text(&backup)]);
+        assert!(printed.contains(OLD), "{start}");
         wait_for_state(&cluster, 0, "no-quorum");
         let (read, warning) = read_locally(&address).unwrap();
         assert!(read >= revision && warning.is_some_and(|text| text.contains(OLD)), "{start}");

@@ -74,7 +74,8 @@ fn history(client: &mut Connection, space: &Namespace, plural: &str) -> Vec<Valu
     let name = list["items"][0]["metadata"]["name"].as_str().unwrap();
     let label = json!({"metadata": {"labels": {"last": ""}}});
     let last = version_of(&merge(client, &space.path(&format!("{plural}/{name}")), &label).json());
-    let (mut events, mut version) = (Vec::new(), space.version);
+    let mut events = Vec::new();
+    let mut version = space.version;
     wait_for("the watch has all events", || {
         let path = format!("{plural}?watch=1&timeoutSeconds=1&resourceVersion={version}");
         for line in client.get(&space.path(&path)).text().lines() {
@@ -95,9 +96,10 @@ fn states(events: &[Value], pointer: &str) -> Vec<Vec<String>> {
     let apply = |event: &Value| {
         let name = event["object"]["metadata"]["name"].to_string();
         let value = event["object"].pointer(pointer).unwrap().to_string().replace('"', "");
-        match event["type"] == "DELETED" {
-            true => objects.remove(&name),
-            false => objects.insert(name, value),
+        if event["type"] == "DELETED" {
+            objects.remove(&name)
+        } else {
+            objects.insert(name, value)
         };
         objects.values().cloned().collect()
     };
@@ -244,7 +246,8 @@ fn random_writes_at_two_servers_of_an_external_etcd_are_exact() {
 fn writers_at_the_leader_do_not_starve_those_at_followers() {
     let _exclusive = one_at_a_time();
     let (cluster, apis) = start(&[]);
-    let (space, (leader, followers)) = (prepare(&apis, 999_999), cluster.roles());
+    let space = prepare(&apis, 999_999);
+    let (leader, followers) = cluster.roles();
     set_round_trip(&cluster, Duration::from_millis(100));
     let write = |client: &mut Connection, n: usize, name: String| {
         let response = match n % 2 {
@@ -254,7 +257,8 @@ fn writers_at_the_leader_do_not_starve_those_at_followers() {
         assert!(response.status < 300, "{}", response.text());
     };
     // Longer than a write retries, and bounded so that the threads also end when the test fails.
-    let (is_done, end) = (AtomicBool::new(false), Instant::now() + Duration::from_secs(60));
+    let is_done = AtomicBool::new(false);
+    let end = Instant::now() + Duration::from_secs(60);
     let goes_on = || !is_done.load(Ordering::Relaxed) && Instant::now() < end;
     std::thread::scope(|threads| {
         threads.spawn(|| {
@@ -278,11 +282,13 @@ fn writers_at_the_leader_do_not_starve_those_at_followers() {
 fn writers_at_the_leader_do_not_pause_for_a_slow_member() {
     let _exclusive = one_at_a_time();
     let (cluster, apis) = start(&[]);
-    let (space, (leader, followers)) = (prepare(&apis, 1), cluster.roles());
+    let space = prepare(&apis, 1);
+    let (leader, followers) = cluster.roles();
     for (from, to) in [(leader, followers[0]), (followers[0], leader)] {
         cluster.network().delay(from, to, Duration::from_millis(750));
     }
-    let (path, mut near) = (space.path("configmaps/shared"), apis[leader].connect());
+    let path = space.path("configmaps/shared");
+    let mut near = apis[leader].connect();
     let is_claimed = || {
         block_on(async {
             let client = Client::connect(cluster.client(leader)).await;
@@ -301,7 +307,8 @@ fn writers_at_the_leader_do_not_pause_for_a_slow_member() {
                 &json!({"data": {"far": ""}}),
             )
         });
-        let (mut count, mut beside_claim) = (0, 0);
+        let mut count = 0;
+        let mut beside_claim = 0;
         while beside_claim < 20 {
             count += 1;
             let written =

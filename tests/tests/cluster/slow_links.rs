@@ -19,7 +19,8 @@ const RATE: usize = 500_000;
 /// Writes keys of 100 kB, which are not compressed between members. Returns the last revision.
 pub(crate) fn write_megabytes(address: &str, megabytes: usize) -> i64 {
     let write = |number: usize| {
-        let (key, value) = (format!("large/{number}").into(), vec![b'x'; 100_000].into());
+        let key = format!("large/{number}").into();
+        let value = vec![b'x'; 100_000].into();
         let request = PutRequest { key, value, ..PutRequest::default() };
         wait_for("a write", || {
             let written: Result<PutResponse, _> = block_on(async {
@@ -39,7 +40,8 @@ fn three_members() -> Cluster {
 fn a_new_member_gets_its_data_once_and_over_one_connection() {
     let _exclusive = one_at_a_time();
     let mut cluster = three_members();
-    let (leader, new) = (cluster.leader(), cluster.size());
+    let leader = cluster.leader();
+    let new = cluster.size();
     write_megabytes(cluster.client(leader), 5);
     let sent = cluster.network().throttle(leader, new, RATE);
     cluster.add_learner(leader);
@@ -55,7 +57,8 @@ fn a_small_read_does_not_wait_for_large_writes() {
     let cluster = three_members();
     let (leader, followers) = cluster.roles();
     followers.iter().for_each(|id| drop(cluster.network().throttle(leader, *id, 2 * RATE)));
-    let (address, value) = (cluster.client(leader), "x".repeat(1_000_000));
+    let address = cluster.client(leader);
+    let value = "x".repeat(1_000_000);
     let slowest = std::thread::scope(|scope| {
         let value = &value;
         let write = |key| scope.spawn(move || try_put(address, key, value).unwrap());
@@ -103,14 +106,16 @@ fn members_are_restarted_and_replaced_under_load_without_a_failed_request_or_a_p
     let mut cluster = Cluster::start(Options { network, flags, ..Options::three(Kind::Mainstay) });
     let ids = Vec::from_iter((0..3).map(|member| cluster.wait_member_id(member)));
     write_megabytes(cluster.client(0), 2);
-    let (clients, directory) = (cluster.clients(), Directory::new());
+    let clients = cluster.clients();
+    let directory = Directory::new();
     let anonymous = Etcdctl::new(&clients.join(","));
     anonymous.ok(&["user", "add", "root:secret"]);
     anonymous.ok(&["auth", "enable"]);
     let as_root = |endpoints: &str| Etcdctl::new(endpoints).with(vec!["--user=root:secret".into()]);
     let root = as_root(&clients.join(","));
-    let (is_over, requests, backups) =
-        (AtomicBool::new(false), AtomicUsize::new(0), AtomicUsize::new(0));
+    let is_over = AtomicBool::new(false);
+    let requests = AtomicUsize::new(0);
+    let backups = AtomicUsize::new(0);
     std::thread::scope(|scope| {
         let _end = End(&is_over);
         scope.spawn(|| {
@@ -128,8 +133,10 @@ fn members_are_restarted_and_replaced_under_load_without_a_failed_request_or_a_p
             })
         });
         for (member, address) in clients.iter().enumerate() {
-            let (job, file) = (as_root(address), directory.path().join(member.to_string()));
-            let (is_over, backups) = (&is_over, &backups);
+            let job = as_root(address);
+            let file = directory.path().join(member.to_string());
+            let is_over = &is_over;
+            let backups = &backups;
             scope.spawn(move || {
                 let file = file.to_str().unwrap();
                 repeat(is_over, 500, |_| {

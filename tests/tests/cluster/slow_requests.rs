@@ -18,7 +18,8 @@ fn expect_stage(
     request: fn(&str, &str),
     end_delay: impl FnOnce(),
 ) {
-    let (address, key) = (cluster.client(member), stage);
+    let address = cluster.client(member);
+    let key = stage;
     thread::scope(|threads| {
         threads.spawn(|| request(address, key));
         thread::sleep(Duration::from_millis(1500));

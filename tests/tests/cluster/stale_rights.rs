@@ -59,10 +59,8 @@ fn each_change_of_permissions_holds_for_the_next_request_at_a_lagging_member() {
     let _exclusive = one_at_a_time();
     let (cluster, leader, follower) = start();
     block_on(async {
-        let (near, far) = (
-            Client::connect(cluster.client(leader)).await,
-            Client::connect(cluster.client(follower)).await,
-        );
+        let near = Client::connect(cluster.client(leader)).await;
+        let far = Client::connect(cluster.client(follower)).await;
         add_users(&near).await;
         cluster.network().delay(leader, follower, LAG);
 
@@ -137,7 +135,8 @@ fn the_first_rule_of_a_namespace_holds_at_a_lagging_member() {
     let _exclusive = one_at_a_time();
     let (cluster, apis) = workload::start(&[]);
     let (leader, followers) = cluster.roles();
-    let (mut near, mut far) = (apis[leader].connect(), apis[followers[0]].connect());
+    let mut near = apis[leader].connect();
+    let mut far = apis[followers[0]].connect();
     let [limited, dry, counted, defaulted, updated] = [(); 5].map(|()| Namespace::create(&mut far));
     assert_eq!(delete(&mut far, &defaulted.path("serviceaccounts/default")), 200);
     cluster.network().delay(leader, followers[0], LAG);
@@ -180,8 +179,8 @@ fn a_member_that_was_cut_off_learns_of_a_revocation_before_it_writes() {
     let _exclusive = one_at_a_time();
     let (cluster, apis) = workload::start(&[]);
     let (leader, followers) = cluster.roles();
-    let (mut admin, mut user) =
-        (apis[leader].connect(), apis[followers[0]].connect_as("user", &[]));
+    let mut admin = apis[leader].connect();
+    let mut user = apis[followers[0]].connect_as("user", &[]);
     let account = Namespace::create(&mut admin).path("serviceaccounts/default");
     let role = json!({"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"});
     admin.create(BINDINGS, &json!({"metadata": {"name": "b"}, "roleRef": role, "subjects": [{"kind": "User", "name": "user"}]}));
@@ -208,13 +207,12 @@ fn a_series_of_changes_starves_no_request_of_a_distant_member() {
     let _exclusive = one_at_a_time();
     let (cluster, leader, follower) = start();
     block_on(async {
-        let (near, far) = (
-            Client::connect(cluster.client(leader)).await,
-            Client::connect(cluster.client(follower)).await,
-        );
+        let near = Client::connect(cluster.client(leader)).await;
+        let far = Client::connect(cluster.client(follower)).await;
         add_users(&near).await;
         auth(&near, "AuthEnable", &AuthEnableRequest {}).await.unwrap();
-        let (root, bob) = (logged_in(&near, "root").await, logged_in(&far, "bob").await);
+        let root = logged_in(&near, "root").await;
+        let bob = logged_in(&far, "bob").await;
         grant_lease(&bob, 1).await.unwrap();
         cluster.network().delay(leader, follower, LAG);
         let change = async |revokes: bool| {

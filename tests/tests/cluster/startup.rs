@@ -82,7 +82,8 @@ fn a_member_that_is_stopped_while_it_waits_for_a_quorum_does_not_say_ready() {
 
 #[test]
 fn a_stop_does_not_wait_for_an_etcd_that_has_never_responded() {
-    let (directory, etcd) = (Directory::new(), TcpListener::bind("127.0.0.1:0").unwrap());
+    let directory = Directory::new();
+    let etcd = TcpListener::bind("127.0.0.1:0").unwrap();
     etcd.set_nonblocking(true).unwrap();
     // `timeout` passes the signal on, and ends the server if the test fails before that.
     let mut command = Command::new("timeout");

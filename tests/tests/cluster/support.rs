@@ -6,7 +6,11 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use mainstay_proto::cluster::{MemberListRequest, MemberListResponse};
-use mainstay_proto::kv::{PutRequest, PutResponse, RangeRequest, RangeResponse};
+use mainstay_proto::kv::{
+    Compare, CompareTarget, PutRequest, PutResponse, RangeRequest, RangeResponse, TargetUnion,
+    TxnRequest, TxnResponse,
+};
+use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::etcdctl;
 use mainstay_tests::grpc::{Client, Failure, block_on};
@@ -65,7 +69,8 @@ pub(crate) fn id(cluster: &Cluster, member: usize) -> String {
 
 /// Writes a key and returns the revision.
 pub(crate) fn try_put(address: &str, key: &str, value: &str) -> Result<i64, Failure> {
-    let (key, value) = (key.to_owned().into(), value.to_owned().into());
+    let key = key.to_owned().into();
+    let value = value.to_owned().into();
     let request = PutRequest { key, value, ..PutRequest::default() };
     block_on(async {
         let client = Client::connect(address).await;
@@ -104,6 +109,41 @@ pub(crate) fn copy_directory(from: &Path, to: &Path) {
     assert!(copied.expect("cp runs").success());
 }
 
+/// Checks that a client which saw `key` at revision `seen`, in a history that has ended, can neither
+/// resume its watch nor update the key. New writes come first, which could reuse its revisions.
+#[track_caller]
+pub(crate) fn assert_old_client_fails(address: &str, key: &'static str, seen: i64) {
+    assert!((0..3).all(|_| put(address, key, "of the new history") > seen));
+    let create =
+        WatchCreateRequest { key: key.into(), start_revision: seen + 1, ..Default::default() };
+    let watch = WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) };
+    let guard = Compare {
+        target: CompareTarget::Mod.into(),
+        key: key.into(),
+        target_union: Some(TargetUnion::ModRevision(seen)),
+        ..Compare::default()
+    };
+    let update = TxnRequest { compare: vec![guard], ..TxnRequest::default() };
+    let (response, updated) = block_on(async {
+        let client = Client::connect(address).await;
+        let mut stream = client.stream_with("/etcdserverpb.Watch/Watch", &watch).await;
+        let _created: WatchResponse = stream.next().await.unwrap();
+        let updated: TxnResponse = client.unary("/etcdserverpb.KV/Txn", &update).await.unwrap();
+        (stream.next().await.unwrap(), updated)
+    });
+    assert!(response.canceled && response.compact_revision > seen, "{response:?}");
+    assert!(!updated.succeeded);
+}
+
+#[track_caller]
+pub(crate) fn assert_refuses(cluster: &mut Cluster, member: usize, flags: &[&str], expected: &str) {
+    let before = cluster.log(member).len();
+    cluster.start_member_with(member, flags);
+    cluster.wait_exit(member);
+    let log = cluster.log(member).split_off(before);
+    assert!(log.contains(expected), "{log}");
+}
+
 /// A value that can be found in the WAL.
 pub(crate) fn marked(number: usize) -> String {
     format!("record-{number:04}-{}", "x".repeat(200))
@@ -128,10 +168,9 @@ pub(crate) fn flip_a_bit_of(data: &Path, extension: &str, bytes: &[u8]) {
 pub(crate) fn files(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).expect("a directory").map(|entry| entry.expect("one"));
     entries
-        .flat_map(|entry| match entry.path().is_dir() {
-            true => files(&entry.path()),
-            false => vec![entry.path()],
-        })
+        .flat_map(
+            |entry| if entry.path().is_dir() { files(&entry.path()) } else { vec![entry.path()] },
+        )
         .collect()
 }
 

@@ -83,7 +83,8 @@ impl Load {
         request: (&str, &str, &str),
         body: &str,
     ) -> Option<Response> {
-        let ((method, path, lines), mut connection) = (request, self.tenant(turn));
+        let (method, path, lines) = request;
+        let mut connection = self.tenant(turn);
         let sent =
             connection.begin(method, path, lines, body.len()).and_then(|()| connection.send(body));
         let response = sent.and_then(|()| connection.answer()).ok();
@@ -112,7 +113,8 @@ impl Load {
             let owners = vec![json!({}); count];
             json!({"metadata": {"name": "invalid", "ownerReferences": owners}}).to_string()
         });
-        let (roles, object) = (format!("{RBAC}/roles"), format!("{MAPS}/wide"));
+        let roles = format!("{RBAC}/roles");
+        let object = format!("{MAPS}/wide");
         let reviews = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
         for turn in (0..).take_while(|_| self.goes_on()) {
             self.send("wide role", turn, ("POST", &roles, ""), &role);
@@ -201,10 +203,8 @@ impl Load {
 
     /// Opens watches that are never read, on one member after the other, and changes their object.
     fn watch_slowly(&self) {
-        let (watched, object) = (
-            format!("{MAPS}?watch=1&fieldSelector=metadata.name=watched"),
-            format!("{MAPS}/watched"),
-        );
+        let watched = format!("{MAPS}?watch=1&fieldSelector=metadata.name=watched");
+        let object = format!("{MAPS}/watched");
         for turn in (0..).take_while(|_| self.goes_on()) {
             let open = |_| {
                 let mut watch = self.tenant(turn);
@@ -227,7 +227,8 @@ impl Load {
         let mut slowest = Duration::ZERO;
         for turn in (0..).take_while(|_| self.goes_on()) {
             lease["spec"]["renewTime"] = format!("2030-01-01T00:00:00.{turn:06}Z").into();
-            let (begun, response) = (Instant::now(), node.put(&path, &lease));
+            let begun = Instant::now();
+            let response = node.put(&path, &lease);
             slowest = slowest.max(begun.elapsed());
             if response.status != 200 || slowest > RENEWAL_TIMEOUT {
                 return Err(format!("{path} after {slowest:?}: {}", response.text()));
@@ -283,7 +284,8 @@ fn a_tenant_causes_no_election_crash_or_failed_renewal() {
     let Ok(seconds) = std::env::var("MAINSTAY_TEST_TENANT_SECONDS") else {
         return mainstay_tests::skip("a tenant's load", "MAINSTAY_TEST_TENANT_SECONDS is not set");
     };
-    let (_exclusive, directory) = (one_at_a_time(), Directory::new());
+    let _exclusive = one_at_a_time();
+    let directory = Directory::new();
     let cap = std::env::var("MAINSTAY_TEST_TENANT_CAP").unwrap_or(format!("ulimit -d {CAP_KIB}"));
     let server = wrapped_server(directory.path(), &cap);
     let options = Options { kubernetes: true, ..Options::three(Kind::Mainstay) };
@@ -295,7 +297,8 @@ fn a_tenant_causes_no_election_crash_or_failed_renewal() {
     let load = &Load { apis, etcd, is_over: AtomicBool::new(false), outcomes: Mutex::default() };
     set_up_tenant(load);
     let leader = cluster.leader();
-    let (term, mut peaks) = (cluster.status(leader).unwrap().raft_term, [0.0_f64; 3]);
+    let term = cluster.status(leader).unwrap().raft_term;
+    let mut peaks = [0.0_f64; 3];
 
     let renewals: Vec<_> = std::thread::scope(|threads| {
         let start_node = |number: usize| {

@@ -53,8 +53,8 @@ fn roll(
     objects.finish(cluster);
 }
 
-fn at_1_35() -> Options {
-    let flags = vec!["--emulated-version=1.35".to_owned()];
+fn at(release: &str) -> Options {
+    let flags = vec![format!("--emulated-version={release}")];
     Options { kubernetes: true, flags, ..Options::three(Kind::Mainstay) }
 }
 
@@ -79,9 +79,12 @@ fn api_servers_of_the_last_release_are_upgraded_and_rolled_back_under_load() {
         cluster.set_binary(member, (!is_new).then_some(&released));
         cluster.start_member(member);
     };
-    roll(&mut Cluster::start_from(at_1_35(), Some(&released)), restart, |cluster, step| {
-        assert_eq!(served(cluster.data(STEPS[step].0)), 35);
-    });
+    // Without the flag, that version makes a cluster at 1.36, and does not record that.
+    for (release, minor) in [("1.34", 34), ("1.35", 35), ("", 36)] {
+        roll(&mut Cluster::start_from(at(release), Some(&released)), restart, |cluster, step| {
+            assert_eq!(served(cluster.data(STEPS[step].0)), minor);
+        });
+    }
 }
 
 /// Restarts a member as `binary`, or as the new version.
@@ -104,7 +107,7 @@ fn rotate_token_key(cluster: &Cluster) {
 fn members_of_the_last_release_follow_a_rotation_of_the_token_key() {
     let Some(released) = released_program() else { return };
     let _exclusive = one_at_a_time();
-    let mut cluster = Cluster::start_from(at_1_35(), Some(&released));
+    let mut cluster = Cluster::start_from(at("1.35"), Some(&released));
     restart_as(&mut cluster, 0, None);
     rotate_token_key(&cluster);
 }
@@ -113,7 +116,7 @@ fn members_of_the_last_release_follow_a_rotation_of_the_token_key() {
 fn a_rotated_token_key_outlasts_a_rollback_in_which_a_member_is_replaced() {
     let Some(released) = released_program() else { return };
     let _exclusive = one_at_a_time();
-    let mut cluster = Cluster::start(at_1_35());
+    let mut cluster = Cluster::start(at("1.35"));
     rotate_token_key(&cluster);
     (0..3).for_each(|member| restart_as(&mut cluster, member, Some(&released)));
     cluster.kill(2);
@@ -129,7 +132,7 @@ fn a_rotated_token_key_outlasts_a_rollback_in_which_a_member_is_replaced() {
 fn the_kubernetes_release_is_upgraded_and_rolled_back_under_load() {
     const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies";
     let _exclusive = one_at_a_time();
-    let mut cluster = Cluster::start(at_1_35());
+    let mut cluster = Cluster::start(at("1.35"));
     let restart = |cluster: &mut Cluster, member, is_new| {
         cluster.start_member_with(member, if is_new { &["--emulated-version=1.36"] } else { &[] });
     };

@@ -13,7 +13,8 @@ use crate::support::wait_for;
 pub(crate) fn start(flags: &[&str]) -> (Cluster, [ApiServer; 3]) {
     let common = ["--cores=2", "--election-timeout=3000", "--controllers=-*"];
     let flags = common.iter().chain(flags).map(ToString::to_string).collect();
-    let (network, three) = (NetworkKind::Proxies, Options::three(Kind::Mainstay));
+    let network = NetworkKind::Proxies;
+    let three = Options::three(Kind::Mainstay);
     let cluster = Cluster::start(Options { kubernetes: true, network, flags, ..three });
     let apis =
         [0, 1, 2].map(|one| ApiServer::at(cluster.kubernetes(one).unwrap(), cluster.data(one)));
@@ -41,7 +42,8 @@ pub(crate) fn at_once<T: Send>(
         client
     };
     let connections: Vec<_> = apis.iter().cycle().take(clients).map(connect).collect();
-    let (barrier, run) = (&Barrier::new(clients), &run);
+    let barrier = &Barrier::new(clients);
+    let run = &run;
     std::thread::scope(|threads| {
         let spawn = |(number, mut client)| {
             threads.spawn(move || {

@@ -96,7 +96,8 @@ fn an_unknown_ca_is_not_published_and_expiry_is_reported() {
         return;
     }
     let directory = Directory::new();
-    let (path, port) = (directory.path(), free_port());
+    let path = directory.path();
+    let port = free_port();
     drop_in::prepare(path);
     let expired = Authority::new("other").sign_user("old", &[], 2001).certificate;
     let own = std::fs::read_to_string(path.join("ca.crt")).unwrap();

@@ -112,7 +112,7 @@ fn an_upgrade_keeps_the_certificates_the_members_and_the_data() {
     let set = api.get("/apis/apps/v1/namespaces/default/statefulsets/etcd").json();
     let container = &set["spec"]["template"]["spec"]["containers"][0];
     assert_eq!(container["args"].as_array().unwrap().last(), Some(&json!("--a=b: \"c\" #d")));
-    assert_eq!(container["image"], concat!("localhost/mainstay:", mainstay_version::version!()));
+    assert_eq!(container["image"], concat!("localhost/mainstay:", env!("CARGO_PKG_VERSION")));
 
     assert!(helm(path, "upgrade", "members=1").unwrap_err().contains("cannot change from 3"));
     let moved = helm(path, "upgrade", "persistence.directory=other");
@@ -145,7 +145,7 @@ fn a_restore_replaces_lost_claims_and_can_be_repeated() {
         ("", "--to-revision=latest"),
         ("", "--to-revision=latest"),
         (",restore.extraArgs={--to-revision=7}", "--to-revision=7"),
-        (",restore.from=s3://a/b/one.db", "--mark-compacted"),
+        (",restore.from=s3://a/b/one.db", "--initial-cluster-token=data"),
     ] {
         helm(path, "upgrade", &format!("{values},restore.enabled=true{more}")).unwrap();
         let jobs = list("apis/batch/v1", "jobs");
@@ -164,6 +164,8 @@ fn a_restore_replaces_lost_claims_and_can_be_repeated() {
         }
         for owner in [&jobs[0], &list("apis/apps/v1", "statefulsets")[0]] {
             let pod = &owner["spec"]["template"];
+            let mounts = pod["spec"]["containers"][0]["volumeMounts"].as_array().unwrap();
+            assert!(mounts.contains(&json!({"name": "temporary", "mountPath": "/var/tmp"})));
             assert_eq!(
                 [&pod["metadata"]["labels"]["a"], &pod["spec"]["serviceAccountName"]],
                 ["b", "etcd"]

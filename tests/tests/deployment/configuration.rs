@@ -16,7 +16,8 @@ const STORE: &str = "store --listen-client-urls=http://127.0.0.1:0";
 #[test]
 fn the_file_named_by_the_variable_configures_the_store_and_systemd_is_notified() {
     let directory = Directory::new();
-    let (path, port) = (directory.path(), free_port());
+    let path = directory.path();
+    let port = free_port();
     let yaml =
         format!("\u{feff}data-dir: chosen\r\nlisten-client-urls: http://127.0.0.1:{port}\r\n");
     std::fs::write(path.join("etcd.yaml"), yaml).unwrap();

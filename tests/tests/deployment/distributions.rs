@@ -91,7 +91,8 @@ impl Node {
         if !has_kubectl(&format!("the command lines of {name}")) {
             return None;
         }
-        let (directory, port) = (Directory::new(), free_port());
+        let directory = Directory::new();
+        let port = free_port();
         let path = directory.path();
         prepare(path);
         let front = mainstay_tests::tls::Authority::new("front").pem;

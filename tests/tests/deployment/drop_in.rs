@@ -42,7 +42,9 @@ fn envtest_command_lines_work() {
         return;
     }
     let directory = Directory::new();
-    let (path, etcd, port) = (directory.path(), free_port(), free_port());
+    let path = directory.path();
+    let etcd = free_port();
+    let port = free_port();
     prepare(path);
     // envtest chooses its flags by this output.
     let help = text(&run(&path.join("bin/kube-apiserver"), path, "--help").stdout);
@@ -70,7 +72,10 @@ fn kwokctl_command_lines_work() {
         return;
     }
     let directory = Directory::new();
-    let (path, etcd, peer, port) = (directory.path(), free_port(), free_port(), free_port());
+    let path = directory.path();
+    let etcd = free_port();
+    let peer = free_port();
+    let port = free_port();
     prepare(path);
     let flags = format!(
         "--name=node0 --auto-compaction-retention=1 --quota-backend-bytes=8589934592 \
@@ -102,7 +107,10 @@ fn serve_takes_both_command_lines_of_kubeadm() {
         return;
     }
     let directory = Directory::new();
-    let (path, etcd, peer, port) = (directory.path(), free_port(), free_port(), free_port());
+    let path = directory.path();
+    let etcd = free_port();
+    let peer = free_port();
+    let port = free_port();
     prepare(path);
     let flags = format!(
         "serve --advertise-client-urls=https://127.0.0.1:{etcd} --cert-file=server.crt --client-cert-auth=true \

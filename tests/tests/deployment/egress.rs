@@ -38,10 +38,12 @@ fn http_connect_over_a_unix_socket_leads_to_the_cluster() {
 /// A webhook that agrees to every kind of review.
 fn webhook() -> Webhook {
     Webhook::start(&["127.0.0.1", "local.default.svc"], |_, review| {
-        let (kind, version) = (&review["kind"], &review["apiVersion"]);
+        let kind = &review["kind"];
+        let version = &review["apiVersion"];
         let status = match kind.as_str() {
             Some("ConversionReview") => {
-                let (request, success) = (&review["request"], json!({"status": "Success"}));
+                let request = &review["request"];
+                let success = json!({"status": "Success"});
                 let mut objects = request["objects"].as_array().unwrap().clone();
                 for object in &mut objects {
                     object["apiVersion"] = request["desiredAPIVersion"].clone();
@@ -93,7 +95,8 @@ fn each_selection_has_its_tunnel(protocols: [Protocol; 3]) {
         return;
     }
     let directory = Directory::new();
-    let (path, port) = (directory.path(), free_port());
+    let path = directory.path();
+    let port = free_port();
     prepare(path);
     let ca = std::fs::read_to_string(path.join("ca.crt")).unwrap();
     let store = Mainstay::store(&path.join("store"), &[]);

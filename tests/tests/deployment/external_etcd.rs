@@ -105,7 +105,8 @@ fn kube_apiserver_and_mainstay_decrypt_each_other_under_another_prefix() {
             drop_in::ACCOUNTS
         )
     };
-    let (real_port, own_port) = (free_port(), free_port());
+    let real_port = free_port();
+    let own_port = free_port();
     let mut real = command(&Path::new(&programs).join("kube-apiserver"), path, &flags(real_port));
     let log = path.join("kube-apiserver.log");
     let _real = KilledOnDrop(real.stderr(std::fs::File::create(&log).unwrap()).spawn().unwrap());

@@ -16,7 +16,8 @@ fn tokens_follow_the_keys_of_an_external_signer() {
         return;
     }
     let directory = Directory::new();
-    let (path, port) = (directory.path(), free_port());
+    let path = directory.path();
+    let port = free_port();
     prepare(path);
     let store = Mainstay::store(&path.join("store"), &[]);
     let signer = ExternalSigner::start(&path.join("signer.sock"), Key::new("first", true));

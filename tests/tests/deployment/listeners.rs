@@ -112,8 +112,10 @@ const EVERYONE: &[u32] = &[OWNER, ROOT, NAMED, OTHER];
 #[test]
 fn each_listener_admits_only_those_whom_somebody_has_named() {
     let Some(machine) = Machine::new("the listeners of each program") else { return };
-    let (plain, tls) = ("http://127.0.0.1:2379", "https://127.0.0.1:2379");
-    let (other_plain, other_tls) = ("http://127.0.0.1:2479", "https://127.0.0.1:2479");
+    let plain = "http://127.0.0.1:2379";
+    let tls = "https://127.0.0.1:2379";
+    let other_plain = "http://127.0.0.1:2479";
+    let other_tls = "https://127.0.0.1:2479";
     let named = format!("--allow-local-users={NAMED}");
     let rows = [
         ("mainstay", "", tls, NOBODY),

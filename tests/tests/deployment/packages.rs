@@ -31,7 +31,8 @@ fn script_with(name: &str, arguments: &[&str], turn: &Mutex<()>, programs: &str)
     if !probe.is_ok_and(|probe| probe.status.success()) {
         return mainstay_tests::skip(&what, "namespaces need root");
     }
-    let (_server, _bench) = (binary(), mainstay_bench());
+    let _server = binary();
+    let _bench = mainstay_bench();
     let _turn = turn.lock();
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join(&what);
     let mut command = Command::new(script);

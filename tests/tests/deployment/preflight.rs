@@ -5,6 +5,7 @@ use std::path::Path;
 use mainstay_machinery::codec::protobuf::{enclose, wire};
 use mainstay_machinery::codec::{TypeMeta, yaml};
 use mainstay_proto::kv::{PutRequest, PutResponse};
+use mainstay_test_support::compression::{compressed, frame};
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::migration::look_at;
@@ -62,7 +63,10 @@ fn the_configuration_serves_as_the_manifests_did() {
         return;
     }
     let directory = Directory::new();
-    let (path, etcd, peer, port) = (directory.path(), free_port(), free_port(), free_port());
+    let path = directory.path();
+    let etcd = free_port();
+    let peer = free_port();
+    let port = free_port();
     drop_in::prepare(path);
     let peer = format!("http://127.0.0.1:{peer}");
     let flags = format!(
@@ -170,7 +174,8 @@ fn stored_objects_that_would_differ_are_listed() {
     let store = Mainstay::store(&path.join("store"), &["--cores=1"]);
     manifest(path, "kube-apiserver", &format!("{KEYS} --etcd-servers={}", store.etcd));
     let object = |api_version: &str, kind: &str, field: u32| {
-        let (mut metadata, mut message) = (Vec::new(), Vec::new());
+        let mut metadata = Vec::new();
+        let mut message = Vec::new();
         wire::put_bytes(&mut metadata, field, b"x");
         wire::put_bytes(&mut message, 1, &metadata);
         enclose(&TypeMeta { api_version: api_version.into(), kind: kind.into() }, &message)
@@ -185,6 +190,8 @@ fn stored_objects_that_would_differ_are_listed() {
         ),
         ("secrets/n/s".to_owned(), b"k8s:enc:aescbc:v1:key:x".to_vec()),
         ("example.com/things/good".to_owned(), br#"{"kind":"Thing"}"#.to_vec()),
+        ("configmaps/n/good-compressed".to_owned(), compressed(&object("v1", "ConfigMap", 1))),
+        ("configmaps/n/unknown".to_owned(), frame(2, b"x")),
         ("example.com/things/bad".to_owned(), b"{".to_vec()),
     ];
     // More than one page.
@@ -193,7 +200,8 @@ fn stored_objects_that_would_differ_are_listed() {
     block_on(async {
         let client = Client::connect(&store.etcd).await;
         for (key, value) in objects {
-            let (key, value) = (format!("/registry/{key}").into(), value.into());
+            let key = format!("/registry/{key}").into();
+            let value = value.into();
             let request = PutRequest { key, value, ..PutRequest::default() };
             let _: PutResponse = client.unary("/etcdserverpb.KV/Put", &request).await.unwrap();
         }
@@ -208,7 +216,8 @@ fn stored_objects_that_would_differ_are_listed() {
         "warning /registry/leasecandidates/: not served without --runtime-config=coordination.k8s.io/",
         "--encryption-provider-config is not set [\"/registry/secrets/n/s\"]",
         "it is not an object [\"/registry/example.com/things/bad\"]",
-        "note objects: 107 keys were checked",
+        "unsupported storage compression algorithm 0x2 [\"/registry/configmaps/n/unknown\"]",
+        "note objects: 109 keys were checked",
     ];
     assert_lists(&report, &expected);
     assert!(look_at(&store.etcd) == before, "the source has changed");
@@ -231,7 +240,8 @@ fn the_release_is_pinned_or_nothing_is_written() {
         ("@sha256:00", "", "", None),
     ] {
         manifest(path, "kube-apiserver", &format!("{KEYS} {own_flag}"));
-        let (file, config) = (path.join("manifests/kube-apiserver.yaml"), path.join("config"));
+        let file = path.join("manifests/kube-apiserver.yaml");
+        let config = path.join("config");
         let pod = std::fs::read_to_string(&file).unwrap().replace(".example/", ".example:5000/");
         std::fs::write(file, pod.replace(":v1.34.0", tag)).unwrap();
         let (is_ok, report) =

@@ -32,7 +32,7 @@ fn the_version_and_the_metric_name_the_same_build() {
     let printed = text(&run(binary(), path, "--version").stdout);
     let commit = printed.lines().find_map(|line| line.strip_prefix("Git SHA: ")).unwrap();
     assert!(ctl(path, "--version").ends_with(&format!("\nGit SHA: {commit}\n")));
-    let version = mainstay_version::VERSION;
+    let version = env!("CARGO_PKG_VERSION");
     let sample = format!("mainstay_build_info{{version=\"{version}\",commit=\"{commit}\"}} 1\n");
     let store = Mainstay::store(&path.join("store"), &["--cores=1"]);
     assert_eq!(http::get(&store.etcd, "/metrics").body.matches(&sample).count(), 1);
@@ -40,6 +40,20 @@ fn the_version_and_the_metric_name_the_same_build() {
     assert!(page.contains("mainstay_build_info") && page.contains("\"commit\""));
     let _server = Mainstay::apiserver(&path.join("api"), &format!("http://{}", store.etcd), &[]);
     assert!(ApiServer::new(&path.join("api")).text("/metrics").contains(&sample));
+}
+
+#[test]
+fn the_chart_and_the_changelog_name_this_version() {
+    for (path, prefix) in [
+        ("../tools/packaging/helm/mainstay/Chart.yaml", "version: "),
+        ("../tools/packaging/helm/mainstay/Chart.yaml", "appVersion: "),
+        ("../CHANGELOG.md", "## "),
+    ] {
+        let text = std::fs::read_to_string(path).expect(path);
+        let mut versions = text.lines().filter_map(|line| line.strip_prefix(prefix));
+        let released = versions.find(|one| *one != "Unreleased");
+        assert_eq!(released, Some(env!("CARGO_PKG_VERSION")), "{path}");
+    }
 }
 
 #[test]
@@ -58,7 +72,8 @@ fn the_commit_is_found_in_a_checkout_an_archive_and_a_crate() {
          git -c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -qm test
          git archive HEAD | tar -xC archive; cp -r tools copy; git rev-parse HEAD",
     );
-    let (full, hash) = (full.trim(), Some(full[..12].to_owned()));
+    let hash = Some(full[..12].to_owned());
+    let full = full.trim();
     assert_eq!(commit::find(path).commit, hash);
     assert!(commit::find(path).depends_on.contains(&path.join(".git/HEAD")));
     assert_eq!(commit::find(&path.join("archive")).commit, hash);
@@ -122,7 +137,8 @@ fn envtest_can_have_namespace_deletion_and_garbage_collection() {
     let (_, rest) = page.split_once("Set(\"controllers\", \"").unwrap();
     let controllers = rest.split('"').next().unwrap();
     let directory = Directory::new();
-    let (path, port) = (directory.path(), free_port());
+    let path = directory.path();
+    let port = free_port();
     drop_in::prepare(path);
     let store = Mainstay::store(&path.join("etcd"), &["--cores=1"]);
     let flags = format!(

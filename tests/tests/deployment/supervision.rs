@@ -5,7 +5,8 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::{Child, Command};
 
-use mainstay_net::pki::bundle::Expiry;
+use mainstay_credentials::kubeconfig::{Kubeconfig, read_file};
+use mainstay_pki::bundle::Expiry;
 use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
 use mainstay_tests::wait::wait_for;
 
@@ -87,10 +88,8 @@ fn a_credential_near_its_end_is_renewed_and_its_program_restarted() {
     server.stop();
     let file = path.join("node/kube-scheduler.kubeconfig");
     let certificate = || {
-        let document =
-            mainstay_machinery::codec::yaml::parse_untyped(&fs::read(&file).unwrap()).unwrap();
-        let endpoint =
-            mainstay_gate::kubeconfig::read(&document, &|name| Err(name.to_owned())).unwrap();
+        let context = Kubeconfig::read(&file).unwrap().context(None).unwrap();
+        let endpoint = context.endpoint(&read_file).unwrap();
         Expiry::of(&endpoint.certificate).remove(0)
     };
     let first = certificate();
@@ -100,6 +99,26 @@ fn a_credential_near_its_end_is_renewed_and_its_program_restarted() {
     wait_for("the renewal", || certificate().not_after >= first.not_after && starts(path)[2] > 1);
     assert_eq!(certificate().subject, first.subject);
     assert!(matches!(starts(path), [1, 1, _, 1]), "{:?}", starts(path));
+}
+
+#[test]
+fn a_renewal_keeps_how_a_program_reaches_its_server() {
+    let directory = Directory::new();
+    let path = directory.path();
+    let _server = Mainstay::serve(&path.join("mainstay-data"), &[]);
+    ctl(path, "components node --node-name one");
+    let file = path.join("node/kube-scheduler.kubeconfig");
+    let route =
+        "  cluster:\n    proxy-url: \"http://127.0.0.1:1\"\n    tls-server-name: \"localhost\"\n";
+    for (days, is_due) in [(300, false), (100, true)] {
+        let issued = ctl(path, &format!("kubeconfig --user system:kube-scheduler --days {days}"));
+        let edited = issued.replace("  cluster:\n", route);
+        fs::write(&file, &edited).unwrap();
+        ctl(path, "components --renew node --node-name one");
+        let renewed = fs::read_to_string(&file).unwrap();
+        assert_eq!(renewed != edited, is_due);
+        assert!(renewed.contains(route), "{renewed}");
+    }
 }
 
 #[test]

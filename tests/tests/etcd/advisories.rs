@@ -85,7 +85,8 @@ fn permission_for_one_key_allows_no_watch_from_that_key_on() {
         let mut stream: Stream<_, watch::WatchResponse> =
             bob.stream("/etcdserverpb.Watch/Watch").await;
         for (range_end, is_refused) in [("", false), ("\0", true)] {
-            let (key, range_end) = (key("x"), key(range_end));
+            let range_end = key(range_end);
+            let key = key("x");
             let create = watch::WatchCreateRequest { key, range_end, ..Default::default() };
             let request_union = Some(watch::WatchRequestUnion::Create(create));
             stream.send(&watch::WatchRequest { request_union });
@@ -97,7 +98,8 @@ fn permission_for_one_key_allows_no_watch_from_that_key_on() {
 /// GHSA-3wh4-j44w-pg92 and GHSA-6vch-q96h-7gc3
 #[test]
 fn a_separate_grpc_listener_refuses_revoked_and_silent_clients() {
-    let (directory, authority) = (Directory::new(), Authority::new("test CA"));
+    let directory = Directory::new();
+    let authority = Authority::new("test CA");
     let identity = authority.sign("server", &["localhost", "127.0.0.1"], 1);
     let file = |flag: &str, content: &str| {
         format!("--{flag}={}", tls::replace(&directory.path().join(flag), content).display())

@@ -48,7 +48,7 @@ fn alarms_are_raised_persisted_and_cleared() {
         assert_eq!(alarm(&client, Activate, 7, NoSpace).await, [space]);
         assert_eq!(alarm(&client, Get, 0, None).await, [space]);
         assert_eq!(alarm(&client, Get, 0, Corrupt).await, []);
-        assert_eq!(status(&client).await.errors, ["memberID:7 alarm:NOSPACE "]);
+        assert_eq!(status(&client).await.errors, ["memberID:7 alarm:NOSPACE"]);
         assert_eq!(put(&client, "k", 1).await, Err(no_space()));
         assert_eq!(delete(&client, "k").await.deleted, 1);
     });
@@ -81,7 +81,7 @@ fn alarms_are_raised_persisted_and_cleared() {
 
         let corrupt = failure(15, "etcdserver: corrupt cluster");
         assert_eq!(alarm(&client, Activate, 0, Corrupt).await.len(), 1);
-        assert_eq!(status(&client).await.errors, ["alarm:CORRUPT "]);
+        assert_eq!(status(&client).await.errors, ["alarm:CORRUPT"]);
         assert_eq!(put(&client, "k", 1).await, Err(corrupt.clone()));
         let request = DeleteRangeRequest { key: "k".into(), ..Default::default() };
         let response = client.unary::<_, DeleteRangeResponse>(DELETE, &request).await;
@@ -128,7 +128,7 @@ fn a_quota_refuses_growth_and_nothing_else() {
         let own = status(&client).await;
         assert_eq!(own.db_size_quota, 10_000_000);
         let member = own.header.expect("a header").member_id;
-        assert_eq!(own.errors, [format!("memberID:{member} alarm:NOSPACE ")]);
+        assert_eq!(own.errors, [format!("memberID:{member} alarm:NOSPACE")]);
 
         // Reads, deletions, compactions and transactions without puts succeed. Lease grants and
         // puts fail.

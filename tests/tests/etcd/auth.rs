@@ -24,7 +24,8 @@ fn etcdctl_with_users_and_roles_through_restarts() {
     anonymous.ok(&["put", "b", "before"]);
     set_up(&anonymous);
     let check = |anonymous: &Etcdctl| {
-        let (root, bob) = (as_user(anonymous, "root:rp"), as_user(anonymous, "bob:bp"));
+        let root = as_user(anonymous, "root:rp");
+        let bob = as_user(anonymous, "bob:bp");
         assert!(anonymous.fails(&["get", "b"]).contains(NOBODY));
         assert!(
             as_user(anonymous, "bob:wrong").fails(&["get", "b"]).contains("authentication failed")
@@ -71,7 +72,8 @@ fn etcdctl_with_users_and_roles_through_restarts() {
     server.kill();
     let server = Mainstay::store(directory.path(), &FLAGS);
     let anonymous = Etcdctl::new(&server.etcd);
-    let (root, bob) = (as_user(&anonymous, "root:rp"), as_user(&anonymous, "bob:bp"));
+    let root = as_user(&anonymous, "root:rp");
+    let bob = as_user(&anonymous, "bob:bp");
     assert!(bob.fails(&["get", "g"]).contains(DENIED));
     assert_eq!(bob.ok(&["get", "b"]), "b\nbefore\n");
     root.ok(&["auth", "disable"]);
@@ -102,7 +104,8 @@ fn permission_changes_reach_every_core_before_the_response() {
             auth(&root, "RoleGrantPermission", &permission(2, "a", "m")).await.expect("granted");
         }
         // A password change invalidates existing tokens.
-        let (name, password) = ("bob".to_owned(), "new".to_owned());
+        let name = "bob".to_owned();
+        let password = "new".to_owned();
         let change = proto::AuthUserChangePasswordRequest { name, password, ..Default::default() };
         auth(&root, "UserChangePassword", &change).await.expect("changed");
         for client in everywhere.iter().chain([&bob]) {

@@ -122,7 +122,7 @@ fn every_method_requires_the_same_permissions_as_etcd() {
                 => NOBODY, DENIED;
             "etcdserverpb.Auth/AuthEnable", proto::AuthEnableRequest {} => NOBODY, DENIED;
             "etcdserverpb.Auth/AuthDisable", proto::AuthDisableRequest {} => NOBODY, DENIED;
-            "etcdserverpb.Auth/AuthStatus", proto::AuthStatusRequest {} => NOBODY, DENIED;
+            "etcdserverpb.Auth/AuthStatus", proto::AuthStatusRequest {} => "", "";
             "etcdserverpb.Auth/UserAdd", user("new", "p") => NOBODY, DENIED;
             "etcdserverpb.Auth/UserGet", proto::AuthUserGetRequest { name: text("bob") }
                 => NOBODY, "";
@@ -175,6 +175,10 @@ fn every_method_requires_the_same_permissions_as_etcd() {
         assert_eq!(failure(healthy), "");
         let stale = nobody.with_token("nonsense");
         assert!(log_in(&stale, "bob", "bp").await.is_ok());
+        // The status of authentication needs no token, but refuses an invalid one.
+        let status: Result<Anything, _> =
+            call(&stale, "etcdserverpb.Auth/AuthStatus", proto::AuthStatusRequest {}).await;
+        assert_eq!(failure(status), BAD_TOKEN);
         // `/usage` reveals key names, so it requires root.
         let usage = |token: &str| {
             let line = if token.is_empty() { String::new() } else { format!("Token: {token}\r\n") };

@@ -18,7 +18,8 @@ async fn open_watch(client: &Client, from: &str, to: &str) -> (WatchStream, watc
 }
 
 async fn add_watch(stream: &mut WatchStream, from: &str, to: &str) -> watch::WatchResponse {
-    let (key, range_end) = (key(from), key(to));
+    let range_end = key(to);
+    let key = key(from);
     let create = watch::WatchCreateRequest { key, range_end, ..Default::default() };
     let request_union = Some(watch::WatchRequestUnion::Create(create));
     stream.send(&watch::WatchRequest { request_union });
@@ -164,7 +165,8 @@ fn enabling_auth_ends_anonymous_streams() {
         let election = "v3electionpb.Election/Campaign";
         let _: election::CampaignResponse =
             call(&early, election, campaign()).await.expect("elected");
-        let (waits, stands) = (early.clone(), early.clone());
+        let waits = early.clone();
+        let stands = early.clone();
         let lock = tokio::spawn(async move {
             let response: Result<lock::LockResponse, _> = call(&waits, path, name()).await;
             failure(response)

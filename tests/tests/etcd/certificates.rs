@@ -116,7 +116,8 @@ fn revoked_certificates_are_refused_from_then_on() {
 fn client_ca_is_reloaded() {
     let setup = Setup::new();
     let other = Authority::new("another CA");
-    let (ours, theirs) = (setup.authority.sign("ours", &[], 2), other.sign("theirs", &[], 3));
+    let ours = setup.authority.sign("ours", &[], 2);
+    let theirs = other.sign("theirs", &[], 3);
     let server = setup.start(&[&setup.flag("trusted-ca-file", "ca.crt")]);
     assert!(setup.serves(&server, Some(&ours)) && !setup.serves(&server, Some(&theirs)));
     setup.write("ca.crt", &other.pem);
@@ -144,7 +145,8 @@ fn only_allowed_names_are_accepted() {
 #[test]
 fn versions_of_tls_are_chosen() {
     let setup = Setup::new();
-    let (older, newer) = (&rustls::version::TLS12, &rustls::version::TLS13);
+    let older = &rustls::version::TLS12;
+    let newer = &rustls::version::TLS13;
     for (flags, old_works, new_works) in [
         (&["--tls-min-version=TLS1.3"][..], false, true),
         (&["--tls-max-version=TLS1.2"], true, false),

@@ -140,7 +140,7 @@ fn about_the_server() {
     let status = &status[0]["Status"];
     assert_eq!(status["header"]["revision"], 2, "{status}");
     assert_eq!(status["leader"], status["header"]["member_id"], "{status}");
-    assert!(status["version"].as_str().is_some_and(|version| version.starts_with("3.6.")));
+    assert!(status["version"].as_str().is_some_and(|version| version.starts_with("3.7.")));
     assert!(status["dbSize"].as_u64().is_some_and(|bytes| bytes > 0), "{status}");
     // With a URL as its endpoint, etcdctl 3.4 sends the whole URL as the authority.
     let url = Etcdctl::new(&format!("http://{}", server.etcd));

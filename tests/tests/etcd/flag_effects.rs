@@ -31,7 +31,8 @@ fn fragments_are_as_large_as_a_request_may_be() {
         for number in 0..10 {
             put(&client, &format!("k{number}"), 100_000).await.unwrap();
         }
-        let (key, range_end) = (key("k"), key("l"));
+        let range_end = key("l");
+        let key = key("k");
         let all = kv::DeleteRangeRequest {
             key: key.clone(),
             range_end: range_end.clone(),

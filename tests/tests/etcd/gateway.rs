@@ -64,7 +64,7 @@ fn responses_and_statuses() {
         ("POST /v3/kv/put", r#"{"key":"YQ==","value":"Yg=="}"#, 200, r#""revision":"2""#),
         ("POST /v3/kv/range", r#"{"key":"YQ=="} and more"#, 200, r#""value":"Yg=="}],"count":"1""#),
         ("POST /v3/kv/range", "", 400, r#"{"code":3,"message":"etcdserver: key is not provided"}"#),
-        ("POST /v3/maintenance/status", "", 200, r#""version":"3.6."#),
+        ("POST /v3/maintenance/status", "", 200, r#""version":"3.7."#),
         ("POST /v3/kv/lease/leases", "{}", 200, r#"{"header":{"#),
         ("POST /v3/auth/status", "{}", 200, r#""authRevision":"1""#),
         ("POST /v3/auth/user/list", "{}", 200, r#"{"header":{"#),

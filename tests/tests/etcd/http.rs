@@ -42,7 +42,7 @@ fn endpoints() {
         ("/readyz?verbose", "200 OK", "text/plain", "[+]linearizable_read ok\n"),
         ("/readyz/serializable_read", "200 OK", "text/plain", "ok\n"),
         ("/readyz/nope", "404 Not Found", "text/plain", "404 page not found\n"),
-        ("/version", "200 OK", "application/json", "{\"etcdserver\":\"3.6."),
+        ("/version", "200 OK", "application/json", "{\"etcdserver\":\"3.7."),
         ("/metrics", "200 OK", "text/plain; version=0.0.4", "\netcd_server_has_leader 1\n"),
         ("/metrics", "200 OK", "text/plain", "\netcd_debugging_mvcc_current_revision 1\n"),
         ("/", "404 Not Found", "text/plain", "404 page not found\n"),
@@ -92,7 +92,7 @@ fn version_startup_errors_and_shutdown() {
     let version = Command::new(binary()).arg("--version").output().expect("it runs");
     let version = String::from_utf8_lossy(&version.stdout).into_owned();
     assert!(version.starts_with("mainstay 0."), "{version}");
-    assert!(version.contains("\netcd Version: 3.6."), "{version}");
+    assert!(version.contains("\netcd Version: 3.7."), "{version}");
 
     let directory = Directory::new();
     let taken = format!("http://127.0.0.1:{}", free_port());

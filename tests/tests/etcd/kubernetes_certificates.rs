@@ -16,7 +16,8 @@ fn certificate(data: &Path, group: &str) -> Vec<String> {
     let read = |name| std::fs::read_to_string(data.join("pki").join(name)).unwrap();
     let issuer =
         Issuer::from_ca_cert_pem(&read("ca.crt"), KeyPair::from_pem(&read("ca.key")).unwrap());
-    let (mut parameters, key) = (CertificateParams::default(), KeyPair::generate().unwrap());
+    let mut parameters = CertificateParams::default();
+    let key = KeyPair::generate().unwrap();
     parameters.distinguished_name.push(DnType::CommonName, "root");
     parameters.distinguished_name.push(DnType::OrganizationName, group);
     let signed = parameters.signed_by(&key, &issuer.unwrap()).unwrap();
@@ -36,7 +37,8 @@ fn only_masters_are_admitted_unless_the_ca_is_named() {
         return etcdctl::skipped("Kubernetes certificates on an etcd listener");
     }
     let directory = Directory::new();
-    let (data, listen) = (directory.path(), "--listen-client-urls=https://127.0.0.1:0");
+    let data = directory.path();
+    let listen = "--listen-client-urls=https://127.0.0.1:0";
     let start = |flag: &str| Mainstay::store(data, &[FLAGS[0], FLAGS[1], listen, flag]);
     let client = |server: &Mainstay, group| {
         Etcdctl::new(&format!("https://{}", server.etcd)).with(certificate(data, group))

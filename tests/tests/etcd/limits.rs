@@ -28,7 +28,8 @@ fn keys_of(letter: u8) -> RangeRequest {
 
 /// Writes a multiple of 100 keys, and returns the last revision.
 async fn fill(client: &Client, letter: u8, keys: usize, value_bytes: usize) -> i64 {
-    let (value, mut revision) = (Bytes::from(vec![7; value_bytes]), 0);
+    let value = Bytes::from(vec![7; value_bytes]);
+    let mut revision = 0;
     for first in (0..keys).step_by(100) {
         let put = |number| {
             let key = format!("{}{number:08}", char::from(letter)).into();
@@ -70,8 +71,8 @@ fn a_page_of_deleted_keys_costs_the_same_however_many_follow() {
     // Only the first page counts the keys. The best of three rounds of further pages is compared.
     let cost = async |letter, keys: usize| {
         let client = Client::connect(&server.etcd).await;
-        let (mut request, mut left) =
-            (RangeRequest { revision, limit: 2, ..keys_of(letter) }, keys);
+        let mut request = RangeRequest { revision, limit: 2, ..keys_of(letter) };
+        let mut left = keys;
         let mut costs = Vec::new();
         for pages in [1, 30, 30, 30] {
             let before = Reading::of(server.pid());
@@ -118,7 +119,8 @@ fn a_watcher_gets_a_huge_revision_whole_and_in_order() {
         assert_eq!(delete_all(&client, b'a').await, KEYS);
         put(&client, "a", 1).await.expect("written");
         for (fragment, mut stream, _client) in streams {
-            let (mut revisions, mut was_split) = (Vec::new(), false);
+            let mut revisions = Vec::new();
+            let mut was_split = false;
             while revisions.len() <= KEYS {
                 let response = stream.next().await.expect("events");
                 was_split |= response.fragment;

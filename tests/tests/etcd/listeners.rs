@@ -142,7 +142,8 @@ fn http_can_have_a_port_of_its_own() {
     );
     let address =
         |line: &str| urls(&server, line)[0].strip_prefix("http://").expect("plain").to_owned();
-    let (grpc, http) = (address("etcd v3:"), address("etcd HTTP:"));
+    let grpc = address("etcd v3:");
+    let http = address("etcd HTTP:");
     let connect = |address: &str| TcpStream::connect(address).expect("it listens");
     let response = get(connect(&http), "/health");
     assert!(response.contains("200 OK") && response.contains("\"true\""), "{response}");

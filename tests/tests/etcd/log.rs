@@ -11,7 +11,8 @@ use serde_json::Value;
 #[test]
 fn every_line_has_a_time_and_a_level() {
     let directory = Directory::new();
-    let (text, json) = (directory.path().join("text.log"), directory.path().join("json.log"));
+    let text = directory.path().join("text.log");
+    let json = directory.path().join("json.log");
     for (file, format) in [(&text, "--log-format=console"), (&json, "--logging-format=json")] {
         let outputs = format!("--log-outputs=stderr,{}", file.display());
         let flags = [format, &outputs, "--snapshot-count=1"];
@@ -68,4 +69,12 @@ fn a_blocked_or_closed_log_does_not_stop_the_server() {
         Command::new("kill").args([signal, &server.id().to_string()]).status().unwrap();
         assert!(server.wait().unwrap().success(), "closed: {is_closed}");
     }
+}
+
+#[test]
+fn a_switch_for_tests_is_a_warning() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--log-level=warn"]);
+    let log = server.stderr();
+    assert!(log.contains("MAINSTAY_TEST_UNCHECKED is set, which is only for tests"), "{log}");
 }

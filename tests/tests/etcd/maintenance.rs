@@ -49,7 +49,7 @@ fn standalone_member_maintenance() {
         let member = own.header.expect("a header").member_id;
         assert_eq!((own.leader, own.is_learner), (member, false));
         assert!(own.db_size_quota > 0, "the memory budget gives a quota");
-        assert!(own.version.starts_with("3.6.") && own.storage_version == "3.6.0");
+        assert!(own.version.starts_with("3.7.") && own.storage_version == "3.7.0");
         assert!(own.db_size > 0 && own.raft_index == own.raft_applied_index && own.raft_term > 0);
 
         let path = maintenance("MoveLeader");
@@ -60,11 +60,11 @@ fn standalone_member_maintenance() {
         assert_eq!(response, Err(failure(9, "etcdserver: bad leader transferee")));
 
         for (action, version, expected) in [
-            (DowngradeAction::Validate, "3.5.0", Ok("3.6")),
-            (DowngradeAction::Cancel, "", Ok("3.6")),
+            (DowngradeAction::Validate, "3.6.0", Ok("3.7")),
+            (DowngradeAction::Cancel, "", Ok("3.7")),
             (
                 DowngradeAction::Validate,
-                "3.4",
+                "3.5",
                 Err(failure(3, "etcdserver: invalid downgrade target version")),
             ),
             (

@@ -1,12 +1,19 @@
 //! What /metrics reports, and where it is served.
 
-use mainstay_proto::kv::{CompactionRequest, CompactionResponse};
-use mainstay_tests::grpc::{Client, block_on};
+use mainstay_proto::kv::{
+    CompactionRequest, CompactionResponse, PutRequest, RangeRequest, RangeResponse, Request,
+    RequestOp, TxnRequest, TxnResponse,
+};
+use mainstay_proto::watch::{
+    WatchCancelRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchRequestUnion,
+    WatchResponse,
+};
+use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::http::get;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::wait_for;
 
-use crate::support::{put, status};
+use crate::support::{COMPACT, RANGE, put, status};
 
 /// The database size in the metric and in the status equals the total size of the files.
 #[test]
@@ -138,6 +145,85 @@ fn ranges_are_timed() {
     });
     let page = get(&server.etcd, "/metrics").body;
     assert!(page.contains("\netcd_server_range_duration_seconds_count 1\n"), "{page}");
+}
+
+#[test]
+fn requests_are_timed_with_the_labels_and_buckets_of_etcd() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=2"]);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        put(&client, "k", 1).await.expect("a put");
+        let read = RangeRequest { key: "k".into(), ..Default::default() };
+        let write = PutRequest { key: "k".into(), ..Default::default() };
+        let future = RangeRequest { revision: 99, ..read.clone() };
+        client.unary::<_, RangeResponse>(RANGE, &future).await.expect_err("a future revision");
+        for request in [Request::Range(read), Request::Put(write.clone()), Request::Put(write)] {
+            let success = vec![RequestOp { request: Some(request) }];
+            let request = TxnRequest { success, ..Default::default() };
+            let _: TxnResponse =
+                client.unary("/etcdserverpb.KV/Txn", &request).await.expect("a transaction");
+        }
+        let request = CompactionRequest { revision: 2, physical: false };
+        let _: CompactionResponse = client.unary(COMPACT, &request).await.expect("a compaction");
+        // etcd does not time this one.
+        status(&client).await;
+    });
+    let page = get(&server.etcd, "/metrics").body;
+    let series = |suffix: &str| -> Vec<&str> {
+        let name = format!("etcd_server_request_duration_seconds_{suffix}");
+        page.lines().filter_map(|line| line.strip_prefix(&name)).collect()
+    };
+    let expected = [
+        r#"{success="false",type="Range"} 1"#,
+        r#"{success="true",type="Put"} 1"#,
+        r#"{success="true",type="Txn"} 2"#,
+        r#"{success="true",type="Compaction"} 1"#,
+        r#"{success="true",type="ReadonlyTxn"} 1"#,
+    ];
+    assert_eq!(series("count"), expected);
+    let buckets = series(r#"bucket{success="true",type="Put",le=""#);
+    let bounds: Vec<_> = buckets.iter().filter_map(|rest| rest.split('"').next()).collect();
+    assert_eq!(
+        bounds.join(" "),
+        "0.001 0.002 0.004 0.008 0.016 0.032 0.064 0.128 0.256 0.512 1.024 2.048 4.096 8.192 +Inf"
+    );
+}
+
+#[test]
+fn the_work_of_watch_streams_is_timed() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        put(&client, "k", 1).await.expect("a put");
+        let mut stream: Stream<WatchRequest, WatchResponse> =
+            client.stream("/etcdserverpb.Watch/Watch").await;
+        let request = |request| WatchRequest { request_union: Some(request) };
+        let create =
+            WatchCreateRequest { key: "k".into(), start_revision: 1, ..Default::default() };
+        stream.send(&request(WatchRequestUnion::Create(create)));
+        assert!(stream.next().await.expect("open").created);
+        // The stream reads the old event for itself, and gets the new one from the dispatcher.
+        assert_eq!(stream.next().await.expect("open").events.len(), 1);
+        put(&client, "k", 1).await.expect("a put");
+        assert_eq!(stream.next().await.expect("open").events.len(), 1);
+        stream.send(&request(WatchRequestUnion::Progress(WatchProgressRequest {})));
+        assert_eq!(stream.next().await.expect("open").watch_id, -1);
+        stream.send(&request(WatchRequestUnion::Cancel(WatchCancelRequest { watch_id: 0 })));
+        assert!(stream.next().await.expect("open").canceled);
+    });
+    let page = get(&server.etcd, "/metrics").body;
+    for (name, count) in [
+        ("watch_stream_duration", 2),
+        ("watch_stream_duration_per_event", 2),
+        ("control_stream_duration", 2),
+        ("progress_duration", 1),
+    ] {
+        let line =
+            format!("\netcd_debugging_server_watch_send_loop_{name}_seconds_count {count}\n");
+        assert!(page.contains(&line), "{name}: {page}");
+    }
 }
 
 #[test]

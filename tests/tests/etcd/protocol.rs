@@ -339,7 +339,8 @@ fn progress_never_overtakes_an_event() {
         assert!(stream.next().await.expect("created").created);
         assert!(stream.next().await.expect("created").created);
         for round in 0..200 {
-            let (watched, other) = (format!("p/{round}"), format!("other/{round}"));
+            let watched = format!("p/{round}");
+            let other = format!("other/{round}");
             let (first, second) =
                 tokio::join!(put(&client, &watched, "x"), put(&client, &other, "x"));
             stream.send(&progress);

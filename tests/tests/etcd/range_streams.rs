@@ -84,7 +84,8 @@ fn a_streamed_range_is_cut_before_it_is_too_large() {
         for number in 0..20 {
             put(&client, &format!("s/x{number:02}"), 1_000_000).await.expect("a put");
         }
-        let (key, range_end) = ("s/".into(), "s0".into());
+        let key = "s/".into();
+        let range_end = "s0".into();
         let request = RangeRequest { key, range_end, ..RangeRequest::default() };
         let (responses, end) = streamed(&client, &request).await;
         assert_eq!(end, None);

@@ -15,7 +15,8 @@ pub(crate) fn failure(code: u32, message: &str) -> Failure {
 }
 
 pub(crate) async fn put(client: &Client, key: &str, bytes: usize) -> Result<PutResponse, Failure> {
-    let (key, value) = (key.to_owned().into(), vec![b'v'; bytes].into());
+    let key = key.to_owned().into();
+    let value = vec![b'v'; bytes].into();
     client.unary(PUT, &PutRequest { key, value, ..PutRequest::default() }).await
 }
 

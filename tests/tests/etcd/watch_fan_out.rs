@@ -37,7 +37,8 @@ impl Reader {
     async fn open(client: &Client, watch_ids: impl Iterator<Item = i64>) -> Reader {
         let mut reader = Reader { stream: client.stream(WATCH).await, expected: BTreeMap::new() };
         for watch_id in watch_ids {
-            let (prev_kv, no_put) = (watch_id & 4 != 0, watch_id & 8 != 0);
+            let prev_kv = watch_id & 4 != 0;
+            let no_put = watch_id & 8 != 0;
             let filters = if no_put { vec![FilterType::NoPut as i32] } else { Vec::new() };
             let key = KEY.into();
             let create =
@@ -59,7 +60,8 @@ impl Reader {
     async fn check(mut self) {
         let mut received: BTreeMap<i64, Vec<(i64, bool)>> = BTreeMap::new();
         let mut left: usize = self.expected.values().map(Vec::len).sum();
-        let (mut latest, mut notified) = (0, 0);
+        let mut latest = 0;
+        let mut notified = 0;
         while left > 0 {
             let response = self.stream.next().await.expect("open");
             if response.watch_id == -1 {
@@ -87,8 +89,8 @@ fn each_watcher_gets_its_own_events_once_and_in_order() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=1"]);
     block_on(async {
-        let (busy, writer) =
-            (Client::connect(&server.etcd).await, Client::connect(&server.etcd).await);
+        let busy = Client::connect(&server.etcd).await;
+        let writer = Client::connect(&server.etcd).await;
         let mut readers = vec![Reader::open(&busy, 1..20).await];
         for watch_id in 1..20 {
             readers.push(Reader::open(&busy, watch_id..=watch_id).await);

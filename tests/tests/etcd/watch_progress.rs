@@ -68,8 +68,8 @@ fn progress_is_not_behind_an_event_that_was_sent() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=1"]);
     block_on(async {
-        let (writer, reader) =
-            (Client::connect(&server.etcd).await, Client::connect(&server.etcd).await);
+        let writer = Client::connect(&server.etcd).await;
+        let reader = Client::connect(&server.etcd).await;
         let put = async |key: &'static str, times| {
             let value = vec![b'v'; VALUE_BYTES].into();
             let request = PutRequest { key: key.into(), value, ..PutRequest::default() };

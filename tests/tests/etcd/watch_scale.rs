@@ -37,7 +37,8 @@ fn watch(stream: &mut WatchStream, key: String, range_end: String) {
 }
 
 async fn put(client: &Client, key: &str, bytes: usize) {
-    let (key, value) = (key.to_owned().into(), vec![b'v'; bytes].into());
+    let key = key.to_owned().into();
+    let value = vec![b'v'; bytes].into();
     let request = PutRequest { key, value, ..PutRequest::default() };
     let _answer: PutResponse = client.unary(PUT, &request).await.expect("a put");
 }

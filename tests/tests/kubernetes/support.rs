@@ -21,8 +21,15 @@ impl Server {
     }
 
     /// Like [`start`](Self::start), with another program or environment.
-    pub(crate) fn start_command(mut command: std::process::Command, flags: &[&str]) -> Server {
-        let directory = Directory::new();
+    pub(crate) fn start_command(command: std::process::Command, flags: &[&str]) -> Server {
+        Server::start_command_in(Directory::new(), command, flags)
+    }
+
+    pub(crate) fn start_command_in(
+        directory: Directory,
+        mut command: std::process::Command,
+        flags: &[&str],
+    ) -> Server {
         command.arg("serve").arg("--data-dir").arg(directory.path());
         command.args(["--secure-port=0", "--listen-client-urls=http://127.0.0.1:0"]).args(flags);
         let process = Mainstay::spawn(command);
@@ -69,7 +76,8 @@ pub(crate) fn read_events(watch: &mut Connection, count: usize) -> Vec<Value> {
         String::from_utf8(bytes).unwrap().trim().to_owned()
     };
     while !line(watch).is_empty() {}
-    let (mut body, mut lines) = (Vec::new(), 0);
+    let mut body = Vec::new();
+    let mut lines = 0;
     while lines < count {
         let length = usize::from_str_radix(&line(watch), 16).unwrap();
         assert!(length > 0, "the watch ended after {lines} events");

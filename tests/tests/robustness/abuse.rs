@@ -381,7 +381,8 @@ fn fill_request_windows(start_of_stream: fn(u32) -> Vec<u8>) -> usize {
     let server = start(&directory, &["--max-held-bytes=67108864"]);
     let before = server.memory_bytes();
     let bystander = Bystander::start(&server.etcd);
-    let (mut connections, mut peak) = (Vec::new(), 0);
+    let mut connections = Vec::new();
+    let mut peak = 0;
     for _ in 0..40 {
         let mut raw = Raw::connect(&server.etcd, &[(raw::INITIAL_WINDOW, 0)]);
         let mut bytes = Vec::new();

@@ -143,7 +143,10 @@ fn committed_writes_keep_their_responses() {
     }
     raw.send(&calls).expect("sent");
     // Each call gets either response headers or an error.
-    let (mut responded, mut failed, mut refused, mut messages) = (0, 0, 0, String::new());
+    let mut responded = 0;
+    let mut failed = 0;
+    let mut refused = 0;
+    let mut messages = String::new();
     while responded + failed + refused < WRITES {
         let frame = raw.next(Duration::from_secs(30)).expect("in time").expect("open");
         match frame.kind {

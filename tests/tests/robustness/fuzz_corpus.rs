@@ -37,7 +37,8 @@ fn corpus(name: &str) -> Vec<Vec<u8>> {
 
 fn run(name: &str, target: Target) {
     let corpus = corpus(name);
-    let (seed, runs) = (number("MAINSTAY_FUZZ_SEED", SEED), number("MAINSTAY_FUZZ_RUNS", RUNS));
+    let seed = number("MAINSTAY_FUZZ_SEED", SEED);
+    let runs = number("MAINSTAY_FUZZ_RUNS", RUNS);
     println!("{name}: seed {seed}, {runs} runs");
     let mut random = Random::new(seed);
     let changed = (0..runs).map(|_| mutated(&corpus, &mut random));

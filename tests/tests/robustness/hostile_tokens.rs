@@ -2,8 +2,8 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use mainstay_gate::jwt;
-use mainstay_gate::signer::Signer;
+use mainstay_credentials::jwt;
+use mainstay_credentials::signer::Signer;
 use mainstay_tests::kube::{Caller, Response, TestServer};
 use serde_json::{Value, json};
 
@@ -85,7 +85,8 @@ fn forged_expired_and_foreign_tokens_are_rejected() {
     let good = sign(claims(json!({})));
     let parts: Vec<&str> = good.split('.').collect();
     // {"alg":"none"} and {"alg":"HS256"}
-    let (none, secret) = ("eyJhbGciOiJub25lIn0", "eyJhbGciOiJIUzI1NiJ9");
+    let none = "eyJhbGciOiJub25lIn0";
+    let secret = "eyJhbGciOiJIUzI1NiJ9";
     for forged in [
         jwt::sign(&other, &claims(json!({})).into()).expect("random bytes"),
         format!("{none}.{}.", parts[1]),

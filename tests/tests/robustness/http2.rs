@@ -173,9 +173,11 @@ fn text(text: impl Into<Bytes>) -> Response<BoxedBody> {
 fn a_thousand_streams_at_once() {
     run(async {
         const STREAMS: usize = 1000;
-        let (open, all_open) = (Rc::new(Cell::new(0)), Rc::new(Notify::new()));
+        let open = Rc::new(Cell::new(0));
+        let all_open = Rc::new(Notify::new());
         let mut server = serve(real_time, move |request: Request<RequestBody>| {
-            let (open, all_open) = (open.clone(), all_open.clone());
+            let open = open.clone();
+            let all_open = all_open.clone();
             async move {
                 let waiting = all_open.notified();
                 open.set(open.get() + 1);
@@ -211,7 +213,8 @@ fn a_thousand_streams_at_once() {
 fn an_outlet_keeps_the_order_and_closes_for_a_client_that_does_not_read() {
     run(async {
         const WINDOW_BYTES: usize = 10_000;
-        let (outlet, (sender, receiver)) = (Outlet::default(), tokio::sync::mpsc::channel(1));
+        let outlet = Outlet::default();
+        let (sender, receiver) = tokio::sync::mpsc::channel(1);
         let parts = RefCell::new(Some((outlet.clone(), receiver)));
         let mut server = serve(real_time, move |_| {
             let (outlet, mut receiver) = parts.take().expect("one request");
@@ -238,7 +241,8 @@ fn an_outlet_keeps_the_order_and_closes_for_a_client_that_does_not_read() {
         assert_eq!(handed * 500, WINDOW_BYTES);
 
         let reading = spawn_local(read(body));
-        let (first, second) = (Bytes::from("handed".repeat(50)), Bytes::from("yielded".repeat(50)));
+        let first = Bytes::from("handed".repeat(50));
+        let second = Bytes::from("yielded".repeat(50));
         for _ in 0..200 {
             while sender.capacity() == 0 || !outlet.is_open() {
                 tokio::task::yield_now().await;
@@ -354,10 +358,13 @@ fn stalled_reader_applies_backpressure() {
 #[test]
 fn pending_body_is_polled_without_window() {
     run(async {
-        let (turn, took_it) = (Rc::new(Notify::new()), Rc::new(Cell::new(false)));
-        let (next, taken) = (turn.clone(), took_it.clone());
+        let turn = Rc::new(Notify::new());
+        let took_it = Rc::new(Cell::new(false));
+        let next = turn.clone();
+        let taken = took_it.clone();
         let mut server = serve(real_time, move |request: Request<RequestBody>| {
-            let (next, taken) = (next.clone(), taken.clone());
+            let next = next.clone();
+            let taken = taken.clone();
             async move {
                 if request.uri().path() == "/endless" {
                     let more = || Ok(Bytes::from_static(&[7; 1000]));
@@ -466,10 +473,13 @@ impl Drop for Dropped {
 #[test]
 fn a_reset_drops_what_is_done_for_the_stream() {
     run(async {
-        let (started, dropped) = (Rc::new(Cell::new(0)), Rc::new(Cell::new(0)));
-        let (counter, guard) = (started.clone(), dropped.clone());
+        let started = Rc::new(Cell::new(0));
+        let dropped = Rc::new(Cell::new(0));
+        let counter = started.clone();
+        let guard = dropped.clone();
         let mut server = serve(real_time, move |request: Request<RequestBody>| {
-            let (counter, guard) = (counter.clone(), Dropped(guard.clone()));
+            let counter = counter.clone();
+            let guard = Dropped(guard.clone());
             async move {
                 counter.set(counter.get() + 1);
                 match request.uri().path() {

@@ -85,8 +85,8 @@ fn a_slow_snapshot_is_given_up_when_its_old_versions_fill_the_memory() {
     let flags = ["--cores=1", "--max-memory-bytes=200000000", "--quota-backend-bytes=-1"];
     let server = Mainstay::store(directory.path(), &flags);
     block_on(async {
-        let (writer, reader) =
-            (Client::connect(&server.etcd).await, Client::connect(&server.etcd).await);
+        let writer = Client::connect(&server.etcd).await;
+        let reader = Client::connect(&server.etcd).await;
         let write_all = async || {
             for key in 0..200 {
                 put(&writer, &key.to_string(), 500_000).await;

@@ -36,7 +36,8 @@ fn descriptors(server: &Mainstay) -> BTreeSet<BTreeSet<u32>> {
 /// The connections that each executor has added since its epoll had `before`, or has on its ring.
 fn connections(server: &Mainstay, before: &BTreeSet<u32>) -> Vec<usize> {
     const PENDING_RECEIVE: &str = "op=27,";
-    let (epolls, all) = (descriptors(server), read_all(server, "fdinfo", ""));
+    let epolls = descriptors(server);
+    let all = read_all(server, "fdinfo", "");
     let in_epolls = epolls.iter().map(|epoll| epoll.difference(before).count());
     let on_rings = all.iter().map(|text| text.matches(PENDING_RECEIVE).count());
     in_epolls.chain(on_rings).filter(|&count| count > 0).collect()
@@ -94,14 +95,16 @@ fn cores_without_a_matching_watcher_sleep_and_miss_nothing() {
             let client = Client::connect(&server.etcd).await;
             let mut stream: Stream<WatchRequest, WatchResponse> =
                 client.stream("/etcdserverpb.Watch/Watch").await;
-            let (key, range_end) = ("/registry/pods/".into(), "/registry/pods0".into());
+            let key = "/registry/pods/".into();
+            let range_end = "/registry/pods0".into();
             let create = WatchCreateRequest { key, range_end, ..WatchCreateRequest::default() };
             stream.send(&WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) });
             assert!(stream.next().await.unwrap().created);
             watches.push((client, stream));
         }
         let writer = Client::connect(&server.etcd).await;
-        let (before, started) = (sleeps(&server), Instant::now());
+        let before = sleeps(&server);
+        let started = Instant::now();
         for _ in 0..PUTS {
             put(&writer, "/registry/leases/node").await;
         }

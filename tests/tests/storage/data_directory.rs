@@ -176,7 +176,8 @@ fn a_start_with_a_wrong_flag_begins_no_log_and_removes_none() {
 fn a_small_server_has_no_huge_pages() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=1"]);
-    let (huge, all) = (server.huge_page_bytes(), server.memory_bytes());
+    let huge = server.huge_page_bytes();
+    let all = server.memory_bytes();
     if all < 48 << 20 {
         assert_eq!(huge, 0);
     } else {

@@ -58,7 +58,8 @@ fn small_writes_are_packed_and_stay_readable() {
 
         let mut stream: Stream<WatchRequest, WatchResponse> =
             client.stream("/etcdserverpb.Watch/Watch").await;
-        let (key, start_revision) = ("key".into(), 3);
+        let key = "key".into();
+        let start_revision = 3;
         let create =
             WatchCreateRequest { key, start_revision, prev_kv: true, ..Default::default() };
         stream.send(&WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) });

@@ -132,7 +132,8 @@ fn check(found: &Found, promises: &Acknowledged, round: usize) {
 async fn write(address: &str, round: usize, promises: Arc<Mutex<Acknowledged>>) {
     let mut tasks = tokio::task::JoinSet::new();
     for writer in 0..WRITERS {
-        let (address, promises) = (address.to_owned(), Arc::clone(&promises));
+        let address = address.to_owned();
+        let promises = Arc::clone(&promises);
         tasks.spawn(async move {
             let Some(client) = Client::try_connect(&address).await else { return };
             for number in 0.. {

@@ -48,7 +48,8 @@ fn a_real_etcd_starts_from_a_snapshot() {
     if !etcd::is_present("an etcd started from Mainstay's snapshot") {
         return;
     }
-    let (data, other) = (Directory::new(), Directory::new());
+    let data = Directory::new();
+    let other = Directory::new();
     let server = Mainstay::store(data.path(), &["--cores=2"]);
     block_on(async { fill(&Client::connect(&server.etcd).await).await });
     let before = look_at(&server.etcd);
@@ -72,7 +73,8 @@ fn an_empty_store_is_a_snapshot_too() {
     if !etcd::is_present("a snapshot of an empty store") {
         return;
     }
-    let (data, other) = (Directory::new(), Directory::new());
+    let data = Directory::new();
+    let other = Directory::new();
     let server = Mainstay::store(data.path(), &["--cores=1"]);
     let etcd = etcd_from_snapshot(&server.etcd, other.path());
     let after = look_at(&etcd.address);
@@ -125,7 +127,8 @@ fn an_etcd_moves_in_with_its_history() {
     if !etcd::is_present("import of an etcd's data") {
         return;
     }
-    let (data, work) = (Directory::new(), Directory::new());
+    let data = Directory::new();
+    let work = Directory::new();
     let etcd = Etcd::start(&data.path().join("etcd"));
     let original = block_on(async {
         let client = Client::connect(&etcd.address).await;
@@ -148,7 +151,7 @@ fn an_etcd_moves_in_with_its_history() {
     assert!(printed.contains("in use by a running etcd"), "{printed}");
     etcd.stop();
     let printed = tool(&["import", "--from", &directory, "--data-dir", &path("c")]);
-    assert!(printed.contains("warning: changes that the etcd had not moved"), "{printed}");
+    assert!(printed.contains(&expected) && !printed.contains("warning"), "{printed}");
     let printed = refused(&["import", "--from", &file, "--data-dir", &path("a")]);
     assert!(printed.contains("is not empty"), "{printed}");
 
@@ -177,7 +180,8 @@ fn a_damaged_snapshot_is_refused_and_leaves_nothing_behind() {
     if !etcd::is_present("import of a damaged snapshot") {
         return;
     }
-    let (data, work) = (Directory::new(), Directory::new());
+    let data = Directory::new();
+    let work = Directory::new();
     let server = Mainstay::store(data.path(), &["--cores=1"]);
     block_on(async { fill(&Client::connect(&server.etcd).await).await });
     let path = |name: &str| text(&work.path().join(name)).to_owned();
@@ -197,7 +201,8 @@ fn a_damaged_snapshot_is_refused_and_leaves_nothing_behind() {
         ("cut.db", &[], "it was cut short"),
         ("none.db", &[], "No such file"),
     ] {
-        let (file, to) = (path(file), path("to"));
+        let file = path(file);
+        let to = path("to");
         let mut arguments = vec!["import", "--from", &file, "--data-dir", &to];
         arguments.extend_from_slice(flags);
         let printed = refused(&arguments);

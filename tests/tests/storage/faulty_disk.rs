@@ -52,7 +52,8 @@ fn put_in_background(address: &str, key: &'static str) -> std::thread::JoinHandl
 
 /// A serializable read.
 fn has(address: &str, key: &str) -> bool {
-    let (key, serializable) = (key.to_owned().into(), true);
+    let key = key.to_owned().into();
+    let serializable = true;
     let request = RangeRequest { key, serializable, ..RangeRequest::default() };
     let read =
         async { Client::connect(address).await.unary("/etcdserverpb.KV/Range", &request).await };

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use mainstay_engine::Record;
+use mainstay_engine::driver::disk::offline::DirectoryBuilder;
 use mainstay_engine::effect::{Change, Effect};
-use mainstay_engine::runtime::disk::offline::DirectoryBuilder;
 use mainstay_proto::kv::{PutRequest, PutResponse};
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
 use mainstay_tests::cluster::free_port;
@@ -102,7 +102,8 @@ fn assert_copied(source: &str, data: &Path, since: i64) -> Mainstay {
     assert!(verified.contains("the log is intact"), "{verified}");
     let server = Mainstay::store(data, &["--cores=2"]);
     block_on(async {
-        let (source, copy) = (Client::connect(source).await, Client::connect(&server.etcd).await);
+        let source = Client::connect(source).await;
+        let copy = Client::connect(&server.etcd).await;
         let state = look(&source).await;
         assert!(look(&copy).await == state, "the keys or leases differ");
         let old = async |client| keys_at(client, since).await.unwrap().kvs;
@@ -122,7 +123,8 @@ fn a_busy_etcd_is_followed_until_its_clients_stop() {
     // A socket's path is shorter than this.
     let data = work.path().join("long".repeat(30));
     let etcd = Etcd::start(&work.path().join("etcd"));
-    let (address, etcdctl) = (&etcd.address, Etcdctl::new(&etcd.address));
+    let address = &etcd.address;
+    let etcdctl = Etcdctl::new(&etcd.address);
     let revoked = etcdctl.ok(&["lease", "grant", "9000"]).split(' ').nth(1).unwrap().to_owned();
     etcdctl.ok(&["put", "revoked", "v", "--lease", &revoked]);
 
@@ -131,7 +133,8 @@ fn a_busy_etcd_is_followed_until_its_clients_stop() {
     std::thread::scope(|scope| {
         scope.spawn(|| {
             block_on(async {
-                let (client, deadline) = (Client::connect(address).await, Instant::now() + TIMEOUT);
+                let client = Client::connect(address).await;
+                let deadline = Instant::now() + TIMEOUT;
                 while !is_stopped.load(Ordering::Relaxed) && Instant::now() < deadline {
                     put(&client, "/busy", 0).await;
                     tokio::time::sleep(Duration::from_millis(10)).await;
@@ -194,8 +197,10 @@ fn it_survives_kills_compactions_and_a_wrong_copy() {
         return;
     }
     let work = Directory::new();
-    let (data, etcd) = (work.path().join("data"), Etcd::start(&work.path().join("etcd")));
-    let (address, etcdctl) = (&etcd.address, Etcdctl::new(&etcd.address));
+    let data = work.path().join("data");
+    let etcd = Etcd::start(&work.path().join("etcd"));
+    let address = &etcd.address;
+    let etcdctl = Etcdctl::new(&etcd.address);
     // Each follower is killed at the end of its call.
     let follow_to = |revision| {
         let mut follower = Follower::start(address, &data, &[]);
@@ -218,7 +223,7 @@ fn it_survives_kills_compactions_and_a_wrong_copy() {
     etcdctl.ok(&["del", "/a"]);
     etcdctl.ok(&["compact", "--physical", &look_at(address).revision.to_string()]);
     let log = follow_to(put_at(address, "/c"));
-    assert!(log.contains("warning: the source is compacted up to revision"), "{log}");
+    assert!(log.contains("note: the source is compacted up to revision"), "{log}");
 
     let revision = put_at(address, "/d");
     let mut builder = DirectoryBuilder::resume(&data.join("incomplete/data"), |_| {}).unwrap();
@@ -245,7 +250,8 @@ fn history_that_the_source_compacts_leaves_the_copy() {
         return;
     }
     let work = Directory::new();
-    let (data, etcd) = (work.path().join("data"), Etcd::start(&work.path().join("etcd")));
+    let data = work.path().join("data");
+    let etcd = Etcd::start(&work.path().join("etcd"));
     let old = work.path().join("old");
     drop(Mainstay::serve(&old, &["--cores=1"]));
     let flags = ["--history-bytes=1000", "--keys", text(&old)];
@@ -279,16 +285,13 @@ fn users_that_appear_meanwhile_are_imported_over_tls() {
     let etcd = Etcd::start_with_tls(work.path(), &authority, &identity);
     let tls = [("cacert", "ca.crt"), ("cert", "server.crt"), ("key", "server.key")]
         .map(|(flag, file)| format!("--{flag}={}", text(&work.path().join(file))));
-    let (url, data) = (format!("https://{}", etcd.address), work.path().join("copy"));
+    let url = format!("https://{}", etcd.address);
+    let data = work.path().join("copy");
     let mut follower = Follower::start(&url, &data, &tls.each_ref().map(String::as_str));
     follower.ready_at(1);
     Etcdctl::new(&url).with(tls.to_vec()).ok(&["user", "add", "app:secret"]);
     let log = follower.finish();
-    assert_eq!(
-        log.matches("warning: the source's users or roles have changed").count(),
-        1,
-        "{log}"
-    );
+    assert_eq!(log.matches("note: the source's users or roles have changed").count(), 1, "{log}");
     let server = Mainstay::store(&data, &["--cores=1"]);
     assert_eq!(Etcdctl::new(&server.etcd).ok(&["user", "list"]), "app\n");
 }
@@ -296,7 +299,8 @@ fn users_that_appear_meanwhile_are_imported_over_tls() {
 #[test]
 fn a_source_that_stops_or_is_replaced_costs_no_copy() {
     let work = Directory::new();
-    let (data, address) = (work.path().join("data"), format!("127.0.0.1:{}", free_port()));
+    let data = work.path().join("data");
+    let address = format!("127.0.0.1:{}", free_port());
     let follow = ["import", "--follow", "--endpoints", &address, "--data-dir", text(&data)];
     let listen = format!("--listen-client-urls=http://{address}");
     let start = |name: &str| Mainstay::store(&work.path().join(name), &[&listen, "--cores=1"]);

@@ -8,6 +8,7 @@ mod dense_history;
 mod durability;
 mod etcd_migration;
 mod etcd_mistakes;
+mod etcd_wal;
 mod faulty_disk;
 mod io_backends;
 mod live_import;

@@ -174,12 +174,15 @@ fn text_of(bytes: &[u8]) -> String {
 
 #[test]
 fn from_a_server_with_tls() {
-    let (data, work) = (Directory::new(), Directory::new());
+    let data = Directory::new();
+    let work = Directory::new();
     let listen = "--listen-client-urls=https://127.0.0.1:0";
     let server = Mainstay::store(data.path(), &["--cores=1", listen, "--client-cert-auth"]);
     let endpoint = format!("https://{}", server.etcd);
     let file = |name: &str| text(&data.path().join("pki").join(name)).to_owned();
-    let (authority, certificate, key) = (file("ca.crt"), file("admin.crt"), file("admin.key"));
+    let authority = file("ca.crt");
+    let certificate = file("admin.crt");
+    let key = file("admin.key");
     let to = text(&work.path().join("data")).to_owned();
     let source = ["import", "--endpoints", &endpoint, "--data-dir", &to];
     for (flags, expected) in [
@@ -202,7 +205,8 @@ fn users_and_roles_come_along_unless_left_behind() {
     if !etcd::is_present("import of users and roles") {
         return;
     }
-    let (data, work) = (Directory::new(), Directory::new());
+    let data = Directory::new();
+    let work = Directory::new();
     let etcd = Etcd::start(data.path());
     let etcdctl = Etcdctl::new(&etcd.address);
     etcdctl.ok(&["put", "k", "v"]);
@@ -281,7 +285,8 @@ async fn without_snapshots(listener: TcpListener, upstream: Client) {
 
 #[test]
 fn from_a_server_without_snapshots_key_by_key() {
-    let (data, work) = (Directory::new(), Directory::new());
+    let data = Directory::new();
+    let work = Directory::new();
     let server = Mainstay::store(data.path(), &["--cores=2"]);
     let to = text(&work.path().join("data")).to_owned();
     let output = block_on(async {
@@ -299,8 +304,8 @@ fn from_a_server_without_snapshots_key_by_key() {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let endpoint = listener.local_addr().expect("bound").to_string();
         tokio::spawn(without_snapshots(listener, client));
-        let arguments: Vec<String> =
-            ["import", "--endpoints", &endpoint, "--data-dir", &to].map(str::to_owned).to_vec();
+        let arguments = ["import", "--endpoints", &endpoint, "--data-dir", &to, "--accept-loss"]
+            .map(str::to_owned);
         let run = move || tool(&arguments.iter().map(String::as_str).collect::<Vec<_>>());
         tokio::task::spawn_blocking(run).await.expect("no panic")
     });
@@ -317,7 +322,8 @@ fn from_a_server_without_snapshots_key_by_key() {
 /// Exports from a data directory that contains a Mainstay snapshot.
 #[test]
 fn from_a_data_directory_with_a_snapshot_of_its_own() {
-    let (data, work) = (Directory::new(), Directory::new());
+    let data = Directory::new();
+    let work = Directory::new();
     let path = |name: &str| text(&work.path().join(name)).to_owned();
     let server = Mainstay::store(data.path(), &["--cores=2"]);
     let before = block_on(async {

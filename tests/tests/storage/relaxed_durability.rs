@@ -138,7 +138,8 @@ fn kills_lose_only_what_may_be_lost() {
     const KILLS: usize = 12;
     let directory = Directory::new();
     let reported = Arc::new(Mutex::new(AcknowledgedWrites::new()));
-    let (mut lost, mut acknowledged) = (0, 0);
+    let mut lost = 0;
+    let mut acknowledged = 0;
     for round in 0..KILLS {
         let server = Mainstay::store(directory.path(), &[CLASSES]);
         let (records, revision) = block_on(everything(&server.etcd));
@@ -156,7 +157,8 @@ fn kills_lose_only_what_may_be_lost() {
             }
             reported.clear();
         }
-        let (address, notes) = (server.etcd.clone(), Arc::clone(&reported));
+        let address = server.etcd.clone();
+        let notes = Arc::clone(&reported);
         let clients = std::thread::spawn(move || block_on(write(&address, round, notes)));
         std::thread::sleep(Duration::from_millis(200 + (round as u64 * 37) % 160));
         server.kill();
@@ -170,7 +172,8 @@ async fn write(address: &str, round: usize, reported: Arc<Mutex<AcknowledgedWrit
     let mut tasks = tokio::task::JoinSet::new();
     // Mostly relaxed writers, so that there are stretches without an `fsync` write.
     for (writer, prefix) in ["m", "m", "r", "f"].into_iter().enumerate() {
-        let (address, reported) = (address.to_owned(), Arc::clone(&reported));
+        let address = address.to_owned();
+        let reported = Arc::clone(&reported);
         tasks.spawn(async move {
             let Some(client) = Client::try_connect(&address).await else { return };
             for number in 0.. {

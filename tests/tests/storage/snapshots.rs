@@ -34,7 +34,9 @@ struct Acknowledged {
 fn kills_during_snapshots_lose_nothing() {
     let directory = Directory::new();
     let acknowledged = Arc::new(Mutex::new(Acknowledged::default()));
-    let (mut snapshots, mut interrupted, mut old_reads) = (0, 0, 0);
+    let mut snapshots = 0;
+    let mut interrupted = 0;
+    let mut old_reads = 0;
     let mut newest = String::new();
     for round in 0..KILLS {
         let server = Mainstay::store(directory.path(), &[]);
@@ -151,7 +153,8 @@ async fn check(address: &str, acknowledged: &Acknowledged, round: usize) -> usiz
 async fn work(address: &str, round: usize, acknowledged: Arc<Mutex<Acknowledged>>) {
     let mut tasks = tokio::task::JoinSet::new();
     for writer in 0..WRITERS {
-        let (address, acknowledged) = (address.to_owned(), Arc::clone(&acknowledged));
+        let address = address.to_owned();
+        let acknowledged = Arc::clone(&acknowledged);
         tasks.spawn(async move {
             let Some(client) = Client::try_connect(&address).await else { return };
             for number in 0.. {

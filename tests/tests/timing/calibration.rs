@@ -58,7 +58,8 @@ fn watch(api: &ApiServer, (root, resource): (&str, &str)) -> Vec<Event> {
     connection.begin("GET", &path, "Accept: application/vnd.kubernetes.protobuf\r\n", 0).unwrap();
     assert!(read_line(&mut connection).unwrap().contains("200"));
     while !read_line(&mut connection).unwrap().is_empty() {}
-    let (mut events, mut unread) = (Vec::new(), Vec::new());
+    let mut events = Vec::new();
+    let mut unread = Vec::new();
     while let Some(chunk) = read_chunk(&mut connection) {
         unread.extend(chunk);
         while let Some(length) = unread.first_chunk().map(|first| u32::from_be_bytes(*first))
@@ -112,7 +113,8 @@ fn measure(arguments: &[String]) -> Figures {
     let window = began..began + run["window_seconds"].as_f64().unwrap();
 
     let largest_pod = events[0].iter().map(|event| event.bytes).max().unwrap();
-    let (mut figures, mut pods) = (Figures::new(), 0.0);
+    let mut figures = Figures::new();
+    let mut pods = 0.0;
     let mut add = |name: String, amount| *figures.entry(name).or_default() += amount as f64;
     for line in std::fs::read_to_string(file("audit")).unwrap().lines() {
         // The server was killed, perhaps within its last line.

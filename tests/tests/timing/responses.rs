@@ -54,11 +54,14 @@ fn leases_are_renewed_while_lists_storm() {
         took
     };
     let mut baseline: Vec<Duration> = (0..RENEWALS).map(&mut renew).collect();
-    let (over, lists) = (AtomicBool::new(false), AtomicU32::new(0));
+    let over = AtomicBool::new(false);
+    let lists = AtomicU32::new(0);
     let mut took = Vec::new();
     std::thread::scope(|threads| {
         for client in 0..CLIENTS {
-            let (kube_api, over, lists) = (&kube_api, &over, &lists);
+            let kube_api = &kube_api;
+            let over = &over;
+            let lists = &lists;
             threads.spawn(move || {
                 let user = format!("storm-{}", client % 4);
                 let mut connection = kube_api.connect_as(&user, &["system:authenticated"]);
@@ -75,7 +78,9 @@ fn leases_are_renewed_while_lists_storm() {
     });
     baseline.sort();
     took.sort();
-    let (usual, middle, longest) = (baseline[RENEWALS / 2], took[RENEWALS / 2], took[RENEWALS - 1]);
+    let usual = baseline[RENEWALS / 2];
+    let middle = took[RENEWALS / 2];
+    let longest = took[RENEWALS - 1];
     println!(
         "renewals took {usual:?} alone, {middle:?} and at most {longest:?} beside {lists:?} lists"
     );

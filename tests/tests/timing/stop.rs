@@ -24,7 +24,8 @@ fn a_leader_with_several_cores_stops_without_waiting_for_a_timeout() {
     let mut cluster = Cluster::start(Options { flags, ..Options::three(Kind::Mainstay) });
     for _ in 0..6 {
         wait_for("all members take writes", || (0..3).all(|member| takes_writes(&cluster, member)));
-        let (leader, begun) = (cluster.leader(), Instant::now());
+        let leader = cluster.leader();
+        let begun = Instant::now();
         cluster.stop(leader);
         assert!(begun.elapsed() < Duration::from_millis(4500), "{:?}", begun.elapsed());
         cluster.start_member(leader);

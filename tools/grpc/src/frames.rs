@@ -36,9 +36,10 @@ impl Frames {
 
     /// The next message, if it is complete.
     pub(crate) fn take(&mut self, message_bytes: usize) -> Result<Option<Bytes>, Error> {
-        match self.joined.is_empty() {
-            true => take(&mut self.chunk, message_bytes),
-            false => take(&mut self.joined, message_bytes),
+        if self.joined.is_empty() {
+            take(&mut self.chunk, message_bytes)
+        } else {
+            take(&mut self.joined, message_bytes)
         }
     }
 }
@@ -70,7 +71,8 @@ mod tests {
         let expected = [&b"abc"[..], b"", b"z"];
         let stream = expected.map(frame).concat();
         for step in 1..=stream.len() {
-            let (mut frames, mut messages) = (Frames::default(), Vec::new());
+            let mut frames = Frames::default();
+            let mut messages = Vec::new();
             for chunk in stream.chunks(step) {
                 frames.push(Bytes::copy_from_slice(chunk));
                 messages.extend(std::iter::from_fn(|| frames.take(3).unwrap()));

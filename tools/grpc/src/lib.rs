@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use h2::client::{ResponseFuture, SendRequest};
 use h2::{RecvStream, SendStream};
-use http::header::{CONTENT_TYPE, TE};
+use http::header::{CONTENT_TYPE, TE, USER_AGENT};
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Version};
 
 use frames::Frames;
@@ -30,6 +30,9 @@ pub enum Error {
     #[error("the server was silent for {} seconds", .0.as_secs())]
     Silent(Duration),
 }
+
+/// The `User-Agent` of a call that has none.
+const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
 
 /// The bounds of a response.
 #[derive(Clone, Copy, Debug)]
@@ -62,6 +65,7 @@ pub fn start(
     *head.version_mut() = Version::HTTP_2;
     head.headers_mut().insert(CONTENT_TYPE, const { HeaderValue::from_static("application/grpc") });
     head.headers_mut().insert(TE, const { HeaderValue::from_static("trailers") });
+    head.headers_mut().entry(USER_AGENT).or_insert(const { HeaderValue::from_static(AGENT) });
     let (response, mut stream) = sender.send_request(head, false)?;
     stream.send_data(frame, is_last)?;
     Ok((response, stream))

@@ -1,12 +1,12 @@
 //! Reads a backup that an archive continues.
 
+use mainstay_backup::archive::Base;
+use mainstay_backup::location::Object;
 use mainstay_bbolt::etcd::Member;
 use mainstay_bbolt::etcd::read::{self, DatabaseMetadata, Version};
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader;
 use mainstay_engine::Record;
-use mainstay_etcd::archive::Base;
-use mainstay_location::Object;
 
 use crate::failure::Failure;
 use crate::import::{Database, Reading};
@@ -35,7 +35,8 @@ pub(crate) fn read_backup(
     let mut versions = read::versions(&pages).map_err(damaged)?;
     while let Some(Version { place, kv }) = versions.next().map_err(damaged)? {
         if !place.tombstone {
-            let (created, version) = (kv.create_revision, kv.version);
+            let created = kv.create_revision;
+            let version = kv.version;
             visit(Record::new(&kv.key, &kv.value, created, place.main, version, kv.lease));
         }
     }

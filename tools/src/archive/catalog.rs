@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use clap::Args;
+use mainstay_backup::archive::Archive;
+use mainstay_backup::inventory::{Backup, Inventory};
+use mainstay_backup::location::{Folder, Resolved};
 use mainstay_engine::Revision;
-use mainstay_etcd::archive::Archive;
-use mainstay_etcd::backup::{Backup, Inventory};
-use mainstay_location::{Folder, Resolved};
 
 use super::{Copies, Rebuilt, Target, format_time};
 use crate::failure::Failure;
-use crate::location::Decryption;
+use crate::location::{Decryption, may_be_backup};
+use crate::report::Losses;
 
 #[derive(Args)]
 pub(crate) struct SourceFlags {
@@ -24,6 +25,7 @@ pub(crate) struct SourceFlags {
 }
 
 pub(crate) struct Catalog {
+    location: Folder,
     /// Every backup in it has a history. One that names none goes by its archive, or its cluster ID.
     pub(crate) inventory: Inventory,
     /// The archives to read, with their histories.
@@ -139,8 +141,10 @@ impl SourceFlags {
 impl Catalog {
     pub(crate) fn read(location: &Folder) -> Result<Catalog, Failure> {
         let failed = Failure::at("reading", location);
-        let (listed, mut archives) = (Inventory::read(location).map_err(&failed)?, Vec::new());
-        let (mut inventory, mut continued_in) = (listed.clone(), BTreeMap::new());
+        let listed = Inventory::read(location).map_err(&failed)?;
+        let mut archives = Vec::new();
+        let mut inventory = listed.clone();
+        let mut continued_in = BTreeMap::new();
         for archive in &listed.archives {
             if let Some(id) = archive.history {
                 archives.push((id, archive.clone()));
@@ -166,6 +170,7 @@ impl Catalog {
             backup.history.get_or_insert(backup.cluster_id);
         }
         Ok(Catalog {
+            location: location.clone(),
             inventory,
             archives,
             unnamed: Vec::new(),
@@ -199,22 +204,23 @@ impl Catalog {
         other.history != own.history && other.may_reach(target, began_earlier())
     }
 
-    /// Warns of what may be newer than the latest state of one history.
-    pub(crate) fn warn_of_newer(&self, latest: &Rebuilt) {
+    /// Reports what may be newer than the latest state of one history.
+    pub(crate) fn report_newer(&self, latest: &Rebuilt, losses: &Losses) {
         for id in self.histories().into_iter().filter(|id| self.descends(*id, latest.history)) {
-            eprintln!(
-                "warning: history {id:016x} came out of this one, and its changes are not restored"
-            );
+            losses.add(format!(
+                "history {id:016x} came out of this one, and its changes are not restored"
+            ));
         }
         let newer = self
             .inventory
             .other_files
             .iter()
-            .filter(|(name, time)| *time >= latest.time_ms / 1000 && !name.starts_with('.'));
+            .filter(|(name, time)| *time >= latest.time_ms / 1000 && !name.starts_with('.'))
+            .filter(|(name, _)| may_be_backup(&self.location.object(name)));
         if let Some((name, _)) = newer.max_by_key(|(_, time)| time) {
-            eprintln!(
-                "warning: {name:?} is newer, and is not a scheduled backup. To restore it, give that file"
-            );
+            losses.add(format!(
+                "{name:?} is newer, and is not a scheduled backup. To restore it, give that file"
+            ));
         }
     }
 

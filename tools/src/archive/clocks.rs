@@ -12,11 +12,12 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use mainstay_backup::archive::{Block, Point, Reader};
 use mainstay_engine::Revision;
-use mainstay_etcd::archive::{Block, Point, Reader};
 
 use super::span::Span;
 use super::{Copies, format_time};
+use crate::report::Losses;
 
 /// How long before the time a change that is left out may have been committed. That is a tenth of a
 /// second on a healthy member, and an election's time at a change of leader.
@@ -42,7 +43,11 @@ struct Opinion<'a> {
 }
 
 /// Returns `None` if the time is outside of all archives.
-pub(super) fn position_at(copies: &Copies, time_ms: i64) -> Result<Option<Position>, String> {
+pub(super) fn position_at(
+    copies: &Copies,
+    time_ms: i64,
+    losses: &Losses,
+) -> Result<Option<Position>, String> {
     let opinions: Vec<_> = copies.spans.iter().map(|span| Opinion::of(span, time_ms)).collect();
     let members = |test: &dyn Fn(&Opinion<'_>) -> bool| {
         BTreeSet::from_iter(
@@ -64,10 +69,10 @@ pub(super) fn position_at(copies: &Copies, time_ms: i64) -> Result<Option<Positi
             if members(&|it| it.position.is_some()) == 1 && members(&|_| true) > 1 {
                 return Err(uncertainty.clone());
             }
-            eprintln!(
-                "warning: changes from up to {} s before that time may be left out: {uncertainty}",
+            losses.add(format!(
+                "changes from up to {} s before that time may be left out: {uncertainty}",
                 TIME_TOLERANCE_MS / 1000
-            );
+            ));
         }
         return Ok(Some(agreed));
     }

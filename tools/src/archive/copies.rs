@@ -4,14 +4,18 @@ use std::cmp::{Ordering, Reverse};
 use std::collections::HashMap;
 use std::fmt;
 
+use mainstay_backup::archive::{Base, Point};
+use mainstay_backup::inventory::Backup;
+use mainstay_backup::location::{Folder, Object};
 use mainstay_engine::{Record, Revision};
-use mainstay_etcd::archive::{Base, Point};
-use mainstay_etcd::backup::Backup;
-use mainstay_location::{Folder, Object};
 
 use super::span::Span;
 use super::{Catalog, Target, format_time, scan};
 use crate::failure::Failure;
+use crate::report::Losses;
+
+/// How far the archive of a running server may be behind a backup: two of its writes to a bucket.
+const ARCHIVE_LAG_MS: i64 = 10_000;
 
 pub(crate) struct Copies {
     pub(crate) history: u64,
@@ -110,8 +114,8 @@ impl Copies {
     pub(crate) fn written(&self, key: &[u8], revision: Revision) -> Option<Record> {
         self.end().filter(|end| end.revision >= revision)?;
         let from = self.bases.iter().rposition(|(_, base)| base.start_revision < revision)?;
-        let (base, mut found) =
-            (|number: usize| self.bases.get(number).map(|(_, base)| base), None);
+        let base = |number: usize| self.bases.get(number).map(|(_, base)| base);
+        let mut found = None;
         scan(self, base(from), base(from + 1), |block| {
             let effects = block.batches.iter().flat_map(|batch| batch.effects());
             let mut changes =
@@ -135,7 +139,7 @@ impl Copies {
     }
 
     /// Fails if nothing shows how far the log went after the newest backup, because no archive has a
-    /// readable last segment. Warns if all end before that backup, which may be a moment ahead of them.
+    /// readable last segment.
     pub(super) fn check_end(&self) -> Result<(), String> {
         let Some((file, base)) = self.bases.last() else { return Ok(()) };
         let is_lost = |span: &Span| {
@@ -149,12 +153,19 @@ impl Copies {
                 "the archive has a gap: the segments after {file} are missing or damaged"
             ));
         }
-        if self.spans.iter().all(|span| span.last_index < base.start_index) {
-            eprintln!(
-                "warning: the archive ends before {file}. If the server ran on, later changes are missing"
-            );
-        }
         Ok(())
+    }
+
+    /// Reports it if all archives end before the newest backup, unless they may yet reach it.
+    pub(crate) fn report_short_archive(&self, losses: &Losses) {
+        if let Some((file, base)) = self.bases.last()
+            && base.time_ms < super::times::now_ms() - ARCHIVE_LAG_MS
+            && self.spans.iter().all(|span| span.last_index < base.start_index)
+        {
+            losses.add(format!(
+                "the archive ends before {file}. If the server ran on, later changes are missing"
+            ));
+        }
     }
 
     /// Fails if an earlier release, which does not see the backup `name`, has since saved an older

@@ -2,12 +2,12 @@
 
 use std::fmt::Display;
 
+use mainstay_backup::archive::{Base, Block, Point, Reader};
 use mainstay_engine::Revision;
-use mainstay_etcd::archive::{Base, Block, Point, Reader};
 
 use super::Copies;
 use super::span::Span;
-use crate::failure::Failure;
+use crate::report::Losses;
 
 /// A gap or damage.
 pub(crate) struct Problem {
@@ -57,7 +57,10 @@ impl<'a> Log<'a> {
         if self.index >= self.last || self.spans.iter().all(|span| span.last_index <= self.index) {
             return Ok(None);
         }
-        let (spans, index, last, current) = (self.spans, self.index, self.last, self.reader.take());
+        let spans = self.spans;
+        let index = self.index;
+        let last = self.last;
+        let current = self.reader.take();
         let tried = current.as_ref().map(|(number, _)| *number);
         let others = spans
             .iter()
@@ -69,8 +72,10 @@ impl<'a> Log<'a> {
         for (number, mut reader) in current.into_iter().chain(others) {
             match self.next_of(&spans[number], &mut reader) {
                 Ok(Some(block)) => {
-                    (self.index, self.revision) = (block.end.index, Some(block.end.revision));
-                    (self.point, self.reader) = (Some(block.end), Some((number, reader)));
+                    self.index = block.end.index;
+                    self.revision = Some(block.end.revision);
+                    self.point = Some(block.end);
+                    self.reader = Some((number, reader));
                     return Ok(Some(block));
                 }
                 Ok(None) => {}
@@ -94,9 +99,10 @@ impl<'a> Log<'a> {
                 && self.revision.is_none_or(|revision| revision == first.revision_before);
             return continues.then_some(Some(block)).ok_or_else(differs);
         }
-        match span.continues(self.index) {
-            true => Err(format!("{path} has a gap: a segment is missing or truncated")),
-            false => Ok(None),
+        if span.continues(self.index) {
+            Err(format!("{path} has a gap: a segment is missing or truncated"))
+        } else {
+            Ok(None)
         }
     }
 
@@ -106,7 +112,8 @@ impl<'a> Log<'a> {
             .spans
             .iter()
             .filter_map(|span| span.listing.starts().find(|start| *start > self.index));
-        (self.index, self.revision) = (starts.min().unwrap_or(u64::MAX), None);
+        self.index = starts.min().unwrap_or(u64::MAX);
+        self.revision = None;
     }
 }
 
@@ -133,7 +140,8 @@ pub(crate) fn scan(
     mut visit: impl FnMut(Block),
 ) -> Vec<Problem> {
     let mut log = Log::new(copies, from, to.map_or(u64::MAX, |base| base.start_index));
-    let (mut reached, mut problems) = (log.revision, Vec::new());
+    let mut reached = log.revision;
+    let mut problems = Vec::new();
     let mut gap: Option<Vec<String>> = None;
     loop {
         let block = match log.next() {
@@ -172,13 +180,8 @@ pub(crate) fn scan(
     }
 }
 
-/// Fails with all of `problems`, if there are any.
-pub(crate) fn report(problems: &[Problem]) -> Result<(), Failure> {
-    let lines: Vec<&str> = problems.iter().map(|problem| problem.text.as_str()).collect();
-    match lines.is_empty() {
-        true => Ok(()),
-        false => {
-            Err(Failure::other(format!("the archive is incomplete:\n  {}", lines.join("\n  "))))
-        }
+pub(crate) fn report(problems: &[Problem], losses: &Losses) {
+    for problem in problems {
+        losses.add(format!("the archive is incomplete: {}", problem.text));
     }
 }

@@ -4,14 +4,14 @@
 use std::fmt;
 
 use clap::Args;
+use mainstay_backup::archive::Base;
+use mainstay_backup::inventory::Backup;
+use mainstay_backup::location::Object;
 use mainstay_bbolt::etcd::document;
 use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Revision;
 use mainstay_engine::effect::{Batch, Item};
 use mainstay_engine::log::replay::LogPosition;
-use mainstay_etcd::archive::Base;
-use mainstay_etcd::backup::Backup;
-use mainstay_location::Object;
 
 use super::clocks::{Position, position_at};
 use super::log::{Log, describe_gap};
@@ -19,6 +19,7 @@ use super::times::parse_time;
 use super::{Copies, format_time, read_backup};
 use crate::failure::Failure;
 use crate::import::Reading;
+use crate::report::{Losses, note};
 use crate::state::State;
 
 #[derive(Args)]
@@ -91,17 +92,29 @@ impl fmt::Display for Rebuilt {
 
 impl Target {
     /// Builds the state in memory.
-    pub(crate) fn rebuild(self, copies: &Copies, reading: Reading<'_>) -> Result<Rebuilt, Failure> {
-        let mut search = Search { target: self, copies, reading, inaccessible: None };
+    pub(crate) fn rebuild(
+        self,
+        copies: &Copies,
+        reading: Reading<'_>,
+        losses: &Losses,
+    ) -> Result<Rebuilt, Failure> {
+        let mut search = Search {
+            target: self,
+            copies,
+            reading,
+            losses,
+            inaccessible: None,
+            unreadable: Vec::new(),
+        };
         for error in copies.spans.iter().flat_map(|span| &span.unreadable_bases) {
-            eprintln!("warning: {error}");
+            note(error);
         }
         match self {
             Target::Latest => search.latest(),
             Target::Revision(revision) => search.at((revision, None)),
             Target::Time(time_ms) => {
                 copies.require_archive()?;
-                let position = position_at(copies, time_ms).map_err(|reason| {
+                let position = position_at(copies, time_ms, losses).map_err(|reason| {
                     Failure::other(format!("cannot restore to {self}: {reason}"))
                 })?;
                 let position = position.ok_or_else(|| search.outside(""))?;
@@ -116,6 +129,9 @@ struct Search<'a> {
     target: Target,
     copies: &'a Copies,
     reading: Reading<'a>,
+    losses: &'a Losses,
+    /// The damaged backups of unknown revision, with their times.
+    unreadable: Vec<(Object, i64)>,
     /// The revision and the error of the newest backup that may be intact, but needs a key or a permission.
     inaccessible: Option<(Revision, Failure)>,
 }
@@ -159,6 +175,10 @@ impl Search<'_> {
         copies.check_not_abandoned(best.backup.name())?;
         if copies.standalone.iter().all(|backup| backup.name != best.backup.name()) {
             copies.check_end().map_err(|reason| self.stopped(&best, reason))?;
+            copies.report_short_archive(self.losses);
+        }
+        for (file, _) in self.unreadable.iter().filter(|(_, time_ms)| *time_ms >= best.time_ms) {
+            self.losses.add(format!("{file} is newer and damaged, so an older backup is used"));
         }
         if let Some(child) = copies.continued_in {
             let reason = format!(
@@ -168,7 +188,7 @@ impl Search<'_> {
             if !copies.has_archive() {
                 return Err(self.stopped(&best, reason));
             }
-            eprintln!("warning: {reason}");
+            self.losses.add(reason);
         }
         let known = copies.backed_up_revision();
         if known > reached {
@@ -178,7 +198,7 @@ impl Search<'_> {
                     self.stopped(&best, format!("{reason}, and the archive ends before it"))
                 );
             }
-            eprintln!("warning: {reason}, so an older one is used");
+            self.losses.add(format!("{reason}, so an older one is used"));
         }
         Ok(best)
     }
@@ -236,7 +256,8 @@ impl Search<'_> {
     ) -> Option<Rebuilt> {
         match load_backup(file, base, self.reading) {
             Ok((state, keys)) => {
-                let (history, backup) = (self.copies.history, file.clone());
+                let history = self.copies.history;
+                let backup = file.clone();
                 return Some(Rebuilt {
                     state,
                     keys,
@@ -247,7 +268,9 @@ impl Search<'_> {
                 });
             }
             Err(error) if !error.is_inaccessible() => {
-                eprintln!("warning: {error}. Looking for an older backup")
+                note(format!("{error}. Looking for an older backup"));
+                self.unreadable
+                    .extend((revision == Revision::MAX).then(|| (file.clone(), time_ms)));
             }
             Err(_) if self.inaccessible.as_ref().is_some_and(|(newest, _)| *newest >= revision) => {
             }
@@ -307,7 +330,8 @@ impl Search<'_> {
                 );
                 batch.revision_after = batch.revision_after.max(base.revision);
                 rebuilt.state.apply(&batch);
-                (rebuilt.uses_archive, rebuilt.time_ms) = (true, block.latest_ms);
+                rebuilt.uses_archive = true;
+                rebuilt.time_ms = block.latest_ms;
                 if is_reached(&rebuilt.state) {
                     break;
                 }

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
+use mainstay_backup::archive::{Archive, ArchiveError, Base, Listing, Point, Reader};
+use mainstay_backup::inventory::Inventory;
+use mainstay_backup::location::Object;
 use mainstay_engine::effect::Batch;
-use mainstay_etcd::archive::{Archive, ArchiveError, Base, Listing, Point, Reader};
-use mainstay_etcd::backup::Inventory;
-use mainstay_location::Object;
 
 use super::format_time;
 use crate::failure::Failure;
@@ -29,7 +29,8 @@ pub(super) struct Span {
 impl Span {
     pub(super) fn of(archive: &Archive, inventory: &Inventory) -> Result<Span, Failure> {
         let listing = archive.listing().map_err(Failure::at("reading", &archive.path))?;
-        let (mut bases, mut unreadable_bases) = (Vec::new(), Vec::new());
+        let mut bases = Vec::new();
+        let mut unreadable_bases = Vec::new();
         for (backup, base) in listing.bases(inventory) {
             match base {
                 Ok(base) => bases.push((backup, base)),

@@ -12,7 +12,8 @@ fn normalized(text: &str) -> Option<String> {
     let (date, rest) = text.split_once(['T', ' '])?;
     let (clock, zone) = rest.split_at(rest.find(['Z', '+', '-', 'U', 'G'])?);
     let (clock, fraction) = clock.trim().split_once(['.', ',']).unwrap_or((clock.trim(), "0"));
-    let (date, clock) = (date.replace('-', ""), clock.replace(':', ""));
+    let date = date.replace('-', "");
+    let clock = clock.replace(':', "");
     let mut words = zone.split_whitespace();
     let offset = match (words.next()?, words.next()) {
         ("Z" | "UTC" | "GMT", None) => "+0000".to_owned(),
@@ -22,8 +23,10 @@ fn normalized(text: &str) -> Option<String> {
     if ![4, 6].contains(&clock.len()) || ![3, 5].contains(&offset.len()) {
         return None;
     }
-    let ((year, date), (hour, clock)) = (date.split_at_checked(4)?, clock.split_at_checked(2)?);
-    let ((month, day), (minute, second)) = (date.split_at_checked(2)?, clock.split_at_checked(2)?);
+    let (year, date) = date.split_at_checked(4)?;
+    let (hour, clock) = clock.split_at_checked(2)?;
+    let (month, day) = date.split_at_checked(2)?;
+    let (minute, second) = clock.split_at_checked(2)?;
     let (hours, minutes) = offset.split_at_checked(3)?;
     Some(format!(
         "{year}-{month}-{day}T{hour}:{minute}:{second:0>2}.{fraction}{hours}:{minutes:0>2}"
@@ -46,6 +49,10 @@ pub(crate) fn format_time(time_ms: i64) -> String {
         format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:3]Z");
     let time = OffsetDateTime::from_unix_timestamp_nanos(i128::from(time_ms) * NANOSECONDS_PER_MS);
     time.ok().and_then(|time| time.format(format).ok()).unwrap_or_else(|| format!("{time_ms} ms"))
+}
+
+pub(crate) fn now_ms() -> i64 {
+    OffsetDateTime::now_utc().unix_timestamp() * 1000
 }
 
 #[cfg(test)]

@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use mainstay_etcd::archive::Reader;
+use mainstay_backup::archive::Reader;
 
 use super::{Copies, Problem, SourceFlags, read_backup, report, scan};
 use crate::failure::Failure;
+use crate::report::{Losses, note};
 
 #[derive(Args)]
 pub(crate) struct Verify {
@@ -18,21 +19,23 @@ pub(crate) struct Verify {
 }
 
 impl Verify {
-    pub(crate) fn run(self) -> Result<(), Failure> {
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
         let catalog = self.source.catalog(&self.backup_dir)?;
         if self.source.history_id.is_some() {
-            return report(&verify(&self.source.choose(&catalog)?));
+            return verify(&self.source.choose(&catalog)?, losses);
         }
         println!("{} has:{}", catalog.inventory.location, catalog.describe());
-        let problems_of = |id| match Copies::open(&catalog, id) {
-            Ok(copies) => verify(&copies),
-            Err(error) => vec![Problem::new(0, error)],
-        };
-        report(&Vec::from_iter(catalog.histories().into_iter().flat_map(problems_of)))
+        for id in catalog.histories() {
+            match Copies::open(&catalog, id) {
+                Ok(copies) => verify(&copies, losses)?,
+                Err(error) => report(&[Problem::new(0, error)], losses),
+            }
+        }
+        Ok(())
     }
 }
 
-fn verify(copies: &Copies) -> Vec<Problem> {
+fn verify(copies: &Copies, losses: &Losses) -> Result<(), Failure> {
     println!("{}", copies.describe());
     let mut problems = scan(copies, copies.bases.first().map(|(_, base)| base), None, drop);
     if copies.has_archive() && copies.bases.is_empty() {
@@ -44,7 +47,12 @@ fn verify(copies: &Copies) -> Vec<Problem> {
     let failures = bases
         .chain(others)
         .filter_map(|(file, base)| read_backup(&file, base, Default::default(), drop).err());
-    problems.extend(failures.map(|error| Problem::new(0, error)));
+    for failure in failures {
+        if failure.is_inaccessible() {
+            return Err(failure);
+        }
+        problems.push(Problem::new(0, failure));
+    }
     problems.extend(
         copies
             .spans
@@ -53,14 +61,15 @@ fn verify(copies: &Copies) -> Vec<Problem> {
             .map(|error| Problem::new(0, error)),
     );
     for (name, revision) in &copies.missing {
-        eprintln!("warning: the backup {name} of revision {revision} is missing");
+        losses.add(format!("the backup {name} of revision {revision} is missing"));
     }
+    copies.report_short_archive(losses);
     // The log was read from one archive at a time, so damage in the others has not been seen.
     for span in copies.spans.iter().filter(|_| copies.spans.len() > 1 || !problems.is_empty()) {
         let mut reader = Reader::new(&span.listing, 0);
         for error in std::iter::from_fn(|| reader.next_block().transpose()).filter_map(Result::err)
         {
-            eprintln!("warning: {error}");
+            note(&error);
             if error.is_inaccessible() {
                 break;
             }
@@ -69,5 +78,6 @@ fn verify(copies: &Copies) -> Vec<Problem> {
     let in_history = |problem: Problem| {
         Problem::new(problem.until, format!("in history {:016x}, {}", copies.history, problem.text))
     };
-    problems.into_iter().map(in_history).collect()
+    report(&Vec::from_iter(problems.into_iter().map(in_history)), losses);
+    Ok(())
 }

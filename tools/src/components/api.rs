@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use http::Method;
-use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_credentials::kubeconfig::Endpoint;
 use mainstay_json::Value;
 
 use crate::credentials::{DataDir, Server};
@@ -59,9 +59,10 @@ impl Api {
         let method = if object.is_some() { Method::POST } else { Method::GET };
         let response = self.client.send(method, path, object.map(ToString::to_string).as_deref());
         let response = response.map_err(|error| failed(error.to_string()))?;
-        match response.status().is_success() || response.body()["reason"] == "AlreadyExists" {
-            true => Ok(response.into_body()),
-            false => Err(failed(message_of(&response))),
+        if response.status().is_success() || response.body()["reason"] == "AlreadyExists" {
+            Ok(response.into_body())
+        } else {
+            Err(failed(message_of(&response)))
         }
     }
 

@@ -10,8 +10,8 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use mainstay_net::pki::kubeconfig::{self, Credential};
-use mainstay_net::pki::{Shared, bundle};
+use mainstay_pki::kubeconfig::{self, Credential};
+use mainstay_pki::{Shared, bundle};
 use mainstay_runtime::shell::quoted;
 use serde_json::json;
 use time::format_description::well_known::Rfc3339;
@@ -68,23 +68,26 @@ pub(crate) struct JoinToken {
 pub(crate) fn parse_node_name(text: &str) -> Result<String, String> {
     let is_valid =
         |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-.".contains(&byte);
-    match (1..=253).contains(&text.len()) && text.bytes().all(is_valid) {
-        true => Ok(text.to_owned()),
-        false => Err("must be a lower-case DNS name".to_owned()),
+    if (1..=253).contains(&text.len()) && text.bytes().all(is_valid) {
+        Ok(text.to_owned())
+    } else {
+        Err("must be a lower-case DNS name".to_owned())
     }
 }
 
 pub(crate) fn parse_ranges(text: &str) -> Result<String, String> {
-    match text.split(',').all(|range| parse_range(range).is_some()) {
-        true => Ok(text.to_owned()),
-        false => Err("must be a range such as 10.244.0.0/16".to_owned()),
+    if text.split(',').all(|range| parse_range(range).is_some()) {
+        Ok(text.to_owned())
+    } else {
+        Err("must be a range such as 10.244.0.0/16".to_owned())
     }
 }
 
 /// The address and the length of one range.
 pub(crate) fn parse_range(text: &str) -> Option<(std::net::IpAddr, u32)> {
     let (address, length) = text.split_once('/').filter(|(_, length)| !length.starts_with('+'))?;
-    let (address, length): (std::net::IpAddr, u32) = (address.parse().ok()?, length.parse().ok()?);
+    let address: std::net::IpAddr = address.parse().ok()?;
+    let length: u32 = length.parse().ok()?;
     (length <= if address.is_ipv4() { 32 } else { 128 }).then_some((address, length))
 }
 
@@ -235,7 +238,8 @@ impl JoinToken {
         // For kube-proxy with the kubelet's certificate. The worker has these rights in any case,
         // through the first kubeconfig of its kube-proxy.
         bind(&api, "mainstay:node-proxier", "system:node-proxier", "system:nodes")?;
-        let (server, secrets) = (Server { url, ..api.server }, self.data_dir.secrets()?);
+        let server = Server { url, ..api.server };
+        let secrets = self.data_dir.secrets()?;
         let directory = Directory::create(&path, secrets.authority(), renewal::WORKER_SCRIPT)?;
         configure((&directory, &server, &secrets), "kube-proxy", &[])?;
         let credential = Credential::Token(&token);
@@ -259,8 +263,8 @@ fn create_token(api: &Api, hours: u16) -> Result<String, Failure> {
     aws_lc_rs::rand::fill(&mut random).map_err(Failure::other)?;
     let letters =
         random.map(|byte| char::from(b"abcdefghijklmnopqrstuvwxyz234567"[usize::from(byte % 32)]));
-    let (id, secret): (String, String) =
-        (letters[..6].iter().collect(), letters[6..].iter().collect());
+    let id: String = letters[..6].iter().collect();
+    let secret: String = letters[6..].iter().collect();
     let expiration =
         (OffsetDateTime::now_utc() + Duration::hours(hours.into())).truncate_to_second();
     let object = json!({
@@ -276,10 +280,11 @@ fn create_token(api: &Api, hours: u16) -> Result<String, Failure> {
     let token = format!("{id}.{secret}");
     let review = json!({"spec": {"token": token}});
     let review = api.request("/apis/authentication.k8s.io/v1/tokenreviews", Some(&review))?;
-    match review["status"]["authenticated"] == true {
-        true => Ok(token),
-        false => Err(Failure::other(
+    if review["status"]["authenticated"] == true {
+        Ok(token)
+    } else {
+        Err(Failure::other(
             "the server does not accept join tokens; start it with --enable-bootstrap-token-auth",
-        )),
+        ))
     }
 }

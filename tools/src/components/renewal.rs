@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
-use mainstay_machinery::codec::yaml;
-use mainstay_net::pki::bundle::Expiry;
+use mainstay_credentials::kubeconfig::{Cluster, Kubeconfig, read_file};
+use mainstay_pki::bundle::Expiry;
 use mainstay_runtime::shell::quoted;
 use time::{Duration, OffsetDateTime};
 
@@ -13,9 +13,13 @@ use super::directory::Directory;
 use super::token_key::TokenKey;
 use crate::credentials::{DataDir, Server};
 use crate::failure::Failure;
+use crate::report::note;
 
 /// Leaves months to notice that renewals fail.
 const RENEW_BEFORE_EXPIRY: Duration = Duration::days(120);
+
+/// The line of a generated kubeconfig under which its cluster's fields stand.
+const CLUSTER_HEAD: &str = "\n  cluster:\n";
 
 /// A worker has no CA key, and Kubernetes renews only the kubelet's certificate.
 pub(super) const WORKER_SCRIPT: &str = include_str!("renew_worker.sh");
@@ -34,7 +38,8 @@ pub(super) fn script(data_dir: &Path, node: &str) -> Result<String, Failure> {
 /// Replaces the certificates that expire soon or are not yet valid, damaged kubeconfigs, and a service
 /// account key that no longer signs. Needs no running server.
 pub(super) fn renew(path: &Path, data_dir: &DataDir, node: &str) -> Result<(), Failure> {
-    let (directory, now) = (Directory::open(path)?, OffsetDateTime::now_utc());
+    let directory = Directory::open(path)?;
+    let now = OffsetDateTime::now_utc();
     let authority = std::fs::read(data_dir.data_dir.join("pki/ca.crt")).unwrap_or_default();
     // Without its keys, the data directory is being replaced.
     let key = if authority.is_empty() { None } else { TokenKey::of(&data_dir.data_dir)? };
@@ -43,7 +48,8 @@ pub(super) fn renew(path: &Path, data_dir: &DataDir, node: &str) -> Result<(), F
         let name = format!("{program}.kubeconfig");
         // `run` restarts a program whose kubeconfig has changed.
         let needs_restart = new_key.is_some() && program == "kube-controller-manager";
-        let server = match read(&path.join(&name)) {
+        let found = read(&path.join(&name));
+        let server = match &found {
             Some((_, expiry))
                 if !needs_restart
                     && !expiry.is_postdated(&authority, now)
@@ -51,25 +57,37 @@ pub(super) fn renew(path: &Path, data_dir: &DataDir, node: &str) -> Result<(), F
             {
                 continue;
             }
-            Some((url, _)) => Server { url, ..data_dir.server()? },
+            Some((cluster, _)) => Server { url: cluster.server.clone(), ..data_dir.server()? },
             None => data_dir.server()?,
         };
         let (user, groups) = match program {
             "kubelet" => (format!("system:node:{node}"), &["system:nodes"][..]),
             _ => (format!("system:{program}"), &[][..]),
         };
-        directory.write(&name, &server.kubeconfig(&data_dir.secrets()?, &user, groups, DAYS)?)?;
-        eprintln!("renewed {name} for {DAYS} days");
+        let renewed = server.kubeconfig(&data_dir.secrets()?, &user, groups, DAYS)?;
+        let route = found.map(|(cluster, _)| route_of(&cluster)).unwrap_or_default();
+        directory
+            .write(&name, &renewed.replacen(CLUSTER_HEAD, &format!("{CLUSTER_HEAD}{route}"), 1))?;
+        note(format!("renewed {name} for {DAYS} days"));
     }
     new_key.map_or(Ok(()), |key| key.write(&directory))
 }
 
-/// A kubeconfig's server, and when its certificate expires.
-fn read(path: &Path) -> Option<(String, Expiry)> {
-    let document = yaml::parse_untyped(&std::fs::read(path).ok()?).ok()?;
-    let beside = |name: &str| {
-        std::fs::read(path.with_file_name("").join(name)).map_err(|error| error.to_string())
+/// A kubeconfig's cluster, and when its certificate expires.
+fn read(path: &Path) -> Option<(Cluster, Expiry)> {
+    let mut context = Kubeconfig::read(path).ok()?.context(None).ok()?;
+    let cluster = context.cluster.clone();
+    // The program honors it.
+    context.cluster.proxy_url = None;
+    let endpoint = context.endpoint(&read_file).ok()?;
+    Some((cluster, Expiry::of(&endpoint.certificate).into_iter().next()?))
+}
+
+/// The lines with which an operator has told a program how to reach its server.
+fn route_of(cluster: &Cluster) -> String {
+    let fields = [("proxy-url", &cluster.proxy_url), ("tls-server-name", &cluster.tls_server_name)];
+    let line = |(name, value): (&str, &Option<String>)| {
+        Some(format!("    {name}: {}\n", serde_json::Value::from(value.as_deref()?)))
     };
-    let endpoint = mainstay_gate::kubeconfig::read(&document, &beside).ok()?;
-    Some((endpoint.url, Expiry::of(&endpoint.certificate).into_iter().next()?))
+    fields.into_iter().filter_map(line).collect()
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use mainstay_net::pki::token_signer::TokenSigner;
+use mainstay_pki::token_signer::TokenSigner;
 
 use super::directory::Directory;
 use crate::failure::Failure;
@@ -24,7 +24,7 @@ impl TokenKey {
         let signer = TokenSigner::read(data_dir).map_err(Failure::other)?;
         let Some(source) = signer.key_file(data_dir) else { return Ok(None) };
         let failed = Failure::file("reading the server's service account key", &source);
-        let pem = fs::read_to_string(&source).map_err(&failed)?;
+        let pem = mainstay_text::read_ascii(&source).map_err(&failed)?;
         Ok(Some(TokenKey { source: std::path::absolute(source).map_err(failed)?, pem }))
     }
 

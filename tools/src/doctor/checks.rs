@@ -6,9 +6,9 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use mainstay_engine::runtime::disk::{check_io_uring, check_memlock, check_polled_writes};
-use mainstay_engine::runtime::{kernel, polling};
-use mainstay_net::pki::bundle::Expiry;
+use mainstay_engine::driver::disk::{check_io_uring, check_memlock, check_polled_writes};
+use mainstay_pki::bundle::Expiry;
+use mainstay_runtime::{kernel, polling};
 use rustix::fs::{Mode, OFlags};
 use rustix::process::{Resource, getrlimit};
 use time::OffsetDateTime;
@@ -34,14 +34,24 @@ const BLOCK_BYTES: usize = 4096;
 
 const TMPFS_MAGIC: u32 = 0x0102_1994;
 
+/// The file systems on which overwriting the WAL can need space, by their magic numbers.
+const COPY_ON_WRITE: [(u32, &str); 5] = [
+    (0x9123_683e, "Btrfs, where a snapshot or a reflink of the directory makes overwriting"),
+    (0x2fc1_2fc1, "ZFS, which makes overwriting"),
+    (0xca45_1a4e, "bcachefs, which makes overwriting"),
+    (0xf2f5_2010, "F2FS, which makes overwriting"),
+    (0x3434, "NILFS, which makes overwriting"),
+];
+
 fn finding(check: &'static str, status: Status, detail: impl ToString) -> Finding {
     Finding { check, status, detail: detail.to_string() }
 }
 
 fn warn_unless(is_fine: bool, check: &'static str, detail: String, advice: &str) -> Finding {
-    match is_fine {
-        true => finding(check, Status::Ok, detail),
-        false => finding(check, Status::Warning, format!("{detail}; {advice}")),
+    if is_fine {
+        finding(check, Status::Ok, detail)
+    } else {
+        finding(check, Status::Warning, format!("{detail}; {advice}"))
     }
 }
 
@@ -114,7 +124,16 @@ pub(super) fn disk(data_dir: &Path) -> Vec<Finding> {
     let failed = |check, error: io::Error| {
         finding(check, Status::Error, format!("{}: {error}", directory.display()))
     };
-    let space = match rustix::fs::statfs(directory) {
+    let system = rustix::fs::statfs(directory);
+    let copies = COPY_ON_WRITE.iter().find(|it| system.is_ok_and(|own| own.f_type as u32 == it.0));
+    let copies = copies.map(|(_, kind)| {
+        let detail = format!(
+            "{} is on {kind} the WAL need space; the server may exit if another program fills the disk",
+            directory.display()
+        );
+        finding("file system", Status::Warning, detail)
+    });
+    let space = match system {
         Ok(system) if system.f_type as u32 == TMPFS_MAGIC => {
             let detail = format!("{} is on tmpfs, so a reboot loses all data", directory.display());
             finding("disk space", Status::Warning, detail)
@@ -130,7 +149,8 @@ pub(super) fn disk(data_dir: &Path) -> Vec<Finding> {
         Err(error) => failed("disk space", error.into()),
     };
     let latency = sync_latencies(directory);
-    vec![space, latency.map_or_else(|error| failed("sync latency", error), judge_latencies)]
+    let latency = latency.map_or_else(|error| failed("sync latency", error), judge_latencies);
+    copies.into_iter().chain([space, latency]).collect()
 }
 
 /// Times synced overwrites, as the log does them, in a file that has no name.
@@ -151,7 +171,8 @@ fn sync_latencies(directory: &Path) -> io::Result<Vec<Duration>> {
     };
     file.write_all_at(&vec![0; SYNC_WRITES as usize * BLOCK_BYTES], 0)?;
     file.sync_all()?;
-    let (started, mut latencies) = (Instant::now(), Vec::new());
+    let started = Instant::now();
+    let mut latencies = Vec::new();
     for block in 0..SYNC_WRITES {
         let before = Instant::now();
         file.write_all_at(&[1; BLOCK_BYTES], block * BLOCK_BYTES as u64)?;
@@ -167,7 +188,9 @@ fn sync_latencies(directory: &Path) -> io::Result<Vec<Duration>> {
 fn judge_latencies(mut latencies: Vec<Duration>) -> Finding {
     latencies.sort_unstable();
     let percentile = |rank: usize| latencies[(latencies.len() * rank).div_ceil(100) - 1];
-    let (median, tail, count) = (percentile(50), percentile(99), latencies.len());
+    let median = percentile(50);
+    let tail = percentile(99);
+    let count = latencies.len();
     let detail = format!("median {median:.2?}, 99th percentile {tail:.2?} in {count} writes");
     let advice = format!("above {SYNC_LATENCY_MAX:?}, use a faster disk or a separate --wal-dir");
     warn_unless(tail <= SYNC_LATENCY_MAX, "sync latency", detail, &advice)
@@ -210,7 +233,7 @@ pub(super) fn certificates(data_dir: &Path, named: &[PathBuf]) -> Vec<Finding> {
     files.sort();
     let now = OffsetDateTime::now_utc();
     let check = |file: &PathBuf| {
-        let expiries = fs::read(file).map(|pem| Expiry::of(&pem));
+        let expiries = mainstay_text::read_ascii(file).map(|pem| Expiry::of(pem.as_bytes()));
         let problem = match expiries {
             Ok(expiries) if expiries.is_empty() => "no certificate in it".to_owned(),
             Err(error) => error.to_string(),

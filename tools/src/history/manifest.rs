@@ -1,5 +1,6 @@
 //! Turns a stored Kubernetes object into YAML that `kubectl apply` accepts.
 
+use mainstay_encryption::compression::decompress;
 use mainstay_engine::Record;
 use mainstay_json::Value;
 use mainstay_machinery::codec::{protobuf, yaml_text};
@@ -9,6 +10,7 @@ use mainstay_machinery::value;
 
 use crate::decryption::Decryptor;
 use crate::failure::Failure;
+use crate::report::note;
 
 /// What the server sets, and refuses or ignores in a new object.
 const SERVER_METADATA: [&str; 8] = [
@@ -30,7 +32,8 @@ const APPLIED_BYTES: usize = 256 << 10;
 
 /// The object of `record`.
 pub(crate) fn object_of(record: &Record, decryptor: &Decryptor<'_>) -> Result<Object, Failure> {
-    let (key, revision) = (record.key().escape_ascii(), record.mod_revision());
+    let key = record.key().escape_ascii();
+    let revision = record.mod_revision();
     let stored = decryptor
         .decrypt(record)
         .map_err(|reason| Failure::other(format!("{key} is encrypted: {reason}")))?;
@@ -46,9 +49,9 @@ pub(crate) fn object_of(record: &Record, decryptor: &Decryptor<'_>) -> Result<Ob
 pub(super) fn yaml(record: &Record, decryptor: &Decryptor<'_>) -> Result<String, Failure> {
     let mut object = object_of(record, decryptor)?;
     if !object::list_at(&object, &["metadata", "ownerReferences"]).is_empty() {
-        eprintln!(
-            "warning: ownerReferences are left out, since the object would be deleted again if its \
-             owners are gone"
+        note(
+            "ownerReferences are left out, since the object would be deleted again if its \
+             owners are gone",
         );
     }
     make_applicable(&mut object);
@@ -59,14 +62,14 @@ pub(super) fn yaml(record: &Record, decryptor: &Decryptor<'_>) -> Result<String,
     );
     let object = Value::Object(object);
     if object.to_string().len() >= APPLIED_BYTES {
-        eprintln!(
-            "warning: the object is too large for `kubectl apply`; use `kubectl create -f -`"
-        );
+        note("the object is too large for `kubectl apply`; use `kubectl create -f -`");
     }
     Ok(yaml_text::write(&object))
 }
 
 fn decode(key: &[u8], stored: &[u8]) -> Result<Object, String> {
+    let stored = decompress(stored).map_err(|error| error.to_string())?;
+    let stored = &stored[..];
     if !stored.starts_with(value::PROTOBUF_PREFIX) {
         let object = value::decode(key, stored, 0).map_err(|_| "it is not a JSON object")?;
         return match object::text(&object, "kind") {
@@ -76,7 +79,9 @@ fn decode(key: &[u8], stored: &[u8]) -> Result<Object, String> {
     }
     let protobuf::Envelope { meta, raw } = protobuf::open(stored).map_err(|it| it.to_string())?;
     let (group, version) = meta.api_version.split_once('/').unwrap_or(("", &meta.api_version));
-    let (group, version, kind) = (group.to_owned(), version.to_owned(), meta.kind.clone());
+    let group = group.to_owned();
+    let version = version.to_owned();
+    let kind = meta.kind.clone();
     let type_id = Schema::builtin().type_of_kind(&GroupVersionKind { group, version, kind });
     let type_id = type_id.ok_or_else(|| format!("its kind {:?} is unknown", meta.kind))?;
     let decoded = protobuf::decode_message(Schema::builtin(), type_id, raw);
@@ -214,6 +219,12 @@ mod tests {
         let type_id = schema.type_named(&format!("io.k8s.api.core.v1.{kind}")).unwrap();
         let stored = protobuf::encode_object(schema, type_id, &object);
         yaml(&Record::new(b"/registry/a", &stored, 2, 2, 1, 0), &Decryptor::new(None)).unwrap()
+    }
+
+    #[test]
+    fn a_compressed_object_is_read() {
+        let stored = mainstay_test_support::compression::compressed(br#"{"kind":"Thing"}"#);
+        assert_eq!(object::text(&decode(b"/registry/a", &stored).unwrap(), "kind"), "Thing");
     }
 
     #[test]

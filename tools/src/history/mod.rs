@@ -22,6 +22,7 @@ use crate::archive::{self, format_time};
 use crate::decryption::Decryptor;
 use crate::failure::Failure;
 use crate::remote::Access;
+use crate::report::{Losses, note};
 
 #[derive(Args)]
 pub(crate) struct History {
@@ -75,7 +76,7 @@ enum Output {
 }
 
 impl History {
-    pub(crate) fn run(self) -> Result<(), Failure> {
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
         let prints_one = matches!(self.output, Output::Yaml | Output::Value);
         if self.revision.is_some() && !prints_one {
             return Err(Failure::other("--revision needs -o yaml or -o value"));
@@ -95,7 +96,8 @@ impl History {
                 };
                 for copies in histories? {
                     versions.add_archives(&copies)?;
-                    eprintln!("{copies}");
+                    note(&copies);
+                    copies.report_short_archive(losses);
                 }
                 "the archive".to_owned()
             }
@@ -103,14 +105,15 @@ impl History {
             (None, None) => return Err(Failure::other("give --backup-dir or --endpoints")),
         };
         versions.sort();
+        archive::report(&versions.problems, losses);
         if versions.list.is_empty() {
-            archive::report(&versions.problems)?;
             return Err(Failure::other(format!("no version of {subject} is in {searched}")));
         }
         if !prints_one {
-            print(|out| self.list(&versions, out))?;
-            return archive::report(&versions.problems);
+            return print(|out| self.list(&versions, out));
         }
+        // The reader of a pipe does not see the status.
+        losses.check()?;
         let record = versions.chosen(self.revision)?;
         let bytes = match self.output {
             Output::Yaml => {
@@ -119,9 +122,8 @@ impl History {
             }
             _ => record.value().to_vec(),
         };
-        versions.problems.iter().for_each(|problem| eprintln!("warning: {}", problem.text));
         if let Some(others) = versions.describe_others(record).filter(|_| self.revision.is_none()) {
-            eprintln!("warning: {others}");
+            note(others);
         }
         print(|out| out.write_all(&bytes))
     }
@@ -138,10 +140,11 @@ impl History {
                 Change::Modified => "modified",
                 Change::Deleted => "deleted",
             };
-            let (revision, time, bytes) =
-                (version.revision, version.origin.time_ms.map(format_time), version.bytes);
-            let (key, cluster) =
-                (version.key.escape_ascii(), format!("{:x}", version.origin.cluster_id));
+            let revision = version.revision;
+            let time = version.origin.time_ms.map(format_time);
+            let bytes = version.bytes;
+            let key = version.key.escape_ascii();
+            let cluster = format!("{:x}", version.origin.cluster_id);
             if self.output == Output::Json {
                 let line = json!({
                     "revision": revision, "time": time, "change": change, "valueBytes": bytes,

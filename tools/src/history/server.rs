@@ -30,7 +30,8 @@ pub(super) fn read(
                 KeyRange::Interval { start, end } => (start, end),
                 KeyRange::From(start) => (start.max(FIRST_KEY), FIRST_KEY),
             };
-            let (revision, limit) = (oldest, PAGE_KEYS);
+            let revision = oldest;
+            let limit = PAGE_KEYS;
             let mut request =
                 RangeRequest { key, range_end, revision, limit, ..Default::default() };
             loop {
@@ -60,9 +61,10 @@ async fn add_changes(
         for event in &response.events {
             let Some(kv) = &event.kv else { continue };
             reached = kv.mod_revision;
-            match event.kind == EventType::Delete as i32 {
-                true => versions.add_change(origin, &Record::tombstone(&kv.key, reached)),
-                false => versions.add_change(origin, &record(kv)),
+            if event.kind == EventType::Delete as i32 {
+                versions.add_change(origin, &Record::tombstone(&kv.key, reached))
+            } else {
+                versions.add_change(origin, &record(kv))
             }
         }
         if reached >= last && !response.fragment {

@@ -55,9 +55,12 @@ impl Subject {
     }
 
     pub(super) fn ranges(&self) -> Vec<KeyRange> {
-        let range = |key: &Vec<u8>| match self.is_prefix {
-            true => KeyRange::prefix(key),
-            false => KeyRange::Single(key.clone().into()),
+        let range = |key: &Vec<u8>| {
+            if self.is_prefix {
+                KeyRange::prefix(key)
+            } else {
+                KeyRange::Single(key.clone().into())
+            }
         };
         self.keys.iter().map(range).collect()
     }

@@ -161,7 +161,8 @@ impl Versions<'_> {
         if !self.subject.contains(record.key()) {
             return;
         }
-        let (key, revision) = (Bytes::copy_from_slice(record.key()), record.mod_revision());
+        let key = Bytes::copy_from_slice(record.key());
+        let revision = record.mod_revision();
         if !self.seen.insert((revision, key.clone())) {
             return;
         }

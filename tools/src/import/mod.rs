@@ -1,24 +1,27 @@
 //! `mainstayctl import`: copies an etcd's data, with its revisions, into a new data directory.
 //!
-//! `source` finds and opens the database; `load` writes its content; `follow` keeps up with a
+//! `source` finds and opens the database; `load` writes its content, and what `wal` has beyond it; `follow` keeps up with a
 //! running etcd.
 
 mod follow;
 mod load;
 mod source;
+mod wal;
 
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+
 use load::Loaded;
-pub(crate) use load::{LoadOptions, add_lease, bumped, load};
-use mainstay_location::Location;
+pub(crate) use load::{LoadOptions, add_lease, load};
+use mainstay_backup::location::Location;
 pub(crate) use source::{Database, Reading};
 
 use crate::failure::Failure;
 use crate::keys::KeySource;
 use crate::progress::rate;
 use crate::remote::Access;
+use crate::report::Losses;
 use crate::staging::Staging;
 
 #[derive(Args)]
@@ -55,11 +58,11 @@ pub(crate) struct Import {
 }
 
 impl Import {
-    pub(crate) fn run(self) -> Result<(), Failure> {
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
         if self.follow.is_requested() {
-            return follow::run(&self);
+            return follow::run(&self, losses);
         }
-        let staging = Staging::begin(&self.data_dir)?.with_keys(&self.keys)?;
+        let staging = Staging::begin(&self.data_dir, losses)?.with_keys(&self.keys)?;
         let database = match (&self.from.from, &self.from.endpoints) {
             (Some(path), _) => Database::find(
                 &Location::parse(path)
@@ -68,11 +71,10 @@ impl Import {
                     .map_err(Failure::file("opening", path))?,
                 Reading { skip_hash_check: self.skip_hash_check, scratch: Some(staging.folder()) },
             )?,
-            (None, Some(endpoint)) => Database::fetch(endpoint, &self.access, &staging.scratch())?,
+            (None, Some(endpoint)) => Database::fetch(endpoint, &self.access, &staging)?,
             (None, None) => return Err(Failure::other("give --from or --endpoints")),
         };
-        let options =
-            LoadOptions { without_auth: self.without_auth, bump_revision: 0, seen_revision: 0 };
+        let options = LoadOptions { without_auth: self.without_auth, history: None };
         let loaded = load(&database, &staging, options)?;
         // Only Mainstay's backups have keys. An etcd may go on running beside its imported data.
         if staging.came_with_keys() {
@@ -85,15 +87,12 @@ impl Import {
 }
 
 pub(crate) fn report(data_dir: &Path, loaded: &Loaded) {
-    for note in &loaded.notes {
-        eprintln!("warning: {note}");
-    }
     println!(
         "{}: revision {}, compacted up to {}; {} versions, {} deletions, {} leases, {} users, \
          {} roles; {}",
         data_dir.display(),
-        loaded.revision,
-        loaded.compacted,
+        loaded.revisions.newest,
+        loaded.revisions.compacted,
         loaded.versions,
         loaded.tombstones,
         loaded.leases,

@@ -3,23 +3,25 @@
 use std::fs::TryLockError;
 use std::path::{Path, PathBuf};
 
+use mainstay_backup::location::Object;
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader::{FileSource, Source};
-use mainstay_location::Object;
 
 use crate::failure::Failure;
 use crate::files::{SUM_BYTES, check_sum, has_sum};
 use crate::remote::{self, Access};
+use crate::staging::Staging;
 
-/// The database in an etcd's data directory.
+/// The database and the WAL in an etcd's data directory.
 const IN_DIRECTORY: &str = "member/snap/db";
+const WAL: &str = "member/wal";
 
 /// A database file that is open.
 pub(crate) struct Database {
     pub(super) path: PathBuf,
     pub(crate) source: FileSource,
-    /// A warning about the source.
-    pub(super) note: Option<String>,
+    /// The folder with the WAL, if the database is in an etcd's data directory.
+    pub(super) wal: Option<PathBuf>,
 }
 
 /// How a database file is read.
@@ -35,6 +37,12 @@ impl Database {
     pub(super) fn find(file: &Object, reading: Reading<'_>) -> Result<Database, Failure> {
         if let Some(path) = file.local().filter(|path| path.is_dir()) {
             return Database::of_directory(path);
+        }
+        if let Some(path) = file.local().and_then(|path| path.canonicalize().ok())
+            && path.ends_with(IN_DIRECTORY)
+            && let Some(directory) = path.ancestors().nth(3).filter(|it| it.join(WAL).exists())
+        {
+            return Database::of_directory(directory);
         }
         let database = Database::open(file, reading.scratch)?;
         if has_sum(database.source.length()) && !reading.skip_hash_check {
@@ -65,10 +73,15 @@ impl Database {
         Keys::decode(&self.source, length - SUM_BYTES).map_err(Failure::file("reading", &self.path))
     }
 
-    /// Downloads a running server's database to `path`.
-    pub(super) fn fetch(endpoint: &str, access: &Access, path: &Path) -> Result<Database, Failure> {
-        let note = remote::everything(endpoint, access, path)?;
-        Ok(Database { note, ..Database::open(&path.into(), None)? })
+    /// Downloads a running server's database.
+    pub(super) fn fetch(
+        endpoint: &str,
+        access: &Access,
+        staging: &Staging,
+    ) -> Result<Database, Failure> {
+        let path = staging.scratch();
+        remote::everything(endpoint, access, &path, &staging.losses)?;
+        Database::open(&(&path).into(), None)
     }
 
     fn of_directory(directory: &Path) -> Result<Database, Failure> {
@@ -80,10 +93,7 @@ impl Database {
             )));
         }
         let database = Database::open(&(&path).into(), None)?;
-        let note = "changes that the etcd had not moved from its log to its database are not \
-                    imported: there are none after a clean shutdown. `etcdctl snapshot save` of a \
-                    running etcd has everything";
-        Ok(Database { note: Some(note.to_owned()), ..database })
+        Ok(Database { wal: Some(directory.join(WAL)), ..database })
     }
 
     fn open(file: &Object, scratch: Option<&Path>) -> Result<Database, Failure> {
@@ -102,6 +112,6 @@ impl Database {
             Err(TryLockError::Error(error)) => return Err(Failure::file("locking", &path)(error)),
         }
         let source = FileSource::new(file).map_err(Failure::file("opening", &path))?;
-        Ok(Database { path, source, note: None })
+        Ok(Database { path, source, wal: None })
     }
 }

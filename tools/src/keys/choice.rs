@@ -3,7 +3,7 @@
 //! The data names its CA, so the keys that have it are right, or the later ones that rotations have made
 //! of those. Whatever else a source has is reported, since only the operator knows why it differs.
 
-use mainstay_net::pki::fingerprints::{Fingerprint, Fingerprints, overlap};
+use mainstay_pki::fingerprints::{Fingerprint, Fingerprints, overlap};
 
 /// Where keys come from. Without other evidence, an earlier source is likelier to be right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,7 +31,8 @@ pub(super) struct Offer {
 
 impl Offer {
     fn has_retired(&self, other: &Offer) -> bool {
-        let (own, theirs) = (&self.keys, &other.keys);
+        let own = &self.keys;
+        let theirs = &other.keys;
         let shares_authority =
             |keys: &Fingerprints| overlap(&keys.authorities, &theirs.authorities);
         if own == theirs {
@@ -99,8 +100,8 @@ pub(super) fn choose(expected: &[Fingerprint], offers: &[Offer]) -> Option<Choic
 
 #[cfg(test)]
 mod tests {
-    use mainstay_net::pki::Shared;
-    use mainstay_net::pki::rotation::Step;
+    use mainstay_pki::Shared;
+    use mainstay_pki::rotation::Step;
     use time::OffsetDateTime;
 
     use super::Source::*;
@@ -145,7 +146,9 @@ mod tests {
         }
         let mut copied = offer(&(Flag, &rotated));
         let data = offer(&(Data, &old));
-        (copied.keys.steps, copied.is_bare, copied.made_at) = (0, true, 1);
+        copied.keys.steps = 0;
+        copied.is_bare = true;
+        copied.made_at = 1;
         assert_eq!(sources(&[data, copied]), Some((Flag, Vec::new())));
         let mut copied = offer(&(Flag, &old));
         copied.keys = copied.keys.with_keys_of(&stranger.fingerprints());

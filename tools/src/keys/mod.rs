@@ -1,4 +1,4 @@
-//! Carries a cluster's CA and service account key into a new data directory, and warns if its
+//! Carries a cluster's CA and service account key into a new data directory, and says so if its
 //! Kubernetes data arrives without them. `choice` decides between sources that differ.
 
 mod choice;
@@ -12,18 +12,19 @@ pub(crate) use choice::Source;
 use choice::{Choice, Offer};
 use clap::Args;
 use mainstay_bbolt::keys::{self, Keys};
-use mainstay_engine::runtime::disk::offline::IdleDirectory;
+use mainstay_engine::driver::disk::offline::IdleDirectory;
 use mainstay_join::restored::Restored;
-use mainstay_net::pki::Shared;
-use mainstay_net::pki::bundle::Expiry;
-use mainstay_net::pki::fingerprints::overlap;
-use mainstay_net::pki::members::MemberAuthority;
-use mainstay_net::pki::missing::StoredTrust;
-use mainstay_net::pki::repair::Repair;
+use mainstay_pki::Shared;
+use mainstay_pki::bundle::Expiry;
+use mainstay_pki::fingerprints::overlap;
+use mainstay_pki::members::MemberAuthority;
+use mainstay_pki::missing::StoredTrust;
+use mainstay_pki::repair::Repair;
 use mainstay_runtime::shell::quoted;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
+use crate::report::{Losses, note};
 
 #[derive(Args)]
 pub(crate) struct KeySource {
@@ -47,6 +48,18 @@ impl KeySource {
     pub(crate) fn last_revision(&self) -> i64 {
         let survey = self.old_directory().and_then(|directory| directory.survey(|_, _| {}).ok());
         survey.map_or(0, |survey| survey.reached().revision)
+    }
+
+    /// Reports what the directory has after `restored`, if it is an old data directory.
+    pub(crate) fn report_later(&self, restored: i64, losses: &Losses) {
+        let last = self.last_revision();
+        if let Some(directory) = self.keys.as_deref().filter(|_| last > restored) {
+            losses.add(format!(
+                "{} has changes up to revision {last}, and the archive ends at {restored}. To keep them, \
+                 use `mainstayctl salvage` on that directory",
+                directory.display()
+            ));
+        }
     }
 
     /// The peer URLs of all members, if the directory is that of a member with a token or was restored from one.
@@ -124,7 +137,8 @@ impl KeyOffers {
         let Some(choice) = choice::choose(trust.authorities(), &offers) else {
             return Ok(KeyReport::default());
         };
-        let ((source, _, keys), taken) = (&self.keys[choice.taken], &offers[choice.taken].keys);
+        let (source, _, keys) = &self.keys[choice.taken];
+        let taken = &offers[choice.taken].keys;
         // The next restore needs to know which keys have been replaced. Three files do not tell.
         if offers[choice.taken].is_bare {
             keys.replace(built).map_err(Failure::other)?;
@@ -169,7 +183,7 @@ impl KeyOffers {
         };
         let publish =
             format!("mainstayctl ca publish --data-dir {} --force --from", quoted(data_dir));
-        let warning = |at: &usize| match &self.keys[*at] {
+        let explain = |at: &usize| match &self.keys[*at] {
             (Source::Data, ..) => {
                 "the keys that came with the data do not fit it, and were left out".to_owned()
             }
@@ -182,9 +196,9 @@ impl KeyOffers {
                  backup into another directory, and run `{publish} DIRECTORY`"
             ),
         };
-        let mut warnings = Vec::from_iter(choice.unexplained.iter().map(warning));
+        let mut notes = Vec::from_iter(choice.unexplained.iter().map(explain));
         if choice.is_unverified {
-            warnings.push(format!(
+            notes.push(format!(
                 "the service account key {origin} is not the backup's, and nothing tells which one is \
                  newer. If it is a retired one, restore again without --keys"
             ));
@@ -197,13 +211,13 @@ impl KeyOffers {
             None => taken.key_steps > 0,
         };
         if has_old_tokens {
-            warnings.push(
+            notes.push(
                 "the service account key has been replaced, so token Secrets from before that are \
                  refused. Create those Secrets again"
                     .to_owned(),
             );
         }
-        KeyReport { origin: Some(origin), is_successor: choice.is_successor, warnings }
+        KeyReport { origin: Some(origin), is_successor: choice.is_successor, notes }
     }
 }
 
@@ -212,7 +226,7 @@ impl KeyOffers {
 pub(crate) struct KeyReport {
     origin: Option<String>,
     is_successor: bool,
-    warnings: Vec<String>,
+    notes: Vec<String>,
 }
 
 impl KeyReport {
@@ -220,10 +234,11 @@ impl KeyReport {
         if let Some(origin) = &self.origin {
             println!("restored the certificate authority and the service account key {origin}");
         }
-        self.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
-        match self.is_successor {
-            true => println!("They have replaced those that the data was made with."),
-            false => warn_about_missing_keys(trust, data_dir),
+        self.notes.iter().for_each(note);
+        if self.is_successor {
+            println!("They have replaced those that the data was made with.")
+        } else {
+            note_missing_keys(trust, data_dir)
         }
     }
 }
@@ -248,8 +263,8 @@ fn write_file(directory: &Path, path: &Path, content: &str) -> io::Result<()> {
     file.sync_all()
 }
 
-/// Warns unless `data_dir` has the keys of the data that `trust` has seen.
-fn warn_about_missing_keys(trust: &StoredTrust, data_dir: &Path) {
+/// Says so unless `data_dir` has the keys of the data that `trust` has seen.
+fn note_missing_keys(trust: &StoredTrust, data_dir: &Path) {
     if !trust.has_objects() {
         return;
     }
@@ -261,12 +276,12 @@ fn warn_about_missing_keys(trust: &StoredTrust, data_dir: &Path) {
                 return;
             }
             if keys.fingerprints().steps > 0 {
-                return eprintln!(
-                    "note: the given keys have been rotated, and the data names another certificate \
+                return note(format!(
+                    "the given keys have been rotated, and the data names another certificate \
                      authority (SHA-256 {}). If that is the retired one, nothing is to be done: the server \
                      publishes the current one",
                     expected.join(" or ")
-                );
+                ));
             }
             format!(
                 "the Kubernetes data was made with another certificate authority (SHA-256 {}) than \
@@ -278,12 +293,12 @@ fn warn_about_missing_keys(trust: &StoredTrust, data_dir: &Path) {
         _ => "the Kubernetes data came without its certificate authority and service account key"
             .to_owned(),
     };
-    eprintln!(
-        "warning: {problem}, so `mainstay serve` would refuse its kubeconfigs, kubelets and tokens. \
+    note(format!(
+        "{problem}, so `mainstay serve` would refuse its kubeconfigs, kubelets and tokens. \
          Add the cluster's ca.crt, ca.key and sa.key with `mainstayctl ca publish --data-dir {} \
          --from DIRECTORY` (or --keys, next time), or give the server --client-ca-file, \
          --tls-cert-file, --tls-private-key-file and --service-account-signing-key-file. A \
          kube-apiserver on `mainstay store` has its own files and needs nothing",
         quoted(data_dir)
-    );
+    ));
 }

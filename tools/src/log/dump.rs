@@ -3,14 +3,15 @@
 use std::io::{self, BufWriter, ErrorKind, Write};
 
 use clap::Args;
+use mainstay_engine::driver::disk::offline::IdleDirectory;
 use mainstay_engine::effect::Item;
 use mainstay_engine::log::decode::decode;
 use mainstay_engine::log::frame::FrameKind;
 use mainstay_engine::log::scan::ScannedFrame;
-use mainstay_engine::runtime::disk::offline::IdleDirectory;
 
 use super::{Common, Output, line};
 use crate::failure::Failure;
+use crate::report::note;
 
 #[derive(Args)]
 pub(crate) struct Dump {
@@ -40,10 +41,7 @@ impl Dump {
             }
         }
         if let Some(cut) = frames.cut() {
-            eprintln!(
-                "{} byte {}: the unfinished end of a crash ({}); the next start cuts it off",
-                cut.file, cut.offset, cut.reason
-            );
+            note(format!("the next start cuts off {cut}"));
         }
         output.flush().or_else(|error| {
             let closed = error.kind() == ErrorKind::BrokenPipe;

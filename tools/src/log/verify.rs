@@ -2,13 +2,13 @@
 //! strictly, without starting a server.
 
 use clap::Args;
+use mainstay_engine::driver::disk::offline::IdleDirectory;
 use mainstay_engine::effect::{Control, Item};
 use mainstay_engine::log::Membership;
 use mainstay_engine::log::decode::{decode, decode_hard_state};
 use mainstay_engine::log::frame::FrameKind;
 use mainstay_engine::log::scan::ScannedFrame;
 use mainstay_engine::log::segment::{Restart, file_name};
-use mainstay_engine::runtime::disk::offline::IdleDirectory;
 use serde_json::json;
 
 use super::{Common, Output};
@@ -55,13 +55,7 @@ impl Verify {
         let (_, total) = frames.progress();
         let took = rate(total, progress.end());
         let (index, revision) = summary.reached.unwrap_or_default();
-        let cut = frames.cut().map(|cut| {
-            format!(
-                "{} byte {}: the unfinished end of a crash ({}), never acknowledged; the next \
-                 start cuts it off",
-                cut.file, cut.offset, cut.reason
-            )
-        });
+        let cut = frames.cut().map(|cut| format!("the next start cuts off {cut}"));
         if self.common.output == Output::Json {
             let report = json!({
                 "frames": summary.frames,

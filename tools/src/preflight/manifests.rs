@@ -1,8 +1,7 @@
 //! Finds etcd and kube-apiserver among the kubelet's static pods, and their command lines as they
 //! would be outside their containers.
 
-use std::fs::{self, File};
-use std::io::Read;
+use std::fs::{self};
 use std::path::{Path, PathBuf};
 
 use mainstay_machinery::codec::yaml;
@@ -178,13 +177,9 @@ fn is_named_after_program(file: &Path) -> bool {
 }
 
 fn parse(file: &Path) -> Result<(Pod, serde_json::Value), String> {
-    let mut content = Vec::new();
-    let read =
-        File::open(file).and_then(|file| file.take(MANIFEST_BYTES + 1).read_to_end(&mut content));
-    if read.map_err(|error| error.to_string())? as u64 > MANIFEST_BYTES {
-        return Err(format!("it is larger than {MANIFEST_BYTES} bytes"));
-    }
-    let document = yaml::parse_untyped(&content).map_err(|error| error.to_string())?;
+    let text =
+        mainstay_text::read_at_most(file, MANIFEST_BYTES).map_err(|error| error.to_string())?;
+    let document = yaml::parse_untyped(text.as_bytes()).map_err(|error| error.to_string())?;
     let mut document = serde_json::to_value(document).map_err(|error| error.to_string())?;
     if document["kind"] != "Pod" {
         return Err(format!("its `kind` is {}, not \"Pod\"", document["kind"]));

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use mainstay_encryption::compression::decompress;
 use mainstay_machinery::codec::protobuf;
 use mainstay_machinery::gates::Gates;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, RuntimeConfig, Schema};
@@ -61,7 +62,9 @@ pub(super) fn check(
 /// Each page is read at the newest revision, so a compaction cannot interrupt it.
 async fn read_all(client: &Client, checker: &Checker) -> Result<Vec<Finding>, Failure> {
     let mut found: BTreeMap<Difference, Vec<String>> = BTreeMap::new();
-    let (key, range_end, limit) = (ROOT.into(), ROOT_END.into(), PAGE_KEYS_MIN as i64);
+    let key = ROOT.into();
+    let range_end = ROOT_END.into();
+    let limit = PAGE_KEYS_MIN as i64;
     let mut request = RangeRequest { key, range_end, limit, ..RangeRequest::default() };
     let mut count = 0;
     loop {
@@ -150,6 +153,8 @@ impl Checker {
             }
             return Ok(vec![(Severity::Note, "encrypted, so not checked".to_owned())]);
         }
+        let value = decompress(value).map_err(|error| error.to_string())?;
+        let value = &value[..];
         if !value.starts_with(protobuf::PREFIX) {
             let object = value::decode(b"", value, 1).map_err(|_| "it is not an object")?;
             let text = |name| object.get(name).and_then(|one| one.as_str()).unwrap_or_default();

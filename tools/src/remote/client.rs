@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use h2::client::SendRequest;
 use http::{Request, StatusCode};
-use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_credentials::kubeconfig::Endpoint;
 use mainstay_grpc::{Limits, Responses, frame};
 use mainstay_proto::auth::{AuthenticateRequest, AuthenticateResponse};
 use prost::Message;
@@ -157,7 +157,7 @@ impl Client {
 
     fn head(&self, path: &str) -> Result<Request<()>, CallError> {
         let head = Request::get(format!("{}{path}", self.base));
-        let head = head.header("user-agent", concat!("mainstayctl/", mainstay_version::version!()));
+        let head = head.header("user-agent", concat!("mainstayctl/", env!("CARGO_PKG_VERSION")));
         let head = self
             .token
             .iter()

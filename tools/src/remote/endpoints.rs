@@ -6,6 +6,7 @@ use tokio::time::timeout;
 
 use super::{Access, CallError, Client, UNAVAILABLE};
 use crate::failure::Failure;
+use crate::report::note;
 
 /// How long a member may take to connect, and then to read, before the next one is tried.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -26,15 +27,16 @@ impl Client {
             [url] => return Client::connect_to_member(url, &access).await,
             _ => {}
         }
-        let (mut chosen, mut problems) = (None, Vec::new());
+        let mut chosen = None;
+        let mut problems = Vec::new();
         for url in urls {
             match timeout(MEMBER_TIMEOUT, responding(url, &access)).await {
-                Ok(Ok(client)) if has_quorum(&client).await => {
+                Ok(Ok(client)) if client.confirm_quorum().await.is_ok() => {
                     chosen = Some(client);
                     break;
                 }
                 Ok(Ok(client)) => {
-                    problems.push(format!("{url}: it has no quorum, so its data may be old"));
+                    problems.push(format!("{url}: it has no quorum"));
                     chosen.get_or_insert(client);
                 }
                 Ok(Err(failure)) => problems.push(format!("{url}: {failure}")),
@@ -45,9 +47,19 @@ impl Client {
             return Err(Failure::other(format!("no endpoint works:\n  {}", problems.join("\n  "))));
         };
         if !problems.is_empty() {
-            eprintln!("warning: {}\nusing {}", problems.join("\nwarning: "), client.url());
+            problems.iter().for_each(note);
+            note(format!("using {}", client.url()));
         }
         Ok(client)
+    }
+
+    /// Makes a linearizable read. A refusal that every member would repeat is left for the command to report.
+    pub(super) async fn confirm_quorum(&self) -> Result<(), CallError> {
+        match timeout(MEMBER_TIMEOUT, self.header()).await {
+            Ok(Err(error)) if !error.is_permanent() => Err(error),
+            Ok(_) => Ok(()),
+            Err(_) => Err(CallError::Failed(format!("no response within {MEMBER_TIMEOUT:?}"))),
+        }
     }
 }
 
@@ -59,10 +71,4 @@ async fn responding(url: &str, access: &Access) -> Result<Client, Failure> {
         Ok(()) | Err(CallError::Refused { .. }) => Ok(client),
         Err(error) => Err(error.into()),
     }
-}
-
-/// A refusal that every member would repeat is left for the command to report.
-async fn has_quorum(client: &Client) -> bool {
-    let read = timeout(MEMBER_TIMEOUT, client.header()).await;
-    read.is_ok_and(|read| read.err().is_none_or(|error| error.is_permanent()))
 }

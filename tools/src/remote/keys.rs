@@ -18,12 +18,13 @@ use super::UNIMPLEMENTED;
 use super::client::{CallError, Client};
 use crate::failure::Failure;
 use crate::files;
+use crate::report::Losses;
 
 /// Keys per page.
 const PAGE_KEYS: i64 = 1000;
 
-/// Writes the database to `path` and returns a warning for the operator.
-pub(super) async fn fetch(client: &Client, path: &Path) -> Result<String, Failure> {
+/// Writes the database to `path`.
+pub(super) async fn fetch(client: &Client, path: &Path, losses: &Losses) -> Result<(), Failure> {
     let mut leases = BTreeMap::new();
     let lists_leases = add_leases(client, &mut leases).await?;
     let (revision, versions) = read_keys(client).await?;
@@ -40,18 +41,19 @@ pub(super) async fn fetch(client: &Client, path: &Path) -> Result<String, Failur
     };
     let contents = Contents::new(&metadata, versions).map_err(Failure::other)?;
     files::write_database(&path.into(), Arc::new(contents), &Keys::default())?;
-    let mut note = "the server has no snapshots: the newest versions were listed, without older \
+    let mut loss = "the server has no snapshots: the newest versions were listed, without older \
                     ones, users and roles"
         .to_owned();
     if !lists_leases {
-        note += "; it does not list its leases either";
+        loss += "; it does not list its leases either";
     }
     if lost > 0 {
-        note += &format!(
+        loss += &format!(
             "; {lost} keys are attached to leases that it does not have, and will not expire"
         );
     }
-    Ok(note)
+    losses.add(loss);
+    losses.check()
 }
 
 /// False when the server does not list leases.
@@ -61,7 +63,9 @@ async fn add_leases(client: &Client, leases: &mut BTreeMap<i64, Lease>) -> Resul
         ids => ids?,
     };
     for time in client.lease_times(&ids).await?.into_iter().filter(|time| time.ttl > 0) {
-        let (id, ttl, remaining_ttl) = (time.id, time.granted_ttl, time.ttl);
+        let id = time.id;
+        let ttl = time.granted_ttl;
+        let remaining_ttl = time.ttl;
         leases.insert(id, Lease { id, ttl, remaining_ttl });
     }
     Ok(true)

@@ -15,11 +15,12 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 pub(crate) use client::{CallError, Client, ResponseStream};
+use mainstay_backup::location::Location;
 use mainstay_bbolt::keys::Keys;
-use mainstay_location::Location;
 pub(crate) use reader::{FIRST_KEY, Grants};
 
 use crate::failure::Failure;
+use crate::report::Losses;
 use crate::secret;
 
 /// gRPC's status codes. A revision that is compacted is out of range.
@@ -64,10 +65,7 @@ impl Access {
 
     /// These flags if any is set, and otherwise the given files.
     pub(crate) fn or_files(&self, [cacert, cert, key]: [Option<PathBuf>; 3]) -> Access {
-        match self.has_files() {
-            true => self.clone(),
-            false => Access { cacert, cert, key, ..self.clone() },
-        }
+        if self.has_files() { self.clone() } else { Access { cacert, cert, key, ..self.clone() } }
     }
 }
 
@@ -77,25 +75,27 @@ pub(crate) fn snapshot(
     access: &Access,
     keys: &Keys,
     path: &Location,
+    losses: &Losses,
 ) -> Result<u64, Failure> {
     run(endpoint, async {
         let client = Client::connect(endpoint, access).await?;
-        Ok(snapshot::fetch(&client, path, keys).await?)
+        Ok(snapshot::fetch(&client, path, keys, losses).await?)
     })
 }
 
-/// Like [`snapshot`], but falls back to listing keys and leases, and then returns a warning.
+/// Like [`snapshot`], but falls back to listing keys and leases.
 pub(crate) fn everything(
     endpoint: &str,
     access: &Access,
     path: &Path,
-) -> Result<Option<String>, Failure> {
+    losses: &Losses,
+) -> Result<(), Failure> {
     run(endpoint, async {
         let client = Client::connect(endpoint, access).await?;
-        match snapshot::fetch(&client, &path.into(), &Keys::default()).await {
-            Ok(_) => Ok(None),
+        match snapshot::fetch(&client, &path.into(), &Keys::default(), losses).await {
+            Ok(_) => Ok(()),
             Err(CallError::Refused { code: UNIMPLEMENTED, .. }) => {
-                keys::fetch(&client, path).await.map(Some)
+                keys::fetch(&client, path, losses).await
             }
             Err(error) => Err(error.into()),
         }
@@ -107,7 +107,10 @@ pub(crate) fn run<T>(
     endpoint: &str,
     work: impl Future<Output = Result<T, Failure>>,
 ) -> Result<T, Failure> {
-    block_on(work)?.map_err(|failure| Failure::other(format!("asking {endpoint}: {failure}")))
+    block_on(work)?.map_err(|failure| match failure {
+        Failure::Loss => failure,
+        _ => Failure::other(format!("asking {endpoint}: {failure}")),
+    })
 }
 
 /// Runs calls on this thread. Their connections end with them.

@@ -4,13 +4,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures_rustls::TlsConnector;
-use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_credentials::kubeconfig::Endpoint;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, RootCertStore};
 
 use super::{Access, CERTIFICATE_ADVICE};
 use crate::failure::Failure;
+use crate::kube_client;
 
 /// The ALPN name of HTTP/2.
 const HTTP2: &[u8] = b"h2";
@@ -31,6 +32,7 @@ pub(super) fn connector(access: &Access) -> Result<TlsConnector, Failure> {
 
 /// A connector with the CA and the client certificate of a kubeconfig.
 pub(super) fn connector_of(endpoint: &Endpoint) -> Result<TlsConnector, Failure> {
+    kube_client::check_verification(endpoint).map_err(Failure::other)?;
     let Some(authority) = &endpoint.authorities else {
         return Err(Failure::other(
             "the kubeconfig has no certificate-authority, with which to verify the server",
@@ -44,6 +46,10 @@ pub(super) fn connector_of(endpoint: &Endpoint) -> Result<TlsConnector, Failure>
     with_roots(roots_of(authority), identity.transpose().map_err(|error| named(source, error))?)
 }
 
+fn read_pem(path: &Path) -> Result<String, Failure> {
+    mainstay_text::read_ascii(path).map_err(|error| named(path, error))
+}
+
 fn roots_of(authority: &[u8]) -> RootCertStore {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(CertificateDer::pem_slice_iter(authority).flatten());
@@ -55,7 +61,8 @@ fn with_files(
     identity: Option<(&Path, &Path)>,
 ) -> Result<TlsConnector, Failure> {
     let Some((certificate, key)) = identity else { return with_roots(roots, None) };
-    let secret = PrivateKeyDer::from_pem_file(key).map_err(|error| named(key, error))?;
+    let secret = PrivateKeyDer::from_pem_slice(read_pem(key)?.as_bytes())
+        .map_err(|error| named(key, error))?;
     with_roots(roots, Some((certificate, certificates(certificate)?, secret)))
 }
 
@@ -80,7 +87,8 @@ fn with_roots(
 }
 
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Failure> {
-    let found: Result<Vec<_>, _> = CertificateDer::pem_file_iter(path).and_then(Iterator::collect);
+    let found: Result<Vec<_>, _> =
+        CertificateDer::pem_slice_iter(read_pem(path)?.as_bytes()).collect();
     match found.map_err(|error| named(path, error))? {
         found if found.is_empty() => Err(named(path, "there is no certificate in it")),
         found => Ok(found),

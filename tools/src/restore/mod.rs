@@ -6,17 +6,19 @@ mod other_backups;
 use std::path::PathBuf;
 
 use clap::Args;
+use mainstay_backup::location::Resolved;
 use mainstay_engine::cluster::Initial;
-use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
-use mainstay_engine::runtime::disk::offline;
+use mainstay_engine::driver::disk::lineage::{Lineage, Origin};
+use mainstay_engine::driver::disk::offline;
 use mainstay_etcd::membership;
 use mainstay_join::restored::RECOVERY;
-use mainstay_location::Resolved;
 
 use crate::archive::{Catalog, SourceFlags, Target, TargetFlags, format_time};
 use crate::failure::Failure;
 use crate::import::{self, Database, LoadOptions, Reading};
 use crate::keys::KeySource;
+use crate::new_history::{Bump, NewHistory};
+use crate::report::{Losses, note};
 use crate::staging::Staging;
 
 /// The server's default for `--initial-advertise-peer-urls`.
@@ -48,17 +50,12 @@ pub(crate) struct Restore {
     /// Comma-separated peer URLs of this member [default: http://localhost:2380]
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = membership::peer_url)]
     initial_advertise_peer_urls: Vec<String>,
-    /// Raise the revision by this much, so that it is above every revision that clients have seen.
-    /// It is added several times if the backups or the directory of --keys show a higher one.
-    /// Needs --mark-compacted
-    #[arg(long, value_name = "N", default_value_t = 0)]
-    bump_revision: u64,
-    /// Compact up to the raised revision, so that watches from older revisions fail and their
-    /// clients list again. Needs --bump-revision
+    #[command(flatten)]
+    bump: Bump,
+    /// As in etcdutl. A restore compacts whenever it raises the revision
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
-          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
-    mark_compacted: bool,
+    mark_compacted: Option<bool>,
     /// Read the file even if its checksum is wrong or absent
     #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
           default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
@@ -84,45 +81,42 @@ struct Found {
 }
 
 impl Restore {
-    pub(crate) fn run(self) -> Result<(), Failure> {
-        if (self.bump_revision > 0) != self.mark_compacted {
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
+        let raises = self.bump.bump_revision != Some(0);
+        if self.mark_compacted.is_some_and(|compacts| compacts != raises) {
             return Err(Failure::other(
-                "--mark-compacted required if --revision-bump > 0: give both --bump-revision and \
-                 --mark-compacted, or neither",
+                "--mark-compacted required exactly if the revision is raised: leave it out. To keep \
+                 the old revisions, give only --bump-revision=0",
             ));
         }
         let initial = self.initial().map_err(Failure::Other)?;
         let default_dir = || PathBuf::from(format!("{}.etcd", self.name));
         let data_dir = self.data_dir.clone().unwrap_or_else(default_dir);
-        let mut staging = Staging::begin(&data_dir)?.with_keys(&self.keys)?;
+        let mut staging = Staging::begin(&data_dir, losses)?.with_keys(&self.keys)?;
         let Found { database, backup, history: parent, catalog } = self.database(&staging)?;
-        let seen_revision = match self.bump_revision {
-            0 => 0,
-            _ => catalog
-                .as_ref()
-                .filter(|_| parent.is_some())
-                .map_or(Ok(0), Catalog::highest_revision)?
-                .max(self.keys.last_revision()),
+        let seen = if raises {
+            let scheduled = catalog.as_ref().filter(|_| parent.is_some());
+            scheduled.map_or(Ok(0), Catalog::highest_revision)?.max(self.keys.last_revision())
+        } else {
+            0
         };
-        let options =
-            LoadOptions { without_auth: false, bump_revision: self.bump_revision, seen_revision };
+        let lineage = Lineage { origin: Origin::Restored, parent };
+        let history = NewHistory { bump: self.bump, lineage, seen };
+        let options = LoadOptions { without_auth: false, history: Some(history) };
         let loaded = import::load(&database, &staging, options)?;
         staging.add_former_peers(loaded.peer_urls.clone());
         if let Some(catalog) = catalog.as_ref().filter(|_| staging.has_keys_or_peers()) {
-            other_backups::consult(&mut staging, catalog, parent, &backup)?;
+            other_backups::consult(&mut staging, catalog, parent, &backup, &self.keys)?;
         }
         let newest = catalog.as_ref().zip(parent).and_then(|(all, id)| all.backups_of(id).pop());
         if !loaded.settings.is_empty() && newest.is_some_and(|it| it.has_earlier_layout()) {
-            eprintln!(
-                "warning: the newest backup is of an earlier release, which does not record changes to settings. Check those that `mainstayctl init` prints"
+            note(
+                "the newest backup is of an earlier release, which does not record changes to settings. Check those that `mainstayctl init` prints",
             );
         }
         let source = self.source.decryption.location(&self.file)?.parent();
         let source = catalog.map_or(source, |catalog| catalog.inventory.location);
         loaded.settings.leave_for_init(&staging.data(), &source)?;
-        let member = staging.data().join("member");
-        lineage::write(&member, Lineage { origin: Origin::Restored, parent })
-            .map_err(Failure::file("writing to", &member))?;
         let identity = match initial {
             Some(Initial::New { cluster_id, member_id, members }) => {
                 if members.len() > 1 {
@@ -138,6 +132,7 @@ impl Restore {
         let had_tokens = staging.has_member_authority() || !loaded.settings.is_empty();
         staging.complete()?;
         import::report(&data_dir, &loaded);
+        history.print();
         if parent.is_none() && !self.keys.is_given() && data_dir.join("pki").exists() {
             println!(
                 "A single backup knows of no later rotation. If there was one, repeat this with the current keys as --keys."
@@ -147,7 +142,8 @@ impl Restore {
             println!("{RECOVERY}.");
         }
         if let Some(identity) = identity {
-            let (member, cluster) = (identity.member_id, identity.cluster_id);
+            let member = identity.member_id;
+            let cluster = identity.cluster_id;
             let count = identity.members.len();
             if count > 1 {
                 println!(
@@ -198,11 +194,16 @@ impl Restore {
                 "{file} holds a WAL archive: give --to-time or --to-revision, or one backup file"
             )));
         }
-        let rebuilt = target.rebuild(&copies, reading)?;
+        let rebuilt = target.rebuild(&copies, reading, &staging.losses)?;
         println!("{rebuilt}");
         if target == Target::Latest {
-            catalog.warn_of_newer(&rebuilt);
+            catalog.report_newer(&rebuilt, &staging.losses);
         }
+        // The newest backup is always older than the directory. Only the archive claims to be current.
+        if self.target.given() == Some(Target::Latest) {
+            self.keys.report_later(rebuilt.state.reached.revision, &staging.losses);
+        }
+        staging.losses.check()?;
         let scratch = &staging.scratch();
         crate::export::save(rebuilt.state, &rebuilt.keys, &scratch.into())?;
         // It has just been read back.

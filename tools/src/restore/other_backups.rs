@@ -1,15 +1,16 @@
 //! Takes from the other backups at a location what the restored one cannot know: later keys, and the
 //! members that have joined since.
 
+use mainstay_backup::inventory::Backup;
 use mainstay_bbolt::etcd::read;
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader;
-use mainstay_etcd::backup::Backup;
 
 use crate::archive::Catalog;
 use crate::failure::Failure;
 use crate::import::{Database, Reading};
-use crate::keys::Source;
+use crate::keys::{KeySource, Source};
+use crate::report::note;
 use crate::staging::Staging;
 
 /// The backups of one history, and the other histories, that are read in search of keys. Each takes as
@@ -22,6 +23,7 @@ pub(super) fn consult(
     catalog: &Catalog,
     history: Option<u64>,
     restored: &str,
+    given: &KeySource,
 ) -> Result<(), Failure> {
     let mut read: Vec<Backup> = Vec::new();
     for backup in history.into_iter().flat_map(|id| catalog.backups_of(id)).rev() {
@@ -32,7 +34,7 @@ pub(super) fn consult(
             {
                 continue;
             }
-            false => offer(staging, catalog, &backup, Source::SameHistory, true)?,
+            false => offer(staging, catalog, &backup, Source::SameHistory, true, given)?,
         };
         if has_keys {
             break;
@@ -47,7 +49,7 @@ pub(super) fn consult(
     for backup in newest.iter().rev().take(SEARCHED_BACKUPS) {
         let is_related =
             backup.history.zip(history).is_some_and(|(id, own)| catalog.descends(id, own));
-        offer(staging, catalog, backup, Source::OtherHistory, is_related)?;
+        offer(staging, catalog, backup, Source::OtherHistory, is_related, given)?;
     }
     Ok(())
 }
@@ -59,6 +61,7 @@ fn offer(
     backup: &Backup,
     source: Source,
     is_related: bool,
+    given: &KeySource,
 ) -> Result<bool, Failure> {
     let file = catalog.inventory.location.object(&backup.name);
     let reading = Reading { skip_hash_check: false, scratch: Some(staging.folder()) };
@@ -69,11 +72,13 @@ fn offer(
         database.keys()
     });
     let keys = keys.unwrap_or_else(|error| {
-        if is_related {
-            eprintln!(
-                "warning: another backup may have newer keys, and cannot be read: {error}. If the keys \
-                 have been rotated, give the current ones as --keys"
-            );
+        if is_related && given.is_given() {
+            note(format!("the keys of another backup cannot be read: {error}"));
+        } else if is_related {
+            staging.losses.add(format!(
+                "another backup may have newer keys, and cannot be read: {error}. Give the current \
+                 ones as --keys"
+            ));
         }
         Keys::default()
     });

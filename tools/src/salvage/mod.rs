@@ -1,9 +1,9 @@
 //! `mainstayctl salvage`: copies everything readable from a damaged data directory into a new one.
 //!
-//! The damaged directory is never written to. `read` recovers the state, `losses` says what is
+//! The damaged directory is never written to. `read` recovers the state, `damage` says what is
 //! missing from it, and `write` builds the new directory.
 
-mod losses;
+mod damage;
 mod read;
 mod write;
 
@@ -12,10 +12,12 @@ use std::path::PathBuf;
 
 use clap::Args;
 use mainstay_bbolt::keys::Keys;
-use mainstay_engine::runtime::disk::offline::IdleDirectory;
+use mainstay_engine::driver::disk::lineage::Lineage;
+use mainstay_engine::driver::disk::offline::IdleDirectory;
 
 use crate::failure::Failure;
-use crate::import::bumped;
+use crate::new_history::{Bump, NewHistory};
+use crate::report::Losses;
 use crate::staging::Staging;
 
 #[derive(Args)]
@@ -26,34 +28,42 @@ pub(crate) struct Salvage {
     /// Data directory to create; it must be absent or empty
     #[arg(long, value_name = "DIR")]
     to: PathBuf,
-    /// Raise the revision by this much, so that it is above every revision that clients have seen
-    #[arg(long, value_name = "N", default_value_t = 0)]
-    bump_revision: u64,
+    #[command(flatten)]
+    bump: Bump,
 }
 
 impl Salvage {
-    pub(crate) fn run(self) -> Result<(), Failure> {
+    pub(crate) fn allows_for_loss(&self) -> bool {
+        self.bump.bump_revision.is_some_and(|step| step > 0)
+    }
+
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
         let directory = IdleDirectory::open_damaged(&self.data_dir)?;
-        crate::stopped::warn_if_catching_up(&self.data_dir);
         let keys = match Keys::of_data_directory(&self.data_dir) {
             Err(error) if error.kind() == ErrorKind::NotFound => Keys::default(),
             keys => keys.map_err(Failure::file("reading the keys of", &self.data_dir))?,
         };
-        let staging = Staging::begin(&self.to)?;
-        let (state, mut losses) = read::read(&directory)?;
-        let revision = bumped(losses.last_revision(), self.bump_revision)?;
-        let written = write::write(state, revision, &staging)?;
-        losses.leases = written.replaced_leases;
+        let staging = Staging::begin(&self.to, losses)?;
+        let (state, mut damage) = read::read(&directory)?;
+        crate::stopped::report_known_losses(&directory, &state, losses);
+        let history = NewHistory { bump: self.bump, lineage: Lineage::default(), seen: 0 };
+        let written = write::write(state, damage.last_revision(), history, &staging)?;
+        damage.leases = written.replaced_leases;
+        print!("{damage}");
+        if damage.has_loss() {
+            losses.add(format!("not all of {} can be read", self.data_dir.display()));
+        }
         staging.add_keys(&keys)?;
         staging.add_records_of(&self.data_dir)?;
         staging.complete()?;
         println!(
-            "{}: {} keys and {} leases at revision {revision}, compacted up to it",
+            "{}: {} keys and {} leases at revision {}, compacted up to it",
             self.to.display(),
             written.keys,
-            written.leases
+            written.leases,
+            written.revision
         );
-        print!("{losses}");
+        history.print();
         Ok(())
     }
 }

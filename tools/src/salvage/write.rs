@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use mainstay_bbolt::etcd::Lease;
 use mainstay_engine::cluster::{MEMBER_PREFIX, MemberInfo, describes_member};
+use mainstay_engine::driver::disk::offline::DirectoryBuilder;
 use mainstay_engine::effect::{Change, Control, Effect};
-use mainstay_engine::runtime::disk::offline::DirectoryBuilder;
 use mainstay_engine::{LeaseId, Record, Revision};
 
 use crate::failure::Failure;
 use crate::import::add_lease;
+use crate::new_history::{NewHistory, Revisions};
 use crate::staging::Staging;
 use crate::state::State;
 
@@ -20,6 +21,7 @@ pub(super) const REPLACEMENT_LEASE_SECONDS: i64 = 3_600;
 const ETCD_MEMBER_DOCUMENTS: &[u8] = b"etcd/";
 
 pub(super) struct Written {
+    pub(super) revision: Revision,
     pub(super) keys: usize,
     pub(super) leases: usize,
     pub(super) replaced_leases: usize,
@@ -30,6 +32,7 @@ pub(super) struct Written {
 pub(super) fn write(
     state: State,
     revision: Revision,
+    history: NewHistory,
     staging: &Staging,
 ) -> Result<Written, Failure> {
     // Damage may have left the members' documents, and not their list.
@@ -65,9 +68,8 @@ pub(super) fn write(
         let changes = same.iter().map(change).collect();
         builder.effect(Effect { revision: same[0].mod_revision(), changes })?;
     }
-    builder.advance(revision)?;
-    builder.control(Control::Compact { revision })?;
-    builder.finish(revision)?;
+    let old = Revisions { newest: revision, compacted: revision };
+    let revision = history.begin(builder, old, staging)?.newest;
     let replaced_leases = leases.len() - known_leases;
-    Ok(Written { keys: records.len(), leases: leases.len(), replaced_leases })
+    Ok(Written { revision, keys: records.len(), leases: leases.len(), replaced_leases })
 }

@@ -11,7 +11,7 @@ pub(super) struct Config {
 
 impl Config {
     pub(super) fn parse(text: &str) -> Result<Config, String> {
-        let text = text.trim_start_matches('\u{feff}').to_owned();
+        let text = text.to_owned();
         let (document, _repeated) =
             yaml::parse_patch(text.as_bytes()).map_err(|error| error.to_string())?;
         match serde_json::to_value(document).map_err(|error| error.to_string())? {
@@ -62,7 +62,9 @@ impl Config {
     }
 
     fn replace(&mut self, key: &str, value: Option<Value>) -> Result<(), String> {
-        let (mut text, mut expected, mut is_in_key) = (String::new(), self.values.clone(), false);
+        let mut text = String::new();
+        let mut expected = self.values.clone();
+        let mut is_in_key = false;
         for line in self.text.lines() {
             let is_content = !line.trim().is_empty() && !line.starts_with('#');
             if is_content && !line.starts_with([' ', '-', ']']) {
@@ -96,7 +98,10 @@ mod tests {
 
     #[test]
     fn only_the_key_changes_and_values_stay_text() {
-        let mut config = Config::parse("\u{feff}#name: a\r\ntls-san:\r\n- a\r\n# b\r\n- b\r\n'name' : x\r\nother:\r\n  name: y").unwrap();
+        let mut config = Config::parse(
+            "#name: a\r\ntls-san:\r\n- a\r\n# b\r\n- b\r\n'name' : x\r\nother:\r\n  name: y",
+        )
+        .unwrap();
         config.set("tls-san", None).unwrap();
         config.set("name", Some("a\njoin: b")).unwrap();
         assert_eq!(config.text(), "#name: a\n# b\nother:\n  name: y\nname: \"a\\njoin: b\"\n");

@@ -19,6 +19,7 @@ use crate::components::{self, Api};
 use crate::credentials::DataDir;
 use crate::failure::Failure;
 use crate::link::{on_path, server_program};
+use crate::report::{Losses, note};
 
 pub(super) const CONFIG_FILE: &str = "/etc/mainstay/mainstay.yaml";
 const ENVIRONMENT_FILE: &str = "/etc/mainstay/environment";
@@ -55,9 +56,9 @@ impl Machine {
             )));
         }
         if on_path("kube-proxy").is_none() {
-            eprintln!("warning: kube-proxy is not on PATH, so Services will not be routed");
+            note("kube-proxy is not on PATH, so Services will not be routed");
         }
-        let text = fs::read_to_string(CONFIG_FILE)
+        let text = mainstay_text::read(CONFIG_FILE.as_ref())
             .map_err(Failure::file("reading", CONFIG_FILE.as_ref()))?;
         let config = Config::parse(&text).map_err(invalid)?;
         let data_dir =
@@ -81,9 +82,10 @@ impl Machine {
     }
 
     pub(super) fn set_default(&mut self, key: &str, value: &str) -> Result<(), Failure> {
-        match self.config.get(key).is_none() && !value.is_empty() {
-            true => self.set(key, Some(value)),
-            false => Ok(()),
+        if self.config.get(key).is_none() && !value.is_empty() {
+            self.set(key, Some(value))
+        } else {
+            Ok(())
         }
     }
 
@@ -103,9 +105,9 @@ impl Machine {
             .and_then(|values| values.last())
             .filter(|it| it.contains("://") && !Path::new(ENVIRONMENT_FILE).exists())
         {
-            eprintln!(
-                "warning: backups to {bucket:?} need the bucket's AWS_* variables in {ENVIRONMENT_FILE}, and then a restart of the service"
-            );
+            note(format!(
+                "backups to {bucket:?} need the bucket's AWS_* variables in {ENVIRONMENT_FILE}, and then a restart of the service"
+            ));
         }
         Ok(settings.into_keys().collect())
     }
@@ -125,12 +127,13 @@ impl Machine {
                 .and_then(|mut file| file.write_all(text.as_bytes()).map(|()| file));
             file.map_err(Failure::file("writing to", &std::env::temp_dir()))
         };
-        let (mut config, token) =
-            (self.config.clone(), token.map(|token| temporary(&token.reveal())).transpose()?);
+        let mut config = self.config.clone();
+        let token = token.map(|token| temporary(&token.reveal())).transpose()?;
         config
             .set("join-token-file", token.as_ref().and_then(|file| file.path().to_str()))
             .map_err(invalid)?;
-        let (file, server) = (temporary(config.text())?, server_program(None)?);
+        let file = temporary(config.text())?;
+        let server = server_program(None)?;
         let output = Command::new(&server)
             .args(["check-join", "--config-file"])
             .arg(file.path())
@@ -138,11 +141,12 @@ impl Machine {
             .stderr(Stdio::inherit())
             .output();
         let output = output.map_err(Failure::file("running", &server))?;
-        match output.status.success() {
-            true => Ok(String::from_utf8_lossy(&output.stdout).trim().parse().ok()),
-            false => Err(Failure::other(format!(
+        if output.status.success() {
+            Ok(String::from_utf8_lossy(&output.stdout).trim().parse().ok())
+        } else {
+            Err(Failure::other(format!(
                 "nothing was changed. This machine's settings are in {CONFIG_FILE}"
-            ))),
+            )))
         }
     }
 
@@ -180,10 +184,11 @@ impl Machine {
         name: String,
         pod_cidr: Option<&str>,
         is_rebuilt: bool,
+        losses: &Losses,
     ) -> Result<String, Failure> {
         let data_dir = DataDir { data_dir: self.data_dir.clone() };
         let api = Api::connect(&data_dir)?;
-        let pod_cidr = super::pod_range::agree(&api, pod_cidr, is_rebuilt)?;
+        let pod_cidr = super::pod_range::agree(&api, pod_cidr, is_rebuilt, losses)?;
         let address = api.advertised_address()?;
         let host = address.rsplit_once(':').map_or(&*address, |(host, _)| host);
         // A range from the cluster or its backup is known only now, when the machine is a member.
@@ -191,7 +196,7 @@ impl Machine {
             && let Err(reason) =
                 super::pod_range::check(pods, "", host.trim_matches(['[', ']']).parse().ok())
         {
-            eprintln!("warning: the cluster's range for pods, {pods}, {reason}");
+            note(format!("the cluster's range for pods, {pods}, {reason}"));
         }
         components::write(NODE_DIRECTORY.as_ref(), &data_dir, &api, &name, pod_cidr)?;
         systemctl(&["enable", NODE])?;
@@ -210,12 +215,13 @@ fn systemctl(arguments: &[&str]) -> Result<(), Failure> {
         .arg("--quiet")
         .args(arguments)
         .status();
-    match status.map_err(Failure::file("running", "systemctl".as_ref()))?.success() {
-        true => Ok(()),
-        false => Err(Failure::other(format!(
+    if status.map_err(Failure::file("running", "systemctl".as_ref()))?.success() {
+        Ok(())
+    } else {
+        Err(Failure::other(format!(
             "`systemctl {}` failed, and `journalctl -e -u 'mainstay*'` says why. Correct that, and run this command again",
             arguments.join(" ")
-        ))),
+        )))
     }
 }
 

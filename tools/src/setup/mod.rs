@@ -11,20 +11,22 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use clap::Args;
-use machine::{CONFIG_FILE, Machine};
 use mainstay_join::client::{Cluster, parse_address};
 use mainstay_join::limits::TOKEN_TTL;
 use mainstay_join::protocol::{self, Settings};
 use mainstay_join::restored::Restored;
 use mainstay_join::returning::check_member;
 use mainstay_join::token::Token;
-use mainstay_net::pki::members::MemberAuthority;
+use mainstay_pki::members::MemberAuthority;
 use mainstay_runtime::shell::quoted;
+
+use machine::{CONFIG_FILE, Machine};
 pub(crate) use rebuild::RecordedSettings;
 
 use crate::components::{node_name, parse_node_name, parse_ranges};
 use crate::failure::Failure;
 use crate::remote::variables;
+use crate::report::Losses;
 use crate::{member_token, secret};
 
 /// The server's own default has 254 addresses, which many networks use for machines.
@@ -96,7 +98,7 @@ fn set_origin(machine: &mut Machine, address: Option<&str>) -> Result<(), Failur
 }
 
 impl Init {
-    pub(crate) fn run(self) -> Result<(), Failure> {
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
         let mut machine = Machine::inspect()?;
         if let Some(address) = machine.config.get("join").filter(|_| !machine.has_data()) {
             return Err(Failure::other(format!(
@@ -116,7 +118,7 @@ impl Init {
         let is_member =
             machine.has_data() && authority.is_some() && !Restored::is_unstarted(&machine.data_dir);
         let is_rebuilt = rebuild::is_restored(&machine);
-        rebuild::adopt(&mut machine, is_member)?;
+        rebuild::adopt(&mut machine, is_member, losses)?;
         machine.set_default(BOOTSTRAP_TOKENS, "true")?;
         if !is_member || self.service_cluster_ip_range.is_some() {
             service_range::agree(&mut machine)?;
@@ -140,7 +142,7 @@ impl Init {
         machine.set_token(None)?;
         machine.start_server(is_member)?;
         rebuild::finish(&machine);
-        let host = machine.start_node(name, self.pod_cidr.as_deref(), is_rebuilt)?;
+        let host = machine.start_node(name, self.pod_cidr.as_deref(), is_rebuilt, losses)?;
         let address =
             machine.config.get("join-port").map_or(host.clone(), |port| format!("{host}:{port}"));
         // After the loss of its disk, this member must ask for a token and not start a second cluster.
@@ -157,7 +159,7 @@ impl Init {
 }
 
 impl Join {
-    pub(crate) fn run(self) -> Result<(), Failure> {
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
         let text = self.token.or_else(|| variables::text(TOKEN_VARIABLE));
         let token = match (&self.token_file, text) {
             (Some(file), _) => Token::read(file),
@@ -167,7 +169,8 @@ impl Join {
                  `mainstayctl member-token` on a member"
             )),
         };
-        let (token, mut machine) = (token.map_err(Failure::Other)?, Machine::inspect()?);
+        let token = token.map_err(Failure::Other)?;
+        let mut machine = Machine::inspect()?;
         let name = self.identity.configure(&mut machine)?;
         machine.set_default(BOOTSTRAP_TOKENS, "true")?;
         set_origin(&mut machine, Some(&self.address))?;
@@ -187,6 +190,6 @@ impl Join {
         machine.start_server(is_member)?;
         machine.set_token(None)?;
         machine.save()?;
-        machine.start_node(name, None, false).map(drop)
+        machine.start_node(name, None, false, losses).map(drop)
     }
 }

@@ -7,6 +7,7 @@ use serde_json::json;
 
 use crate::components::{Api, parse_range};
 use crate::failure::Failure;
+use crate::report::Losses;
 
 const CONFIG_MAPS: &str = "/api/v1/namespaces/kube-system/configmaps";
 const NAME: &str = "mainstay-components";
@@ -16,15 +17,14 @@ pub(super) fn agree(
     api: &Api,
     given: Option<&str>,
     is_rebuilt: bool,
+    losses: &Losses,
 ) -> Result<Option<String>, Failure> {
     if is_rebuilt && given.is_none() {
         // A cluster's first backup may be from before `init` has recorded the range.
         let listed =
             api.request(&format!("{CONFIG_MAPS}?fieldSelector=metadata.name%3D{NAME}"), None)?;
         if listed["items"][0].is_null() {
-            eprintln!(
-                "warning: the backup has no range for pods. If the cluster had one, repeat this command with --pod-cidr before others join"
-            );
+            losses.add("the backup has no range for pods. If the cluster had one, repeat this command with --pod-cidr before others join");
             return Ok(None);
         }
     }

@@ -5,14 +5,15 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 use std::{fs, io};
 
-use mainstay_engine::runtime::disk::lineage::{self, Origin};
+use mainstay_backup::location::{Folder, Location};
+use mainstay_engine::driver::disk::lineage::{self, Origin};
 use mainstay_join::recorded::{self, BACKUP, Record};
-use mainstay_location::{Folder, Location};
 use mainstay_net::{atomic_file, own_keys};
 
 use super::BOOTSTRAP_TOKENS;
 use super::machine::{CONFIG_FILE, Machine};
 use crate::failure::Failure;
+use crate::report::{Losses, note};
 
 const FILE: &str = "restored-settings.json";
 const RECIPIENTS: &str = "backup-encrypt-to";
@@ -80,9 +81,9 @@ impl RecordedSettings {
         settings.extend(of_writer.filter(|(name, _)| BACKUP.contains(&name.as_str())));
         if let Some((_, original)) = writer.filter(|(_, place)| !is_source(place)) {
             settings.remove("backup-dir");
-            eprintln!(
-                "note: the cluster's backup-dir was {original:?}. This restore is from another place, so `mainstayctl init` will not set it"
-            );
+            note(format!(
+                "the cluster's backup-dir was {original:?}. This restore is from another place, so `mainstayctl init` will not set it"
+            ));
         }
         // Nothing tells which of two values was meant to stay, so `init` asks.
         let place = writer.map(|(_, place)| place);
@@ -98,14 +99,19 @@ impl RecordedSettings {
         let all =
             self.records.iter().flat_map(|(_, record)| record.flags.keys().chain(&record.others));
         let others = all.filter(|name| !settings.contains_key(*name)).cloned().collect();
-        let (path, record) = (data_dir.join(FILE), Record { flags: settings, others });
+        let path = data_dir.join(FILE);
+        let record = Record { flags: settings, others };
         atomic_file::replace(&path, &record.encode(), 0o600, |_| Ok(()))
             .map_err(Failure::file("writing", &path))
     }
 }
 
 /// Gives a machine with restored data the settings that it lacks, or names those that are unknown.
-pub(super) fn adopt(machine: &mut Machine, is_member: bool) -> Result<(), Failure> {
+pub(super) fn adopt(
+    machine: &mut Machine,
+    is_member: bool,
+    losses: &Losses,
+) -> Result<(), Failure> {
     let path = machine.data_dir.join(FILE);
     let settings = match fs::read(&path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -134,15 +140,13 @@ pub(super) fn adopt(machine: &mut Machine, is_member: bool) -> Result<(), Failur
         )));
     }
     if !lacking.is_empty() {
-        eprintln!(
-            "warning: the cluster had settings that are not restored. Set those that you need in {CONFIG_FILE}: {}",
-            lacking.join(", ")
-        );
+        losses.add(format!("the cluster had settings that are not restored. Give each a value in {CONFIG_FILE}, or \"\" for its default: {}",
+            lacking.join(", ")));
     }
     if !machine.config.has(BOOTSTRAP_TOKENS) {
-        eprintln!(
-            "warning: the cluster did not have {BOOTSTRAP_TOKENS}, which is now set for workers to join. You can set it to false in {CONFIG_FILE}"
-        );
+        note(format!(
+            "the cluster did not have {BOOTSTRAP_TOKENS}, which is now set for workers to join. You can set it to false in {CONFIG_FILE}"
+        ));
     }
     let mut missing = String::new();
     for name in flags.keys().filter(|name| recorded::names_files(name)) {
@@ -159,11 +163,9 @@ pub(super) fn adopt(machine: &mut Machine, is_member: bool) -> Result<(), Failur
         )));
     }
     if machine.config.get("backup-dir").is_none() {
-        eprintln!(
-            "warning: this cluster takes no backups until you set backup-dir in {CONFIG_FILE}"
-        );
+        note(format!("this cluster takes no backups until you set backup-dir in {CONFIG_FILE}"));
     }
-    Ok(())
+    losses.check()
 }
 
 /// Whether the data comes from `restore`, and has had no backup since.
@@ -193,8 +195,8 @@ mod tests {
 
     #[test]
     fn the_members_that_an_older_backup_does_not_list_are_found_by_their_api_servers() {
-        let (mut settings, listed) =
-            (RecordedSettings::default(), ["https://192.0.2.1:7".to_owned()]);
+        let mut settings = RecordedSettings::default();
+        let listed = ["https://192.0.2.1:7".to_owned()];
         for (member, expected) in
             [(1, &[][..]), (2, &["https://192.0.2.1:7", "https://192.0.2.2:7"])]
         {
@@ -208,7 +210,8 @@ mod tests {
 
     #[test]
     fn values_that_differ_and_decide_on_access_are_left_to_the_operator() {
-        let (folder, mut settings) = (tempfile::tempdir().unwrap(), RecordedSettings::default());
+        let folder = tempfile::tempdir().unwrap();
+        let mut settings = RecordedSettings::default();
         let disputed = [RECIPIENTS, "oidc-required-claim"];
         for member in ["a", "b"] {
             let mut record = Record::default();

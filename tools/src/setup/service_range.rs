@@ -1,8 +1,8 @@
 //! Compares the configured range of Services with the one that an earlier start has stored, since the
 //! server goes by the stored one.
 
-use mainstay_engine::runtime::disk::DiskError;
-use mainstay_engine::runtime::disk::offline::IdleDirectory;
+use mainstay_engine::driver::disk::DiskError;
+use mainstay_engine::driver::disk::offline::IdleDirectory;
 use mainstay_json::Value;
 
 use super::machine::Machine;

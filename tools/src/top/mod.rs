@@ -9,12 +9,12 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use http::StatusCode;
-use mainstay_gate::kubeconfig;
-use mainstay_machinery::codec::yaml;
+use mainstay_credentials::kubeconfig::{self, Kubeconfig};
 use mainstay_net::usage::PATH;
 use serde_json::Value;
 
 use crate::credentials::DEFAULT_DATA_DIR;
+use crate::credentials::DataDir;
 use crate::failure::Failure;
 use crate::remote::{self, Access, Client, variables};
 
@@ -70,9 +70,10 @@ enum Output {
 }
 
 fn parse_grouping(text: &str) -> Result<String, String> {
-    match text.split(',').all(|name| ["user", "agent", "resource"].contains(&name)) {
-        true => Ok(text.to_owned()),
-        false => Err("must be user, agent, resource, or a list such as user,resource".to_owned()),
+    if text.split(',').all(|name| ["user", "agent", "resource"].contains(&name)) {
+        Ok(text.to_owned())
+    } else {
+        Err("must be user, agent, resource, or a list such as user,resource".to_owned())
     }
 }
 
@@ -85,18 +86,8 @@ fn parse_seconds(text: &str) -> Result<u64, String> {
 
 /// The server and credentials of a kubeconfig's current context.
 fn read_kubeconfig(path: &Path) -> Result<kubeconfig::Endpoint, Failure> {
-    let text = std::fs::read(path).map_err(|error| {
-        Failure::other(format!(
-            "reading {}: {error}; run `. DATA_DIR/admin.env` first, or name the server with --data-dir, --kubeconfig or --endpoints",
-            path.display()
-        ))
-    })?;
-    let beside = |name: &str| {
-        let file = path.parent().unwrap_or(path).join(name);
-        std::fs::read(&file).map_err(|error| format!("{}: {error}", file.display()))
-    };
-    let document = yaml::parse_untyped(&text).map_err(|_| "it is not YAML".to_owned());
-    document.and_then(|document| kubeconfig::read(&document, &beside)).map_err(|reason| {
+    let context = Kubeconfig::read_list(path).and_then(|file| file.context(None));
+    context.and_then(|context| context.endpoint(&kubeconfig::read_file)).map_err(|reason| {
         Failure::other(format!("{} is not a usable kubeconfig: {reason}", path.display()))
     })
 }
@@ -118,9 +109,15 @@ impl Top {
                  --endpoints, or use --kubeconfig",
             ));
         }
-        let data_dir = self.data_dir.as_deref().unwrap_or(DEFAULT_DATA_DIR.as_ref());
-        let own = data_dir.join("admin.kubeconfig");
-        let endpoint = read_kubeconfig(self.kubeconfig.as_deref().unwrap_or(&own))?;
+        let data_dir = self.data_dir.clone().unwrap_or(DEFAULT_DATA_DIR.into());
+        let endpoint = match &self.kubeconfig {
+            Some(path) => read_kubeconfig(path)?,
+            None => DataDir { data_dir }.admin().map_err(|error| {
+                Failure::other(format!(
+                    "{error}; run `. DATA_DIR/admin.env` first, or name the server with --data-dir, --kubeconfig or --endpoints"
+                ))
+            })?,
+        };
         remote::run(&endpoint.url, async {
             self.show(&Client::connect_to_kubernetes(&endpoint).await?).await
         })

@@ -69,13 +69,12 @@ pub(super) fn tables(report: &Value, is_total: bool) -> String {
     let seconds = figure(&report["seconds"]);
     let period = (!is_total).then_some(seconds);
     let cpu = |value: &Value| amount(figure(value), Unit::Cpu, period);
-    let (process, requests) =
-        (cpu(&report["processCpuSeconds"]), cpu(&report["total"]["cpuSeconds"]));
-    let mut text = match is_total {
-        true => {
-            format!("In {seconds:.0} s since it started, the server used {process} of CPU time")
-        }
-        false => format!("Over {seconds:.0} s the server used {process} of one CPU"),
+    let process = cpu(&report["processCpuSeconds"]);
+    let requests = cpu(&report["total"]["cpuSeconds"]);
+    let mut text = if is_total {
+        format!("In {seconds:.0} s since it started, the server used {process} of CPU time")
+    } else {
+        format!("Over {seconds:.0} s the server used {process} of one CPU")
     };
     let _infallible = writeln!(text, ", {requests} for its clients.");
     for table in items(&report["tables"]) {
@@ -111,9 +110,12 @@ fn table(table: &Value, period: Option<f64>) -> String {
     let widths: Vec<usize> = (0..lines[0].len()).map(width).collect();
     let mut text = String::new();
     for line in &lines {
-        let pad = |(at, (cell, width)): (usize, (&String, &usize))| match at < columns.len() {
-            true => format!("{cell:>width$}", width = 8.max(*width)),
-            false => format!("{cell:width$}"),
+        let pad = |(at, (cell, width)): (usize, (&String, &usize))| {
+            if at < columns.len() {
+                format!("{cell:>width$}", width = 8.max(*width))
+            } else {
+                format!("{cell:width$}")
+            }
         };
         text +=
             line.iter().zip(&widths).enumerate().map(pad).collect::<Vec<_>>().join("  ").trim_end();

@@ -5,11 +5,11 @@ use std::collections::HashMap;
 use std::path::Path;
 
 use http::Method;
+use mainstay_credentials::kubeconfig::{self, Kubeconfig};
 use mainstay_engine::Revision;
 use mainstay_etcd::backup::HISTORY_METRIC;
-use mainstay_gate::kubeconfig;
 use mainstay_json::Value;
-use mainstay_machinery::codec::yaml;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::plan::{list, text};
 use crate::failure::Failure;
@@ -37,57 +37,23 @@ fn root_of(api_version: &str) -> String {
     format!("/{}/{api_version}", if api_version.contains('/') { "apis" } else { "api" })
 }
 
-/// Applies or refuses the settings of a kubeconfig that `endpoint` lacks.
-fn client_of(document: &Value, endpoint: kubeconfig::Endpoint) -> Result<KubeClient, String> {
-    let entry = |kind: &str, name: &Value| {
-        let found = list(&document[&format!("{kind}s")])
-            .find(|it| text(name).is_empty() || it["name"] == *name);
-        found.map(|it| it[kind].clone()).unwrap_or_default()
-    };
-    let current = &document["current-context"];
-    let context = if text(current).is_empty() { Value::Null } else { entry("context", current) };
-    let [cluster, user] = ["cluster", "user"].map(|kind| entry(kind, &context[kind]));
-    let is_anonymous = endpoint.key.is_empty() && endpoint.authorization.is_empty();
-    let plugins = ["exec", "auth-provider"].into_iter().filter(|_| is_anonymous);
-    if let Some(field) =
-        plugins.chain(["as"]).find(|field| !user[*field].is_null() && user[*field] != "")
-    {
-        return Err(format!(
-            "its user's `{field}` is not supported. Give one with a certificate or a token, as from `mainstayctl kubeconfig`"
-        ));
-    }
-    match text(&cluster["proxy-url"]) {
-        "" => KubeClient::new(endpoint),
-        url => {
-            let proxy = ureq::Proxy::new(url).ok().filter(|_| url.starts_with("http"));
-            KubeClient::through(
-                Some(proxy.ok_or("proxy-url must be an http:// or https:// URL")?),
-                endpoint,
-            )
-        }
-    }
+fn client_of(path: &Path) -> Result<KubeClient, String> {
+    let mut context = Kubeconfig::read_list(path)?.context(None)?;
+    let proxy_url = context.cluster.proxy_url.take();
+    let endpoint = context.endpoint(&kubeconfig::read_file)?;
+    let Some(url) = proxy_url else { return KubeClient::new(endpoint) };
+    let proxy = ureq::Proxy::new(&url).ok().filter(|_| url.starts_with("http"));
+    KubeClient::through(
+        Some(proxy.ok_or("proxy-url must be an http:// or https:// URL")?),
+        endpoint,
+    )
 }
 
 impl Api {
     pub(super) fn new(path: &Path) -> Result<Api, Failure> {
         let invalid =
             |reason: String| Failure::other(format!("--kubeconfig {}: {reason}", path.display()));
-        let read = |path: &Path| std::fs::read(path).map_err(|error| error.to_string());
-        if !path.exists() && std::env::split_paths(path).count() > 1 {
-            return Err(invalid(
-                "give one file, such as the output of `kubectl config view --minify --flatten`"
-                    .to_owned(),
-            ));
-        }
-        let document = yaml::parse_untyped(&read(path).map_err(invalid)?)
-            .map_err(|error| invalid(error.to_string()))?;
-        let endpoint =
-            kubeconfig::read(&document, &|name| read(&path.with_file_name("").join(name)))
-                .map_err(invalid)?;
-        Ok(Api {
-            client: client_of(&document, endpoint).map_err(invalid)?,
-            discovery: RefCell::default(),
-        })
+        Ok(Api { client: client_of(path).map_err(invalid)?, discovery: RefCell::default() })
     }
 
     /// A PATCH is a merge patch.
@@ -186,18 +152,12 @@ impl Api {
         } else {
             String::new()
         };
-        let escape = |byte: u8| {
-            if byte.is_ascii_alphanumeric() || b".-".contains(&byte) {
-                char::from(byte).to_string()
-            } else {
-                format!("%{byte:02X}")
-            }
-        };
+        const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-');
         let path = format!(
             "{}{scope}/{}/{}",
             root_of(&api_version),
             text(&row["name"]),
-            name.bytes().map(escape).collect::<String>()
+            utf8_percent_encode(name, ESCAPED)
         );
         Ok(path.trim_end_matches('/').to_owned())
     }

@@ -7,10 +7,11 @@ use mainstay_json::{Value, json};
 
 use super::api::{Api, Error};
 use super::convert::{check_fields, served_form};
-use super::losses::losses;
+use super::differences::differences;
 use super::plan::{Item, list, text};
 use crate::failure::Failure;
 use crate::history::manifest::remove;
+use crate::report::{Losses, note};
 
 /// Marks an object that this command has created and not yet completed, so that it can be run again after
 /// an interruption. Its value is the old uid.
@@ -26,20 +27,28 @@ struct Run<'a> {
     namespace: &'a str,
     items: &'a [Item],
     is_dry: bool,
+    losses: &'a Losses,
 }
 
-pub(super) fn run(api: &Api, namespace: Item, items: &[Item], is_dry: bool) -> Result<(), Failure> {
-    let run = Run { api, namespace: namespace.name(), items, is_dry };
+pub(super) fn run(
+    api: &Api,
+    namespace: Item,
+    items: &[Item],
+    is_dry: bool,
+    losses: &Losses,
+) -> Result<(), Failure> {
+    let run = Run { api, namespace: namespace.name(), items, is_dry, losses };
     let failed = |error| Failure::other(format!("{namespace}: {error}"));
     let own = run.create(&namespace).map_err(failed)?;
-    let (mut created, mut failures) = (Vec::new(), 0);
+    let mut created = Vec::new();
+    let mut failures = 0;
     let mut report = |item: &Item, result| match result {
         Err(error @ Error::Unreachable(_)) => {
             Err(Failure::other(format!("{item}: {error}. Run the command again to go on")))
         }
         result => {
             failures += usize::from(
-                result.inspect_err(|error| eprintln!("{item} failed: {error}")).is_err(),
+                result.inspect_err(|error| losses.add(format!("{item} failed: {error}"))).is_err(),
             );
             Ok(())
         }
@@ -87,9 +96,17 @@ impl Run<'_> {
                 return Ok(None);
             }
             None => {
-                let losses = losses(self.api, item)?;
-                losses.iter().for_each(|loss| eprintln!("warning: {item} {loss}"));
-                check_fields(self.api, item, self.namespace)?;
+                let (served, _) = self.api.served(item.kind())?;
+                let stored = item.kind().0;
+                if served != stored {
+                    note(format!(
+                        "{item} comes back as {served}, since {stored} is no longer served"
+                    ));
+                }
+                for difference in differences(self.api, item)? {
+                    self.losses.add(format!("{item} {difference}"));
+                }
+                check_fields(self.api, item, self.namespace, self.losses)?;
                 if self.is_dry {
                     for owner in item.owners().filter(|owner| self.planned(owner).is_none()) {
                         self.find_owner(item, owner)?;
@@ -108,10 +125,10 @@ impl Run<'_> {
         if self.is_dry || metadata["annotations"][UNFINISHED] != item.uid() {
             println!("{item} exists, and is left as it is");
             if item.is_replaced_by(&current) {
-                eprintln!(
-                    "warning: {item} is another object than the deleted one, and has other content. To get \
+                self.losses.add(format!(
+                    "{item} is another object than the deleted one, and has other content. To get \
                      the deleted one back, delete this one and run the command again"
-                );
+                ));
             }
             return Ok(None);
         }
@@ -156,7 +173,8 @@ impl Run<'_> {
 
     /// Gives a StatefulSet the revision from which it replaces pods below its partition.
     fn set_current_revision(&self, item: &Item, uid: &Value) -> Result<(), Error> {
-        let (path, revision) = (self.path(item)?, &item.old["status"]["currentRevision"]);
+        let path = self.path(item)?;
+        let revision = &item.old["status"]["currentRevision"];
         let patch = json!({"metadata": {"uid": uid}, "status": {"currentRevision": revision}});
         for _ in 0..STATUS_ATTEMPTS {
             self.api.send(Method::PATCH, &format!("{path}/status"), &patch)?;
@@ -165,9 +183,7 @@ impl Run<'_> {
                 return Ok(());
             }
         }
-        eprintln!(
-            "warning: {item} does not keep its current revision {revision}, so new pods get the newest template"
-        );
+        self.losses.add(format!("{item} does not keep its current revision {revision}, so new pods get the newest template"));
         Ok(())
     }
 
@@ -186,7 +202,8 @@ impl Run<'_> {
                     if item.kind() == ("v1", "Service")
                         && give_up_allocation(&mut new, &reason) =>
                 {
-                    eprintln!("warning: {item} gets a new address or node port, because {reason}");
+                    self.losses
+                        .add(format!("{item} gets a new address or node port, because {reason}"));
                 }
                 result => return result,
             }
@@ -208,8 +225,8 @@ impl Run<'_> {
 
     /// The object that now has an owner's name. One that is being deleted would take `item` with it.
     fn find_owner(&self, item: &Item, owner: &Value) -> Result<Option<Value>, Error> {
-        let (kind, name) =
-            ((text(&owner["apiVersion"]), text(&owner["kind"])), text(&owner["name"]));
+        let kind = (text(&owner["apiVersion"]), text(&owner["kind"]));
+        let name = text(&owner["name"]);
         let planned = self.planned(owner);
         let found = match self.api.path(planned.map_or(kind, Item::kind), self.namespace, name) {
             Err(Error::NotServed(_)) => None,
@@ -220,10 +237,8 @@ impl Run<'_> {
                 Err(Error::Other(format!("its owner {planned} is not back yet")))
             }
             (None, None) => {
-                eprintln!(
-                    "warning: {item} is no longer owned by the {:?} {name:?}, which is gone or being deleted",
-                    kind.1
-                );
+                self.losses.add(format!("{item} is no longer owned by the {:?} {name:?}, which is gone or being deleted",
+                    kind.1));
                 Ok(None)
             }
             (found, _) => Ok(found),
@@ -233,8 +248,8 @@ impl Run<'_> {
     /// Gives an object its owners and its field managers. The uid in the patches keeps them from changing
     /// another object of that name.
     fn link(&self, item: &Item, uid: Value) -> Result<(), Error> {
-        let (mut owners, mut managers) =
-            (Vec::new(), Vec::from_iter(list(&item.old["metadata"]["managedFields"]).cloned()));
+        let mut owners = Vec::new();
+        let mut managers = Vec::from_iter(list(&item.old["metadata"]["managedFields"]).cloned());
         for owner in item.owners() {
             let Some(found) = self.find_owner(item, owner)? else { continue };
             let [old, new] =
@@ -273,7 +288,8 @@ impl Run<'_> {
 
 /// Removes the addresses or node ports of a Service that a refusal names. Returns whether there were any.
 fn give_up_allocation(service: &mut Value, refusal: &str) -> bool {
-    let (before, refusal) = (service.clone(), refusal.to_lowercase().replace(' ', ""));
+    let before = service.clone();
+    let refusal = refusal.to_lowercase().replace(' ', "");
     let Some(spec) = service["spec"].as_object_mut() else { return false };
     if refusal.contains("spec.clusterip") && before["spec"]["clusterIP"] != "None" {
         remove(spec, &[], &["clusterIP", "clusterIPs"]);

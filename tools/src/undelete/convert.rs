@@ -3,19 +3,21 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::Method;
-use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_credentials::kubeconfig::Endpoint;
 use mainstay_json::{Value, json};
 
 use super::api::{Api, Error};
 use super::plan::{Item, list, text};
 use crate::kube_client::KubeClient;
+use crate::report::Losses;
 
 const STRICT: &str = "?fieldValidation=Strict";
 
 /// Returns the object to create, and the query of that request.
 pub(super) fn served_form(api: &Api, item: &Item) -> Result<(Value, &'static str), Error> {
-    let ((served, row), stored, mut new) =
-        (api.served(item.kind())?, item.kind().0, item.new.clone());
+    let (served, row) = api.served(item.kind())?;
+    let stored = item.kind().0;
+    let mut new = item.new.clone();
     if served == stored {
         return Ok((new, ""));
     }
@@ -37,9 +39,15 @@ pub(super) fn served_form(api: &Api, item: &Item) -> Result<(Value, &'static str
 }
 
 /// Asks the server which fields it would drop, which it tells even without the namespace. That is an
-/// error if a conversion is missing. Otherwise it is a warning, since a read would have dropped them too.
-pub(super) fn check_fields(api: &Api, item: &Item, namespace: &str) -> Result<(), Error> {
-    let ((new, query), stored) = (served_form(api, item)?, item.kind().0);
+/// error if a conversion is missing. Otherwise it is a loss, although a read would have dropped them too.
+pub(super) fn check_fields(
+    api: &Api,
+    item: &Item,
+    namespace: &str,
+    losses: &Losses,
+) -> Result<(), Error> {
+    let (new, query) = served_form(api, item)?;
+    let stored = item.kind().0;
     // Every custom group has a dot.
     if query != STRICT && !stored.contains('.') {
         return Ok(());
@@ -53,7 +61,7 @@ pub(super) fn check_fields(api: &Api, item: &Item, namespace: &str) -> Result<()
                      or edit and apply what `mainstayctl history -o yaml` prints"
                 )));
             }
-            eprintln!("warning: {item} loses fields that its schema no longer has: {reason}");
+            losses.add(format!("{item} loses fields that its schema no longer has: {reason}"));
         }
         Err(error @ Error::Unreachable(_)) => return Err(error),
         // Admission may depend on objects that are not back yet.
@@ -70,7 +78,8 @@ fn call_webhook(api: &Api, webhook: &Value, item: &Item, served: &str) -> Result
         "apiVersion": format!("apiextensions.k8s.io/{}", version.unwrap_or("v1")), "kind": "ConversionReview",
         "request": {"uid": item.uid(), "desiredAPIVersion": served, "objects": [item.old]},
     });
-    let (client, service) = (&webhook["clientConfig"], &webhook["clientConfig"]["service"]);
+    let client = &webhook["clientConfig"];
+    let service = &webhook["clientConfig"]["service"];
     let reviewed = match client["url"].as_str() {
         Some(url) => {
             let authorities = client["caBundle"].as_str().and_then(|pem| STANDARD.decode(pem).ok());

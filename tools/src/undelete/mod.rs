@@ -1,12 +1,12 @@
 //! `mainstayctl undelete`: brings a namespace's objects back through the Kubernetes API.
 //!
 //! `source` finds the history and the state, `plan` chooses and orders the objects, `convert` gives them a
-//! served version, `apply` creates and links them, `losses` says what will differ, and `api` is the client.
+//! served version, `apply` creates and links them, `differences` says what will differ, and `api` is the client.
 
 mod api;
 mod apply;
 mod convert;
-mod losses;
+mod differences;
 mod plan;
 mod source;
 
@@ -19,6 +19,7 @@ use crate::archive::{SourceFlags, TargetFlags};
 use crate::decryption::Decryptor;
 use crate::failure::Failure;
 use crate::history::manifest::object_of;
+use crate::report::Losses;
 
 #[derive(Args)]
 pub(crate) struct Undelete {
@@ -44,13 +45,17 @@ pub(crate) struct Undelete {
 }
 
 impl Undelete {
-    pub(crate) fn run(self) -> Result<(), Failure> {
-        let (api, name) = (api::Api::new(&self.kubeconfig)?, self.namespace.as_str());
+    pub(crate) fn run(self, losses: &Losses) -> Result<(), Failure> {
+        let api = api::Api::new(&self.kubeconfig)?;
+        let name = self.namespace.as_str();
         let decryptor = Decryptor::new(self.encryption_provider_config.as_deref());
-        let rebuilt = self.state(&api, &decryptor)?;
+        let rebuilt = self.state(&api, &decryptor, losses)?;
         println!("{rebuilt}");
+        losses.check()?;
         let revision = rebuilt.state.reached.revision;
-        let (mut namespace, mut objects, own_key) = (None, Vec::new(), self.key());
+        let mut namespace = None;
+        let mut objects = Vec::new();
+        let own_key = self.key();
         for record in rebuilt.state.into_records() {
             let key = record.key();
             if key == own_key.as_bytes() {
@@ -69,7 +74,7 @@ impl Undelete {
                 "at revision {revision} the namespace {name:?} did not exist, or was already being deleted"
             )));
         };
-        apply::run(&api, plan::Item::of(namespace), &plan::items(objects), self.dry_run)
+        apply::run(&api, plan::Item::of(namespace), &plan::items(objects), self.dry_run, losses)
     }
 
     fn key(&self) -> String {

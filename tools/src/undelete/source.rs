@@ -13,6 +13,7 @@ use crate::archive::{Copies, Rebuilt, Target, scan};
 use crate::decryption::Decryptor;
 use crate::failure::Failure;
 use crate::history::manifest::object_of;
+use crate::report::Losses;
 
 /// How long to wait for the archive to reach the cluster's revision: two of its writes to a bucket.
 const ARCHIVE_WAIT: Duration = Duration::from_secs(10);
@@ -56,7 +57,12 @@ fn is_deleted(record: &Record, decryptor: &Decryptor<'_>) -> Result<bool, Failur
 }
 
 impl Undelete {
-    pub(super) fn state(&self, api: &Api, decryptor: &Decryptor<'_>) -> Result<Rebuilt, Failure> {
+    pub(super) fn state(
+        &self,
+        api: &Api,
+        decryptor: &Decryptor<'_>,
+        losses: &Losses,
+    ) -> Result<Rebuilt, Failure> {
         let is_named = self.source.history_id.is_some();
         let own = match api.history().map_err(Failure::other)? {
             None if !is_named => Some(self.recognize_history(api, decryptor)?),
@@ -64,7 +70,7 @@ impl Undelete {
         };
         let mut copies = self.copies(own)?;
         match self.target.given() {
-            Some(target) => target.rebuild(&copies, Default::default()),
+            Some(target) => target.rebuild(&copies, Default::default(), losses),
             None => {
                 copies.require_archive()?;
                 let present = match (own == Some(copies.history)).then(|| api.revision()) {
@@ -79,7 +85,7 @@ impl Undelete {
                         Ok::<_, Failure>((reached(&copies) >= needed).then_some(()))
                     })?;
                 }
-                let rebuilt = self.before_deletion(&copies, decryptor)?;
+                let rebuilt = self.before_deletion(&copies, decryptor, losses)?;
                 if reached(&copies) < needed {
                     return Err(Failure::other(format!(
                         "the archive ends at revision {}, and the cluster has reached {needed}, so the last \
@@ -152,11 +158,13 @@ impl Undelete {
         &self,
         copies: &Copies,
         decryptor: &Decryptor<'_>,
+        losses: &Losses,
     ) -> Result<Rebuilt, Failure> {
         let mut revision = self.last_deletion(copies, decryptor)?;
         // The deletion may have begun before the backup after which it was found.
         loop {
-            let rebuilt = Target::Revision(revision - 1).rebuild(copies, Default::default())?;
+            let rebuilt =
+                Target::Revision(revision - 1).rebuild(copies, Default::default(), losses)?;
             match rebuilt.state.get(self.key().as_bytes()) {
                 Some(record) if is_deleted(record, decryptor)? => revision = record.mod_revision(),
                 _ => return Ok(rebuilt),
@@ -170,7 +178,8 @@ impl Undelete {
         copies: &Copies,
         decryptor: &Decryptor<'_>,
     ) -> Result<Revision, Failure> {
-        let (key, mut to) = (self.key(), None);
+        let key = self.key();
+        let mut to = None;
         // A new backup may be ahead of the archive. The caller checks how far that reaches.
         let end = copies.end().map_or(u64::MAX, |end| end.index);
         for (_, base) in copies.bases.iter().rev().filter(|(_, base)| base.start_index <= end) {

@@ -11,13 +11,13 @@ pub(super) mod tokens;
 
 use std::path::Path;
 
-use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
-use mainstay_net::pki::agreement::KeyHistory;
-use mainstay_net::pki::missing::StoredTrust;
-use mainstay_net::pki::repair::Repair;
-use mainstay_net::pki::{PkiError, Shared};
 use mainstay_net::serving::{Event, Service, Serving};
+use mainstay_pki::agreement::KeyHistory;
+use mainstay_pki::missing::StoredTrust;
+use mainstay_pki::repair::Repair;
+use mainstay_pki::{PkiError, Shared};
+use mainstay_runtime::timer;
 use time::OffsetDateTime;
 
 use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_RETRY_MAX};

@@ -6,10 +6,10 @@ use std::path::Path;
 use mainstay_engine::Store;
 use mainstay_flags::config::{Kubernetes, TokenSigning};
 use mainstay_kube::KubeOptions;
-use mainstay_kube::storage::{Storage, keys};
-use mainstay_net::pki::Shared;
-use mainstay_net::pki::fingerprints::{Fingerprints, of_certificates};
-use mainstay_net::pki::missing::{KeysInUse, Missing, StoredTrust};
+use mainstay_kube_base::storage::{Storage, keys};
+use mainstay_pki::Shared;
+use mainstay_pki::fingerprints::{Fingerprints, of_certificates};
+use mainstay_pki::missing::{KeysInUse, Missing, StoredTrust};
 use mainstay_runtime::shell::quoted;
 
 /// Whether `data_dir` has a service account key. Ask before one is generated.
@@ -29,7 +29,7 @@ pub(in crate::serve) fn keys_in_use(
     key_is_new: bool,
 ) -> KeysInUse {
     let published =
-        options.authentication_config_map().iter().filter(|(name, _)| *name == "client-ca-file");
+        options.authentication_config_map.iter().filter(|(name, _)| *name == "client-ca-file");
     let signs_with_own = config.authentication.tokens.signing == TokenSigning::Generated;
     KeysInUse {
         root: of_certificates(options.controllers.root_certificate.as_bytes()),

@@ -5,16 +5,16 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
-use mainstay_net::pki::agreement::{Action, KeyHistory};
-use mainstay_net::pki::fingerprints::Fingerprints;
-use mainstay_net::pki::missing::{KeysInUse, Missing, StoredTrust};
-use mainstay_net::pki::repair::{Repair, Report};
-use mainstay_net::pki::{PkiError, Shared};
 use mainstay_net::readiness::Condition;
 use mainstay_net::serving::{Service, Serving};
+use mainstay_pki::agreement::{Action, KeyHistory};
+use mainstay_pki::fingerprints::Fingerprints;
+use mainstay_pki::missing::{KeysInUse, Missing, StoredTrust};
+use mainstay_pki::repair::{Repair, Report};
+use mainstay_pki::{PkiError, Shared};
+use mainstay_runtime::signal::Shutdown;
+use mainstay_runtime::timer;
 
 use super::tokens::TokenKeys;
 use super::{HISTORY, KEYS, adopt, cluster_keys, history, startup};
@@ -103,7 +103,8 @@ impl KeySync {
         if Repair::read(&self.data_dir).ok() == Some(Some(Repair::Publish(self.running.clone()))) {
             return;
         }
-        let (history, mut found) = (history(&self.store).await, stored.missing_from(in_use));
+        let history = history(&self.store).await;
+        let mut found = stored.missing_from(in_use);
         // The data then names a CA that a server has published in place of the right one.
         if !history.missing.authorities.is_empty() || history.has_replaced(&found.authorities) {
             found.authorities.clear();
@@ -125,10 +126,7 @@ impl KeySync {
         let mut is_settled = false;
         while serving.wait_for(Service::Background).await {
             let version = self.store.documents_version();
-            let result = match is_settled {
-                true => self.follow_tokens(),
-                false => self.round().await,
-            };
+            let result = if is_settled { self.follow_tokens() } else { self.round().await };
             is_settled |= result.is_ok() && self.condition.is_none();
             match result {
                 Ok(()) => (pause, last_error) = (AUTHORITY_SYNC_INTERVAL, None),
@@ -228,11 +226,12 @@ impl KeySync {
         repair: Option<&Repair>,
         condition: &Condition,
     ) -> Result<(Fingerprints, Action), SyncError> {
-        let (store, mine) = (self.store.clone(), self.fingerprints(own));
+        let store = self.store.clone();
+        let mine = self.fingerprints(own);
         let mut is_current = false;
         loop {
-            let (document, stored_history) =
-                (store.document(KEYS).await, store.document(HISTORY).await);
+            let document = store.document(KEYS).await;
+            let stored_history = store.document(HISTORY).await;
             let mut history = KeyHistory::decode(stored_history.as_deref().unwrap_or_default());
             let cluster = document.as_deref().and_then(Shared::decode);
             let theirs = cluster.as_ref().map(|keys| self.fingerprints(keys));

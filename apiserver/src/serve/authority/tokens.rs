@@ -3,10 +3,10 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use mainstay_access::authn::Settings;
 use mainstay_flags::config::{TokenSigning, Tokens};
-use mainstay_kube::authn::Settings;
-use mainstay_net::pki::Shared;
-use mainstay_net::pki::token_signer::TokenSigner;
+use mainstay_pki::Shared;
+use mainstay_pki::token_signer::TokenSigner;
 
 use crate::serve::admin_env::absolute;
 

@@ -1,7 +1,7 @@
 //! The engine's errors advise etcd's flags and commands, which a member with a token cannot use.
 
 use mainstay_engine::cluster::bootstrap::BootstrapError;
-use mainstay_engine::runtime::StartError;
+use mainstay_engine::driver::StartError;
 use mainstay_join::restored::RECOVERY;
 
 const REJOIN: &str = "move this data directory aside, and start with --join and a new token from \

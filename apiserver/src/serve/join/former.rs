@@ -18,9 +18,10 @@ fn peer_listeners(config: &Member) -> Vec<SocketAddr> {
 /// Opens the peer ports of a member with restored data, so that a restore that starts elsewhere finds it
 /// even before it serves.
 pub(in crate::serve) fn hold_ports(config: &Member) -> Vec<TcpListener> {
-    match config.join.is_some() && Restored::path(config.data_dir()).exists() {
-        true => peer_listeners(config).iter().flat_map(TcpListener::bind).collect(),
-        false => Vec::new(),
+    if config.join.is_some() && Restored::path(config.data_dir()).exists() {
+        peer_listeners(config).iter().flat_map(TcpListener::bind).collect()
+    } else {
+        Vec::new()
     }
 }
 

@@ -11,8 +11,7 @@ use std::net::{SocketAddr, TcpListener, TcpStream, ToSocketAddrs as _};
 
 use mainstay_engine::Store;
 use mainstay_engine::cluster::{Initial, MemberChange, MemberInfo};
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{Opened, timer};
+use mainstay_engine::driver::Opened;
 use mainstay_flags::Config;
 use mainstay_flags::config::{Join, Member, Server, parse_name};
 use mainstay_join::admitted::Admitted;
@@ -21,14 +20,16 @@ use mainstay_join::limits::{PROBED_URLS, RETRY_INTERVAL};
 use mainstay_join::protocol::{self, Admission, Candidate};
 use mainstay_join::restored::Restored;
 use mainstay_join::returning::check_member;
-use mainstay_net::pki::PkiError;
-use mainstay_net::pki::members::MemberAuthority;
 use mainstay_net::serving::{Service, Serving};
-use port::JoinPort;
+use mainstay_pki::PkiError;
+use mainstay_pki::members::MemberAuthority;
+use mainstay_runtime::signal::Shutdown;
+use mainstay_runtime::timer;
 use time::OffsetDateTime;
 
 use super::{ServeError, ports};
 use crate::limits::PEER_PROBE_TIMEOUT;
+use port::JoinPort;
 
 /// `mainstay check-join FLAGS`, by which `mainstayctl` learns of a refusal before it changes a machine.
 /// It prints the address that the member would have.
@@ -111,11 +112,10 @@ pub(super) fn prepare(
     }
     let Some(join) = &config.join else {
         let lacks_certificate = has_peers && config.cluster.tls.certificate.is_none();
-        return match lacks_certificate && MemberAuthority::read(data_dir)?.is_some() {
-            true => Err(refuse(
-                "needs --cluster-init or --join, as at its first start, to reach its peers",
-            )),
-            false => Ok((None, None)),
+        return if lacks_certificate && MemberAuthority::read(data_dir)?.is_some() {
+            Err(refuse("needs --cluster-init or --join, as at its first start, to reach its peers"))
+        } else {
+            Ok((None, None))
         };
     };
     // A sole member follows its machine to a new address.
@@ -129,7 +129,8 @@ pub(super) fn prepare(
     let own =
         through.map(|address| check_member(data_dir, address, join.token.read().ok().as_ref()));
     let own = own.transpose().map_err(ServeError::Cluster)?;
-    let (candidate, mut initial) = (candidate(config, join)?, Initial::Alone);
+    let candidate = candidate(config, join)?;
+    let mut initial = Initial::Alone;
     former::check(config).map_err(ServeError::Cluster)?;
     let authority = match (own, &join.through) {
         (Some(own), _) => {
@@ -216,7 +217,8 @@ pub(super) fn issue_certificates(config: &Member) -> Result<(), PkiError> {
 /// Returns once this member votes. It asks for that itself, and only when it serves, so a member that
 /// cannot start never counts towards the quorum. The leader refuses until it has caught up.
 pub(super) async fn become_voter(store: &Store, serving: &Serving, shutdown: &Shutdown) {
-    let (id, mut last_error) = (store.member_id(), None);
+    let id = store.member_id();
+    let mut last_error = None;
     while !votes(store).await && serving.wait_for(Service::Background).await {
         match store.change_members(MemberChange::Promote { id }).await {
             Ok(_) => tracing::info!("this member has caught up, and now votes"),

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use mainstay_engine::cluster::MemberInfo;
-use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
 use mainstay_join::admission;
 use mainstay_join::limits::{NAME_ATTEMPTS, RETRY_INTERVAL};
 use mainstay_join::protocol::Candidate;
+use mainstay_runtime::timer;
 
 /// A JSON object of member IDs and names.
 const DOCUMENT: &[u8] = b"join/names";

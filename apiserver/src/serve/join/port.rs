@@ -12,8 +12,7 @@ use futures_util::future::LocalBoxFuture;
 use http::{Request, Response, StatusCode};
 use mainstay_engine::Store;
 use mainstay_engine::cluster::{MemberChange, MemberInfo};
-use mainstay_engine::runtime::net::Listener;
-use mainstay_engine::runtime::{Core, blocking, run_blocking, timer};
+use mainstay_engine::driver::Core;
 use mainstay_etcd::membership;
 use mainstay_flags::config::{Join, Member, SharedSettings};
 use mainstay_join::protocol::{self, Admission, Candidate};
@@ -22,10 +21,12 @@ use mainstay_join::token::Token;
 use mainstay_join::{admission, limits};
 use mainstay_machinery::release::Release;
 use mainstay_net::listener::{self, ConnectionLimiter};
-use mainstay_net::pki::members::{self, MemberAuthority};
 use mainstay_net::serving::{Service, Serving};
 use mainstay_net::tls::{Acceptor, Files, Reloading, Rules};
 use mainstay_net::{Bounds, BoxedBody, RequestBody, Server, body};
+use mainstay_pki::members::{self, MemberAuthority};
+use mainstay_runtime::net::Listener;
+use mainstay_runtime::{blocking, run_blocking, timer};
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 
@@ -85,8 +86,8 @@ impl JoinPort {
         self.settings.compared.extend(release.map(SharedSettings::of_release));
         self.serving = serving;
         let port = Rc::new(self);
-        let (server, store) =
-            (Server::new(core.shutdown.clone(), Bounds::default()), core.store.clone());
+        let server = Server::new(core.shutdown.clone(), Bounds::default());
+        let store = core.store.clone();
         let limiter = ConnectionLimiter::new(limits::CONNECTIONS);
         listener::serve_boxed(
             server,
@@ -135,7 +136,7 @@ impl JoinPort {
         let token = head
             .headers
             .get("authorization")
-            .and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
+            .and_then(|value| str::from_utf8(value.as_bytes()).ok()?.strip_prefix("Bearer "));
         let token = token.unwrap_or_default().parse::<Token>();
         token
             .and_then(|token| token.verify(&self.authority, OffsetDateTime::now_utc()))
@@ -182,7 +183,8 @@ impl JoinPort {
         candidate: &Candidate,
     ) -> Result<Vec<Vec<String>>, Refusal> {
         let urls = membership::peer_urls(&candidate.peer_urls).map_err(invalid)?;
-        let (own, (_, mut others)) = (self.peer_urls.clone(), self.check(store, candidate).await?);
+        let own = self.peer_urls.clone();
+        let (_, mut others) = self.check(store, candidate).await?;
         others.retain(|member| !member.is_learner && member.id != store.member_id());
         let probe = move || {
             check_reachable("the cluster", &urls).map_err(invalid)?;

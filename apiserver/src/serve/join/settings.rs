@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use mainstay_engine::request::{DeleteRange, KeyRange, Operation, Put, RangeRequest, Transaction};
-use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
 use mainstay_join::limits::MEMBERS_CHECK;
 use mainstay_join::recorded::{self, Record};
 use mainstay_net::serving::{Service, Serving};
+use mainstay_runtime::timer;
 
 /// The flags that any member has set, and that a new one therefore probably needs. `own` has this one's.
 pub(super) async fn names_in_use(
@@ -58,7 +58,8 @@ async fn write_record(store: &Store, encoded: &str) -> Result<(), StoreError> {
         .range(RangeRequest::new(KeyRange::prefix(recorded::prefix().as_bytes())))
         .await?
         .records;
-    let (members, own) = (store.members(true).await?, key_of(store.member_id()));
+    let members = store.members(true).await?;
+    let own = key_of(store.member_id());
     let former =
         stored.iter().filter(|it| members.iter().all(|member| it.key() != key_of(member.id)));
     let mut success: Vec<_> = former

@@ -106,7 +106,9 @@ impl KeyScope {
         record: Option<&Record>,
         version: u64,
     ) -> Result<bool, CallError> {
-        let (key, mut change, mut operation) = (self.key(), Vec::new(), Vec::new());
+        let key = self.key();
+        let mut change = Vec::new();
+        let mut operation = Vec::new();
         put_bytes(&mut change, 1, key.as_bytes());
         put_bytes(&mut change, 2, record.map(Record::json).unwrap_or_default().as_bytes());
         put_bytes(&mut operation, if record.is_some() { 2 } else { 3 }, &change);
@@ -116,7 +118,8 @@ impl KeyScope {
 }
 
 async fn records_under(client: Rc<EtcdClient>, prefix: String) -> Result<Vec<String>, CallError> {
-    let (mut pages, mut found) = (Pages::of_keys(&prefix), Vec::new());
+    let mut pages = Pages::of_keys(&prefix);
+    let mut found = Vec::new();
     loop {
         let page = match pages.next(&client).await {
             Ok(Some(page)) => page,
@@ -167,7 +170,8 @@ impl Scope for KeyScope {
         areas: &BTreeSet<Area>,
         earlier: Option<&Stored>,
     ) -> Result<Option<String>, CallError> {
-        let (mut pages, own_key) = (Pages::of_keys(&self.prefix), self.key());
+        let mut pages = Pages::of_keys(&self.prefix);
+        let own_key = self.key();
         while let Some(page) = pages.next(client).await? {
             let mut checks = Vec::new();
             for (key, revision) in page {
@@ -194,7 +198,8 @@ impl Scope for KeyScope {
                     Area::Numbered { value_bytes, .. } => Some(*value_bytes),
                     _ => None,
                 });
-                let (lengths, client) = (lengths.collect::<Vec<_>>(), client.clone());
+                let lengths = lengths.collect::<Vec<_>>();
+                let client = client.clone();
                 checks.push(async move {
                     let other = client
                         .get(&key)
@@ -222,9 +227,12 @@ impl Scope for KeyScope {
             outer.chain([self.prefix.clone()]).map(|prefix| records_under(client.clone(), prefix));
         let same_prefix = [&self.prefix, RECORD].concat();
         for key in concurrently(limits::CLEANUP_IN_FLIGHT, lists).await?.concat() {
-            let overlaps = |Stored { record, .. }| match key.starts_with(&same_prefix) {
-                true => record.shards != shards,
-                false => record.is_active(),
+            let overlaps = |Stored { record, .. }| {
+                if key.starts_with(&same_prefix) {
+                    record.shards != shards
+                } else {
+                    record.is_active()
+                }
             };
             if key != self.key() && record_at(client, key.as_bytes()).await?.is_some_and(overlaps) {
                 return Ok(Some(key));

@@ -151,7 +151,8 @@ impl<S: Scope> Claim<S> {
         };
         let has_data = earlier.is_some() || intent.is_recognized;
         if let Some(Stored { record: earlier, .. }) = earlier {
-            (claim.record.areas, claim.record.is_kept) = (earlier.areas, earlier.is_kept);
+            claim.record.areas = earlier.areas;
+            claim.record.is_kept = earlier.is_kept;
         }
         drop(Box::pin(claim.release(&client, has_data)).await);
         Err(refusal)
@@ -183,10 +184,7 @@ impl<S: Scope> Claim<S> {
 
     /// Removes what an earlier run has left.
     pub(crate) async fn clear(&self) -> Result<(), CallError> {
-        match self.is_inherited {
-            true => self.remove(&self.scope.connect().await?).await,
-            false => Ok(()),
-        }
+        if self.is_inherited { self.remove(&self.scope.connect().await?).await } else { Ok(()) }
     }
 
     /// Frees the scope, and empties it unless `keep_data`.
@@ -210,11 +208,10 @@ impl<S: Scope> Claim<S> {
         drop(stop);
         drop(thread.join());
         let version = own_version(&scope, client, &record).await?.ok_or(LOST)?;
-        match has_data {
-            true => {
-                scope.write(client, &record.released(), version).await?.then_some(()).ok_or(LOST)
-            }
-            false => scope.erase(client, version).await,
+        if has_data {
+            scope.write(client, &record.released(), version).await?.then_some(()).ok_or(LOST)
+        } else {
+            scope.erase(client, version).await
         }
     }
 }

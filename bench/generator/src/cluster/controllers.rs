@@ -36,12 +36,17 @@ impl Program {
         ])
     }
 
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
     pub fn version(&self) -> String {
         format!("{} of {}", self.name, machine::version(&self.path))
     }
 
     fn start(&self, testbed: &Testbed, target: &Target) -> Result<Server, String> {
-        let (directory, [port, _]) = (testbed.directory(self.name)?, free_ports()?);
+        let directory = testbed.directory(self.name)?;
+        let [port, _] = free_ports()?;
         let ca = directory.path().join("ca.crt");
         std::fs::copy(target.certificates.join("ca.crt"), &ca)
             .map_err(|error| format!("cannot copy the CA for {}: {error}", self.name))?;

@@ -132,8 +132,11 @@ impl EtcdBackend {
         location: (u32, String),
         value: Option<Vec<u8>>,
     ) -> Result<u64, CallError> {
-        let (key, is_event) = (self.key(directory, location), directory == "events");
-        let (mut change, mut operation, mut read) = (Vec::new(), Vec::new(), Vec::new());
+        let key = self.key(directory, location);
+        let is_event = directory == "events";
+        let mut change = Vec::new();
+        let mut operation = Vec::new();
+        let mut read = Vec::new();
         put_bytes(&mut change, 1, key.as_bytes());
         put_bytes(&mut read, 1, &change);
         let deletes = value.is_none();
@@ -150,9 +153,10 @@ impl EtcdBackend {
             put_bytes(&mut request, 3, &read);
             let response = wire::write_response(&client.call(TXN, &request).await?)?;
             if response.succeeded {
-                match deletes || is_event {
-                    true => self.revisions.borrow_mut().remove(&key),
-                    false => self.revisions.borrow_mut().insert(key, response.revision as u64),
+                if deletes || is_event {
+                    self.revisions.borrow_mut().remove(&key)
+                } else {
+                    self.revisions.borrow_mut().insert(key, response.revision as u64)
                 };
                 return Ok(response.revision as u64);
             }
@@ -196,7 +200,8 @@ impl Backend for EtcdBackend {
     type Sender = Rc<EtcdClient>;
 
     fn scope(&self) -> (KeyScope, BTreeSet<Area>) {
-        let (number, namespace) = (self.objects.layout.shard.number, self.objects.namespace(0));
+        let number = self.objects.layout.shard.number;
+        let namespace = self.objects.namespace(0);
         let scope = KeyScope {
             endpoints: self.endpoints.clone(),
             timeout: limits::SETUP_REQUEST_TIMEOUT,
@@ -295,7 +300,8 @@ impl Backend for EtcdBackend {
         &node: &u64,
         request: Request,
     ) -> Result<Option<u64>, CallError> {
-        let (objects, name) = (&self.objects, (0, node_name(node)));
+        let objects = &self.objects;
+        let name = (0, node_name(node));
         let lease = || Some(objects.lease(node, SOME_UID));
         let (directory, name, value) = match request {
             Request::Register => {
@@ -410,7 +416,8 @@ impl Source for EtcdSource {
     }
 
     async fn watch(&self, revision: u64) -> Result<EtcdStream, CallError> {
-        let (mut create, mut request) = (Vec::new(), Vec::new());
+        let mut create = Vec::new();
+        let mut request = Vec::new();
         put_bytes(&mut create, 1, self.prefix.as_bytes());
         put_bytes(&mut create, 2, &prefix_end(&self.prefix));
         put_number(&mut create, 3, revision + 1);

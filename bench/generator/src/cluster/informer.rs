@@ -139,7 +139,8 @@ struct State<S> {
 
 impl<S: Source> State<S> {
     async fn run(mut self) {
-        let (mut error, mut is_broken) = (None, false);
+        let mut error = None;
+        let mut is_broken = false;
         loop {
             // Boxed, so that a waiting informer does not carry the state of connecting.
             let (mut stream, opened) = Box::pin(self.connect(error.take(), is_broken)).await;
@@ -228,7 +229,8 @@ impl<S: Source> State<S> {
     }
 
     fn listed(&mut self, revision: u64) {
-        (self.revision, self.needs_list) = (revision, false);
+        self.revision = revision;
+        self.needs_list = false;
         if let Some(subscription) = &self.subscription {
             let found = subscription.shared.report_to(&self.recorder);
             subscription.update(|topic, id| topic.list(id, revision, Instant::now(), found));
@@ -291,9 +293,11 @@ mod tests {
 
     #[test]
     fn an_informer_is_in_sync_once_it_has_what_it_missed_and_an_expiry_changes_nothing() {
-        let (recorder, topic) = (Rc::new(Recorder::new(1)), SharedTopic::new(Watched::Slices));
+        let recorder = Rc::new(Recorder::new(1));
+        let topic = SharedTopic::new(Watched::Slices);
         let (sender, receiver) = mpsc::unbounded_channel();
-        let (source, start) = (Scripted(Rc::new(receiver.into())), Instant::now());
+        let source = Scripted(Rc::new(receiver.into()));
+        let start = Instant::now();
         let after = async |next: Next| {
             if !matches!(next, Ok(Some(_))) {
                 // A watch that ends sooner has failed.

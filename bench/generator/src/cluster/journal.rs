@@ -74,7 +74,8 @@ impl Journal {
 
     /// Reports what became of each of another shard's writes at each of this shard's watches.
     pub(super) fn check(&self, writer: &Self, clock: Clock, mut found: impl FnMut(Finding, u64)) {
-        let (mut arrivals, mut positions) = (self.arrivals.0.clone(), self.positions.0.clone());
+        let mut arrivals = self.arrivals.0.clone();
+        let mut positions = self.positions.0.clone();
         arrivals.sort_unstable();
         positions.sort_unstable();
         let is_expected = |write: &&[u64; 2]| !positions.is_empty() && write[0] > self.joined;
@@ -119,7 +120,8 @@ impl<const COLUMNS: usize> Table<COLUMNS> {
 
 impl<const COLUMNS: usize> Serialize for Table<COLUMNS> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let (mut bytes, mut above) = (Vec::new(), [0; COLUMNS]);
+        let mut bytes = Vec::new();
+        let mut above = [0; COLUMNS];
         for row in &self.0 {
             for (value, above) in row.iter().zip(above) {
                 let difference = value.wrapping_sub(above) as i64;
@@ -137,7 +139,8 @@ impl<'de, const COLUMNS: usize> Deserialize<'de> for Table<COLUMNS> {
         let bytes =
             BASE64_STANDARD.decode(String::deserialize(deserializer)?).map_err(|_| invalid())?;
         let mut rest = &bytes[..];
-        let (mut table, mut row) = (Self::default(), [0u64; COLUMNS]);
+        let mut table = Self::default();
+        let mut row = [0u64; COLUMNS];
         while !rest.is_empty() {
             for value in &mut row {
                 let zigzag = take_varint(&mut rest).map_err(|_| invalid())?;

@@ -153,9 +153,10 @@ impl KubeBackend {
         user: &str,
         group: Option<&'static str>,
     ) -> Rc<Client> {
-        match self.impersonates.get() {
-            true => Rc::new(client.impersonating(user, group)),
-            false => client.clone(),
+        if self.impersonates.get() {
+            Rc::new(client.impersonating(user, group))
+        } else {
+            client.clone()
         }
     }
 
@@ -219,7 +220,8 @@ impl KubeBackend {
     }
 
     async fn register(&self, session: &KubeSession) -> Result<(), CallError> {
-        let (client, name) = (&session.kubelet, node_name(session.node));
+        let client = &session.kubelet;
+        let name = node_name(session.node);
         // In the past, so that the first heartbeat changes it.
         let node = self.objects.node(session.node, OffsetDateTime::now_utc().unix_timestamp() - 60);
         let node = self.create_or_get(client, (NODES, &name), node).await?;
@@ -232,7 +234,8 @@ impl KubeBackend {
     async fn renew_lease(&self, session: &KubeSession) -> Result<u64, CallError> {
         let path = format!("{LEASES}/{}{HEARTBEAT}", node_name(session.node));
         let renew = |lease: &[u8]| protobuf::with_renew_time(lease, OffsetDateTime::now_utc());
-        let (mut lease, api) = (session.lease.take(), self.api(&session.kubelet));
+        let mut lease = session.lease.take();
+        let api = self.api(&session.kubelet);
         api.update((&path, PROTOBUF), &mut lease, renew, &self.sources.retried).await?;
         let revision = protobuf::resource_version(&lease).ok_or(NO_VERSION);
         session.lease.replace(lease);
@@ -358,7 +361,8 @@ impl KubeBackend {
         namespace: u32,
         running: &mut Vec<Pod>,
     ) -> Result<(), CallError> {
-        let (objects, setup_client) = (&self.objects, &self.setup_client);
+        let objects = &self.objects;
+        let setup_client = &self.setup_client;
         let owners = [
             ("deployments", Object::Deployment as fn(_) -> _),
             ("replicasets", Object::ReplicaSet),
@@ -371,7 +375,8 @@ impl KubeBackend {
             };
             self.each(&objects.collection(namespace, "apps/v1", resource), "", visit).await?;
         }
-        let (pods, mut unstarted) = (objects.collection(namespace, "v1", "pods"), Vec::new());
+        let pods = objects.collection(namespace, "v1", "pods");
+        let mut unstarted = Vec::new();
         let ours =
             |name: &str| objects::pod_named(name).filter(|pod| objects.layout.contains(*pod));
         let adopt = |name: &str, uid: &str| {
@@ -412,8 +417,8 @@ impl Backend for KubeBackend {
     type Scope = ObjectScope;
 
     fn scope(&self) -> (ObjectScope, BTreeSet<Area>) {
-        let (shard, (collection, name)) =
-            (self.objects.layout.shard, self.objects.path(Object::Marker));
+        let shard = self.objects.layout.shard;
+        let (collection, name) = self.objects.path(Object::Marker);
         let scope = ObjectScope {
             target: self.settings.target.clone(),
             members: self.settings.members.clone(),
@@ -478,7 +483,8 @@ impl Backend for KubeBackend {
     }
 
     async fn create(&self, object: Object) -> Result<(), CallError> {
-        let (admin, (collection, name)) = (&self.setup_client.client, self.objects.path(object));
+        let admin = &self.setup_client.client;
+        let (collection, name) = self.objects.path(object);
         let is_service = object.kind().1 == "Service";
         if !is_service || !self.lacks_addresses.get() {
             match self.create_object(admin, object).await {
@@ -520,7 +526,8 @@ impl Backend for KubeBackend {
     }
 
     fn session(&self, node: u64) -> Result<KubeSession, String> {
-        let (group, target) = (node / limits::NODES_PER_SHARED_CONNECTION, &self.settings.target);
+        let group = node / limits::NODES_PER_SHARED_CONNECTION;
+        let target = &self.settings.target;
         let mut shared = self.shared.borrow_mut();
         let shared = shared.entry(group).or_insert_with(|| Rc::new(self.connect(target, group)));
         let has_own_connections =
@@ -632,7 +639,9 @@ impl Backend for KubeBackend {
     }
 
     fn node_watches(&self, session: &KubeSession) -> Vec<(KubeSource, Option<Watched>)> {
-        let (kubelet, proxy, node) = (&session.kubelet, &session.proxy, session.node);
+        let kubelet = &session.kubelet;
+        let proxy = &session.proxy;
+        let node = session.node;
         let fixed: [_; limits::FIXED_WATCHES as usize] = [
             (kubelet, Scope::PodsOf(node), Some(Watched::Pods)),
             (kubelet, Scope::Node(node), Some(Watched::Nodes)),
@@ -685,7 +694,8 @@ impl Backend for KubeBackend {
     }
 
     async fn has_unready_nodes(&self) -> Result<bool, CallError> {
-        let (admin, mut token) = (&self.setup_client.client, String::new());
+        let admin = &self.setup_client.client;
+        let mut token = String::new();
         loop {
             let selector = "labelSelector=mainstay-bench%2Fsimulated";
             let path = format!("{NODES}?{selector}&limit={}&continue={token}", limits::LIST_PAGE);

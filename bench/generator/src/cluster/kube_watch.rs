@@ -155,7 +155,8 @@ impl KubeSource {
 
     /// Lists in pages, passes on the pods, and returns the revision.
     async fn list_pods(&self, reader: &PodReader) -> Result<u64, CallError> {
-        let (mut pods, mut token) = (Vec::new(), String::new());
+        let mut pods = Vec::new();
+        let mut token = String::new();
         loop {
             let path = self.path(&format!("limit={}&continue={token}", limits::LIST_PAGE));
             let page = self.api().call(&ApiRequest::get(&path)).await?;
@@ -172,15 +173,16 @@ impl KubeSource {
 
     /// A watch that `has_run` ends when one that is found running would.
     fn watch_path(&self, query: &str, has_run: bool) -> String {
-        let (recorder, is_full) =
-            (&self.shared.recorder, self.shared.objects.layout.shape.has_deployments());
+        let recorder = &self.shared.recorder;
+        let is_full = self.shared.objects.layout.shape.has_deployments();
         let shortest = match self.scope {
             Scope::Reference(_) if is_full => REFERENCE_WATCH_SECONDS,
             _ => WATCH_SECONDS,
         };
-        let seconds = match has_run && is_full {
-            true => remaining_seconds(shortest, [recorder.jitter(), recorder.jitter()]),
-            false => (shortest * (1.0 + recorder.jitter())) as u64,
+        let seconds = if has_run && is_full {
+            remaining_seconds(shortest, [recorder.jitter(), recorder.jitter()])
+        } else {
+            (shortest * (1.0 + recorder.jitter())) as u64
         };
         // Typed clients repeat the timeout; the kubelet watches its pods without one.
         let timeout = match self.scope {
@@ -285,7 +287,8 @@ mod tests {
 
     #[test]
     fn watches_end_at_the_steady_rate_until_their_successors_do() {
-        let (recorder, mut ends) = (Recorder::new(1), [0; 601]);
+        let recorder = Recorder::new(1);
+        let mut ends = [0; 601];
         for _ in 0..450_000 {
             ends[remaining_seconds(300.0, [recorder.jitter(), recorder.jitter()]) as usize] += 1;
         }

@@ -147,7 +147,8 @@ struct Extent {
 
 /// Divides the positions of a namespace.
 fn classes(all: Range<u64>) -> [Class; 3] {
-    let ([big, medium, small], quarter) = (DEPLOYMENT_SIZES, (all.end - all.start) / 4);
+    let [big, medium, small] = DEPLOYMENT_SIZES;
+    let quarter = (all.end - all.start) / 4;
     let first_medium = all.start + quarter / big * big;
     let first_small = first_medium + quarter / medium * medium;
     [
@@ -218,9 +219,10 @@ impl Layout {
     }
 
     fn extent(&self, deployment: Deployment) -> Extent {
-        let (number, all) = match deployment.is_cycled() {
-            true => (deployment.number - FIRST_CYCLED, 0..self.cycled_pods),
-            false => (deployment.number, self.namespace_positions(deployment.namespace)),
+        let (number, all) = if deployment.is_cycled() {
+            (deployment.number - FIRST_CYCLED, 0..self.cycled_pods)
+        } else {
+            (deployment.number, self.namespace_positions(deployment.namespace))
         };
         let mut rank = u64::from(number);
         for class in classes(all) {
@@ -330,7 +332,8 @@ impl Layout {
             return self.placed.borrow().get(&pod).copied();
         }
         self.shape.has_deployments().then_some(())?;
-        let (position, namespace) = (self.position(pod.node, pod.slot()), self.namespace_of(pod));
+        let position = self.position(pod.node, pod.slot());
+        let namespace = self.namespace_of(pod);
         let before = |class: &Class| match position.checked_sub(class.positions.start) {
             Some(offset) if position < class.positions.end => offset / class.size,
             Some(_) => class.count(),

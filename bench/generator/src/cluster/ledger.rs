@@ -222,15 +222,19 @@ mod tests {
     /// receives nothing. Returns the first one's delivered, lost, reordered and pending counts.
     /// With `is_sharded`, the writes are another shard's, and the counts come from the journals.
     fn play(history: &str, is_sharded: bool) -> [u64; 4] {
-        let (clock, mut counts) = (Clock::now(), [0; 4]);
-        let (mut topic, mut other, now) = (Topic::default(), Topic::default(), clock.instant);
+        let clock = Clock::now();
+        let mut counts = [0; 4];
+        let mut topic = Topic::default();
+        let mut other = Topic::default();
+        let now = clock.instant;
         let mut count = |finding, times| match finding {
             Finding::Delivered { .. } => counts[0] += times,
             Finding::Lost { .. } => counts[1] += times,
             Finding::OutOfOrder => counts[2] += times,
             Finding::Undelivered { .. } => counts[3] += times,
         };
-        let (first, second) = (topic.subscribe(), topic.subscribe());
+        let first = topic.subscribe();
+        let second = topic.subscribe();
         topic.list(first, 1, now, &mut count);
         topic.list(second, 1, now, &mut count);
         topic.open_journal(Journal::new(Watched::Slices), clock);
@@ -274,7 +278,8 @@ mod tests {
 
     #[test]
     fn arrivals_take_little_memory_and_are_never_moved_earlier() {
-        let (mut arrivals, start) = (Arrivals::default(), Instant::now());
+        let mut arrivals = Arrivals::default();
+        let start = Instant::now();
         (0..100_000).for_each(|number| arrivals.push(start + Duration::from_micros(number)));
         assert!(arrivals.0.len() < 400, "{}", arrivals.0.len());
         let mut earlier = 0;
@@ -287,7 +292,8 @@ mod tests {
 
     #[test]
     fn an_event_that_arrived_long_before_its_write_was_known_is_not_lost() {
-        let (mut topic, start) = (Topic::default(), Instant::now());
+        let mut topic = Topic::default();
+        let start = Instant::now();
         let watcher = topic.subscribe();
         topic.list(watcher, 1, start, |_, _| ());
         topic.event(watcher, 2, start, |_, _| ());
@@ -304,7 +310,8 @@ mod tests {
 
     #[test]
     fn memory_does_not_grow_with_the_history() {
-        let (mut topic, start) = (Topic::default(), Instant::now());
+        let mut topic = Topic::default();
+        let start = Instant::now();
         let watcher = topic.subscribe();
         topic.list(watcher, 1, start, |_, _| ());
         for revision in 2..1000 {

@@ -66,7 +66,8 @@ impl<B: Backend> Simulation<B> {
         let sizes = layout.cycled_deployments().map(|one| (one, layout.replicas(one)));
         let seed = self.objects.seed.wrapping_add(layout.shard.number - 1);
         let mut plan = Plan::new(sizes, layout.pod_rate, seed);
-        let (mut began, mut running) = (start, JoinSet::new());
+        let mut began = start;
+        let mut running = JoinSet::new();
         'phases: for phase in LoadPhase::CYCLE.into_iter().cycle() {
             for step in plan.steps(phase) {
                 let due = began + step.after;
@@ -152,13 +153,13 @@ impl<B: Backend> Simulation<B> {
         workload: &mut Workload,
         due: Instant,
     ) -> Result<(), CallError> {
-        let [of_user, of_controller] = match workload.exists {
-            false => [Object::Deployment, Object::ReplicaSet]
-                .map(|kind| Request::Create(kind(deployment))),
-            true => [
+        let [of_user, of_controller] = if !workload.exists {
+            [Object::Deployment, Object::ReplicaSet].map(|kind| Request::Create(kind(deployment)))
+        } else {
+            [
                 Request::Patch(deployment, Edit::Replicas(replicas), self.next_change()),
                 Request::ScaleSet(deployment, self.next_change()),
-            ],
+            ]
         };
         let node = self.any_node();
         self.send_required(&node, of_user, due).await?;
@@ -193,7 +194,8 @@ impl<B: Backend> Simulation<B> {
                 if self.is_draining.get() {
                     break;
                 }
-                let (simulation, progress) = (self.clone(), progress.clone());
+                let simulation = self.clone();
+                let progress = progress.clone();
                 match surplus.get(number as usize) {
                     Some(pod) => running.spawn_local(simulation.delete_pod(*pod, phase, progress)),
                     None => running.spawn_local(simulation.add_pod(due, progress)),

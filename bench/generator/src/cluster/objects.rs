@@ -166,7 +166,8 @@ impl Objects {
 
     /// The path of an object's collection, and its name.
     pub(super) fn path(&self, object: Object) -> (String, String) {
-        let ((api_version, _, resource), (namespace, name)) = (object.kind(), object.location());
+        let (api_version, _, resource) = object.kind();
+        let (namespace, name) = object.location();
         (self.collection(namespace, api_version, resource), name)
     }
 
@@ -203,9 +204,10 @@ impl Objects {
             self.layout.pods(),
             self.layout.deployments().count(),
             self.layout.services(),
-            match shape.watches_follow_pods {
-                true => "watches that follow the pods".to_owned(),
-                false => format!("{} shared ConfigMaps and Secrets", shape.shared_references),
+            if shape.watches_follow_pods {
+                "watches that follow the pods".to_owned()
+            } else {
+                format!("{} shared ConfigMaps and Secrets", shape.shared_references)
             }
         )
     }
@@ -230,7 +232,8 @@ impl Objects {
     /// The garbage collector follows the reference. It names no controller, so none acts on it.
     fn owned_by(&self, metadata: &mut Encoder, owner: Object) {
         metadata.messages((13, "ownerReferences"), [owner], |reference, owner| {
-            let ((version, kind, _), uid) = (owner.kind(), self.uid(Identified::Owner(owner)));
+            let (version, kind, _) = owner.kind();
+            let uid = self.uid(Identified::Owner(owner));
             reference.text((1, "kind"), kind).text((3, "name"), &owner.location().1);
             reference.text((4, "uid"), &uid).text((5, "apiVersion"), version);
         });
@@ -238,7 +241,8 @@ impl Objects {
 
     /// A node as its kubelet registers it, with its last heartbeat at Unix time `heartbeat`.
     pub(super) fn node(&self, node: u64, heartbeat: i64) -> Vec<u8> {
-        let (name, mut random) = (node_name(node), self.random(node, u64::MAX));
+        let name = node_name(node);
+        let mut random = self.random(node, u64::MAX);
         let zone = zone(node);
         encode(self.format, ("v1", "Node"), |object| {
             object.message((1, "metadata"), |metadata| {
@@ -282,8 +286,8 @@ impl Objects {
     /// A pod of two containers. Once it runs, its JSON has 5 to 8 KB, or more in the load test.
     pub(super) fn pod(&self, pod: Pod, is_bound: bool) -> Vec<u8> {
         let mut random = self.random(pod.node, pod.serial);
-        let (namespace, deployment) =
-            (self.layout.namespace_of(pod), self.layout.deployment_of(pod));
+        let namespace = self.layout.namespace_of(pod);
+        let deployment = self.layout.deployment_of(pod);
         encode(self.format, ("v1", "Pod"), |object| {
             self.metadata(object, (namespace, &self.pod_name(pod)), |metadata| {
                 let app =
@@ -424,7 +428,9 @@ impl Objects {
     }
 
     pub(super) fn event(&self, pod: Pod, reason: &str) -> Vec<u8> {
-        let (name, node, now) = (self.pod_name(pod), node_name(pod.node), now());
+        let name = self.pod_name(pod);
+        let node = node_name(pod.node);
+        let now = now();
         encode(self.format, ("v1", "Event"), |object| {
             self.metadata(
                 object,
@@ -480,7 +486,8 @@ impl Objects {
 
     /// An object as it is after `change`.
     pub(super) fn object(&self, object: Object, change: Change) -> Vec<u8> {
-        let ((version, kind, _), (namespace, name)) = (object.kind(), object.location());
+        let (version, kind, _) = object.kind();
+        let (namespace, name) = object.location();
         encode(self.format, (version, kind), |out| {
             self.metadata(out, (namespace, &name), |metadata| {
                 self.labels(metadata, object, change)
@@ -528,7 +535,8 @@ impl Objects {
 
     /// The metadata that the EndpointSlice controller writes, under a name that it does not act on.
     fn managed_slice(&self, metadata: &mut Encoder, of: Deployment, change: Change) {
-        let (service, now) = (application(of), common::time(OffsetDateTime::now_utc()));
+        let service = application(of);
+        let now = common::time(OffsetDateTime::now_utc());
         metadata.text((2, "generateName"), &format!("{service}-"));
         let manager = ("endpointslice.kubernetes.io/managed-by", "mainstay-bench");
         metadata.map((11, "labels"), &[manager, ("kubernetes.io/service-name", &service)]);
@@ -581,7 +589,8 @@ impl Objects {
     /// The spec and status of a Deployment or ReplicaSet. With simulated controllers it asks for no
     /// replicas and selects none of the pods, so that a live cluster's neither add nor remove any.
     fn workload(&self, out: &mut Encoder, object: Object, of: Deployment, change: Change) {
-        let (is_set, name) = (object == Object::ReplicaSet(of), application(of));
+        let is_set = object == Object::ReplicaSet(of);
+        let name = application(of);
         let labels = [("app", name.as_str()), ("mainstay-bench/template", object.kind().2)];
         let is_real = self.layout.shape.has_real_controllers();
         out.message((2, "spec"), |spec| {
@@ -614,8 +623,8 @@ impl Objects {
 
     /// The contents of an EndpointSlice.
     fn endpoints(&self, out: &mut Encoder, namespace: u32, all: impl Iterator<Item = Endpoint>) {
-        let (is_load_test, namespace) =
-            (self.layout.shape.is_load_test(), self.namespace(namespace));
+        let is_load_test = self.layout.shape.is_load_test();
+        let namespace = self.namespace(namespace);
         out.messages((2, "endpoints"), all, |endpoint, Endpoint { pod, is_terminating }| {
             endpoint.texts((1, "addresses"), &[&self.pod_address(pod)]);
             endpoint.message((2, "conditions"), |state| {
@@ -704,8 +713,8 @@ mod tests {
         let specs = |objects: &Objects| {
             [one, other].map(|pod| parse(objects.pod(pod, true))["spec"].take())
         };
-        let ([first, second], [replaced, replacement]) =
-            (specs(&objects), specs(&of_shape("--shape rollouts")));
+        let [first, second] = specs(&objects);
+        let [replaced, replacement] = specs(&of_shape("--shape rollouts"));
         assert!(first == second && replaced != replacement);
         assert_eq!(parse(objects.pod(one, true))["spec"]["nodeName"], node_name(7));
         assert_eq!(

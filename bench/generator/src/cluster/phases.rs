@@ -91,7 +91,8 @@ impl Plan {
         for last in (1..self.deployments.len()).rev() {
             self.deployments.swap(last, self.random.below(last as u64 + 1) as usize);
         }
-        let (mut changes, mut all_pods) = (Vec::new(), 0);
+        let mut changes = Vec::new();
+        let mut all_pods = 0;
         for one in &mut self.deployments {
             let replicas = match phase {
                 LoadPhase::Create => one.size,

@@ -20,7 +20,8 @@ impl<B: Backend> Simulation<B> {
         let failed =
             |error: &CallError| self.recorder.failure(POD_STARTUP, due, &error.to_string());
         let created = send(Request::CreatePod(pod), due).await.inspect_err(failed)?;
-        let (created, bind_due) = (created.unwrap_or_default(), Instant::now());
+        let created = created.unwrap_or_default();
+        let bind_due = Instant::now();
         let bound = send(Request::Bind(pod), bind_due).await.inspect_err(failed)?;
         let events = async {
             self.send_optional(node, Request::Event(pod, "Scheduled")).await;

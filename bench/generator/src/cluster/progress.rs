@@ -126,7 +126,9 @@ mod tests {
 
     #[test]
     fn a_phase_is_complete_when_exactly_its_pods_run_also_after_a_relist() {
-        let (mut progress, start, mut starts) = (Progress::default(), Instant::now(), Vec::new());
+        let mut progress = Progress::default();
+        let start = Instant::now();
+        let mut starts = Vec::new();
         progress.expect(DEPLOYMENT, 1);
         assert!(progress.obstacle().contains("kube-controller-manager"));
         let events = [

@@ -269,7 +269,8 @@ impl Window {
 
     /// The timelines of writes and of watch events.
     pub(super) fn timelines(&self) -> [Vec<TimePoint>; 2] {
-        let (seconds, length) = (self.interval.as_secs_f64(), self.length().as_secs_f64());
+        let seconds = self.interval.as_secs_f64();
+        let length = self.length().as_secs_f64();
         let point = |(index, interval): (usize, &Interval)| {
             let start = index as f64 * seconds;
             let seconds = seconds.min(length - start);

@@ -238,7 +238,8 @@ impl RowResult {
         histogram: SavedHistogram,
         errors: BTreeMap<String, u64>,
     ) -> Self {
-        let (completed, failed) = (histogram.0.len(), errors.values().sum());
+        let completed = histogram.0.len();
+        let failed = errors.values().sum();
         Self { name, class, completed, failed, errors, latency: histogram.latencies(), histogram }
     }
 }
@@ -371,8 +372,8 @@ impl Measurement {
     fn deliveries<'a>(&self, others: impl Iterator<Item = &'a Self>) -> Self {
         let recorder = Recorder::new(0);
         // The clock starts before the window, so that the warm-up's writes stay outside.
-        let (lead, began_us) =
-            (Duration::from_secs(1), (self.began_unix_seconds * 1e6).round() as u64);
+        let lead = Duration::from_secs(1);
+        let began_us = (self.began_unix_seconds * 1e6).round() as u64;
         let clock = Clock {
             instant: Instant::now(),
             unix_us: began_us.saturating_sub(lead.as_micros() as u64),
@@ -399,14 +400,16 @@ impl Measurement {
                 self.rows.push(row.clone());
                 continue;
             };
-            let (mut histogram, mut errors) = (own.histogram.clone(), own.errors.clone());
+            let mut histogram = own.histogram.clone();
+            let mut errors = own.errors.clone();
             histogram.add(&row.histogram);
             for (kind, count) in &row.errors {
                 *errors.entry(kind.clone()).or_default() += count;
             }
             *own = RowResult::new(row.name.clone(), row.class, histogram, errors);
         }
-        let (counts, more) = (&mut self.counts, other.counts);
+        let counts = &mut self.counts;
+        let more = other.counts;
         counts.events_lost += more.events_lost;
         counts.events_out_of_order += more.events_out_of_order;
         counts.retries += more.retries;
@@ -461,7 +464,8 @@ impl ClusterReport {
             if !shard.is_comparable(&merged) || shard.shard_count != merged.shard_count {
                 return Err("the shards ran with different options".to_owned());
             }
-            let (first, one) = (&parts[0], std::mem::take(shard.only_measurement()?));
+            let first = &parts[0];
+            let one = std::mem::take(shard.only_measurement()?);
             let apart = (first.began_unix_seconds - one.began_unix_seconds).abs();
             let both_ran = first.aborted.is_none() && one.aborted.is_none();
             if both_ran && apart > (first.window_seconds / 10.0).max(1.0) {

@@ -10,7 +10,8 @@ impl<B: Backend> Simulation<B> {
     /// A rolling replacement: starts a new pod on the node, then stops the old one of its slot.
     pub(super) async fn replace_pod(&self, node: &Node<B>, due: Instant) {
         let _one_at_a_time = node.replacing.lock().await;
-        let (layout, old) = (self.layout(), self.take_turn(node, &node.replacements));
+        let layout = self.layout();
+        let old = self.take_turn(node, &node.replacements);
         let pod = Pod::new(node.number, old.slot(), self.next_serial());
         if Box::pin(self.start_pod(node, pod, due)).await.is_err() {
             // If it exists, it is deleted with its namespace.

@@ -219,7 +219,8 @@ async fn measure<B: Backend>(
             compaction: options.compaction,
         };
         if is_real {
-            let (all, until) = ([&to_settle[..], &injector.controllers].concat(), size.deadline);
+            let all = [&to_settle[..], &injector.controllers].concat();
+            let until = size.deadline;
             Box::pin(simulation.measure_phases(plan, injector, &all, until, &mut measurement))
                 .await?;
         } else {

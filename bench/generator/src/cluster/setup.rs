@@ -23,7 +23,8 @@ impl<B: Backend> Simulation<B> {
         let marker = self.backend.marker().await;
         let marker =
             marker.map_err(|error| format!("cannot read the existing cluster: {error}"))?;
-        let (found, wanted) = (marker.unwrap_or_default(), self.objects.setup());
+        let found = marker.unwrap_or_default();
+        let wanted = self.objects.setup();
         match found["data"]["setup"].as_str() {
             Some(found) if found == wanted => Ok(()),
             Some(found) => Err(format!(

@@ -143,7 +143,8 @@ pub struct Shape {
 impl ShapeOptions {
     /// Fills in the defaults. A flag that is given means the same in every shape.
     pub fn resolve(&self, api: Api) -> Shape {
-        let (is_full, is_etcd) = (self.name != ShapeName::Light, api == Api::Etcd);
+        let is_full = self.name != ShapeName::Light;
+        let is_etcd = api == Api::Etcd;
         let is_load_test = self.name == ShapeName::LoadTest;
         let is_real = self.controllers == Controllers::Real;
         let has_fixed_rate = is_load_test && !is_real && self.pod_churn.is_none();

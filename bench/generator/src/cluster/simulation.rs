@@ -160,7 +160,8 @@ impl<B: Backend> Simulation<B> {
         if request == Request::RenewLease {
             // Before its first renewal, a node counts as one that has kept its schedule.
             let scheduled = due.checked_sub(self.layout().shape.lease_interval).unwrap_or(due);
-            let (last, now) = (node.renewed.get().unwrap_or(scheduled), Instant::now());
+            let last = node.renewed.get().unwrap_or(scheduled);
+            let now = Instant::now();
             self.recorder.lease_gap(last..now);
             node.renewed.set(Some(if result.is_ok() { now } else { last }));
             node.is_overdue.set(result.is_err());

@@ -43,8 +43,8 @@ impl<B: Backend> Simulation<B> {
     ) -> Result<(), String> {
         let events = self.backend.take_pod_events().ok_or("this API has no controllers")?;
         let (progress, startups) = Default::default();
-        let (user, layout) =
-            (User { simulation: self, servers, progress, startups }, self.layout());
+        let user = User { simulation: self, servers, progress, startups };
+        let layout = self.layout();
         let sizes = layout.deployments().map(|one| (one, layout.replicas(one)));
         let mut plan = Plan::new(sizes, layout.pod_rate, self.objects.seed);
         let phases = async {
@@ -80,8 +80,10 @@ impl<B: Backend> User<'_, B> {
             let started = Some(&self.servers.controllers).filter(|all| !all.is_empty())?;
             Some(proc::sample_all(started).ok()?.cpu)
         };
-        let (began, first_cpu) = (Instant::now(), controllers_cpu());
-        let (mut meter, mut peak) = (CostMeter::begin(self.servers.cost_source()), 0);
+        let began = Instant::now();
+        let first_cpu = controllers_cpu();
+        let mut meter = CostMeter::begin(self.servers.cost_source());
+        let mut peak = 0;
         let work = async {
             self.submit(phase, steps, began).await?;
             self.await_pods(phase).await
@@ -96,9 +98,11 @@ impl<B: Backend> User<'_, B> {
             finished = work => finished?,
             () = sample_memory => {}
         }
-        let (seconds, last_cpu) = (began.elapsed().as_secs_f64(), controllers_cpu());
+        let seconds = began.elapsed().as_secs_f64();
+        let last_cpu = controllers_cpu();
         // As one operation, its costs are the totals.
-        let (costs, startups) = (meter.end().costs(1), self.startups.take());
+        let costs = meter.end().costs(1);
+        let startups = self.startups.take();
         let server = costs.server.as_ref();
         Ok(PhaseResult {
             phase,
@@ -124,7 +128,8 @@ impl<B: Backend> User<'_, B> {
         steps: Vec<Step>,
         began: Instant,
     ) -> Result<(), String> {
-        let (simulation, node) = (self.simulation, self.simulation.any_node());
+        let simulation = self.simulation;
+        let node = self.simulation.any_node();
         for Step { after, deployment, replicas } in steps {
             sleep_until(began + after).await;
             crate::interrupt::check()?;
@@ -143,15 +148,18 @@ impl<B: Backend> User<'_, B> {
     }
 
     async fn await_pods(&self, phase: LoadPhase) -> Result<(), String> {
-        let (mut changes, mut changed) = (0, Instant::now());
+        let mut changes = 0;
+        let mut changed = Instant::now();
         while !self.progress.borrow().is_complete(phase == LoadPhase::Roll) {
             tokio::time::sleep(POLL).await;
             crate::interrupt::check()?;
             let progress = self.progress.borrow();
             if progress.changes != changes {
-                (changes, changed) = (progress.changes, Instant::now());
+                changes = progress.changes;
+                changed = Instant::now();
             } else if changed.elapsed() > limits::PROGRESS_TIMEOUT {
-                let (time, obstacle) = (limits::PROGRESS_TIMEOUT, progress.obstacle());
+                let time = limits::PROGRESS_TIMEOUT;
+                let obstacle = progress.obstacle();
                 return Err(format!("no pod has changed for {time:?}: {obstacle}"));
             }
         }

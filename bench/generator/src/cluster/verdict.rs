@@ -46,7 +46,8 @@ impl Objectives {
     }
 
     pub fn judge(&self, measurement: &Measurement) -> Verdict {
-        let (mut violations, counts) = (measurement.hard_failures(), measurement.counts);
+        let mut violations = measurement.hard_failures();
+        let counts = measurement.counts;
         let excess = |row: &RowResult| p99_us(row) / self.limit_us(row.class);
         let judged = measurement.rows.iter().filter(|_| measurement.is_judged_by_slos());
         let mut slow: Vec<_> = judged.filter(|row| excess(row) > 1.0).collect();
@@ -81,7 +82,8 @@ impl Objectives {
         warnings.extend(caveats(measurement));
         let refusal = measurement.last_watch_error.as_ref();
         warnings.extend(refusal.map(|error| format!("the last error of a watch was: {error}")));
-        let (holds, short_window) = (violations.is_empty(), measurement.has_short_window());
+        let holds = violations.is_empty();
+        let short_window = measurement.has_short_window();
         let outcome = Some(measurement.outcome_if(holds));
         Verdict { holds, outcome, short_window, violations, loader_was_the_limit, warnings }
     }

@@ -84,9 +84,11 @@ impl<B: Backend> Simulation<B> {
         measurement: &mut Measurement,
     ) -> Result<(), String> {
         let start = Instant::now();
-        let (begin, end) = (start + plan.warm_up, start + plan.warm_up + plan.duration);
+        let begin = start + plan.warm_up;
+        let end = start + plan.warm_up + plan.duration;
         self.recorder.open(begin..end);
-        let (is_sharded, clock) = (self.layout().shard.count > 1, Clock::now());
+        let is_sharded = self.layout().shard.count > 1;
+        let clock = Clock::now();
         self.topics.iter().filter(|_| is_sharded).for_each(|topic| topic.open_journal(clock));
         let mut activities = self.start_activities(start, begin..end, plan.compaction)?;
         if self.layout().cycled_deployments().next().is_some() {
@@ -149,7 +151,8 @@ impl<B: Backend> Simulation<B> {
         measurement: &mut Measurement,
     ) -> Result<(), String> {
         // The controller manager must see heartbeats before the window too.
-        let (start, never) = (Instant::now(), deadline + limits::DURATION_MAX);
+        let start = Instant::now();
+        let never = deadline + limits::DURATION_MAX;
         let mut activities = self.start_activities(start, start..never, Duration::ZERO)?;
         let prepare = async {
             self.await_ready_nodes().await?;
@@ -162,13 +165,15 @@ impl<B: Backend> Simulation<B> {
                 return Ok(());
             }
         }
-        let (_before_the_window, clock) = (self.backend.take_read_waits(), Clock::now());
+        let _before_the_window = self.backend.take_read_waits();
+        let clock = Clock::now();
         self.recorder.open(clock.instant..never);
         measurement.began_unix_seconds = clock.unix_us as f64 / 1e6;
         let meter = CostMeter::begin(servers.cost_source());
         let phases = Box::pin(self.run_phases(servers, &mut measurement.phases));
         measurement.aborted = unless_stopped(phases, servers, deadline).await.err();
-        let (end, ended) = (Instant::now(), meter.end());
+        let end = Instant::now();
+        let ended = meter.end();
         self.recorder.shorten(end);
         activities.abort_all();
         self.finish_activities(activities).await?;
@@ -274,23 +279,21 @@ impl<B: Backend> Simulation<B> {
 
     /// The oldest revision in the store's history. If it is gone later, the store has compacted.
     async fn oldest_revision(self: Rc<Self>) -> Result<u64, CallError> {
-        let (mut low, mut high) = (1, self.backend.revision().await?);
+        let mut low = 1;
+        let mut high = self.backend.revision().await?;
         while low < high {
             let middle = low.midpoint(high);
-            match self.backend.retains(middle).await? {
-                true => high = middle,
-                false => low = middle + 1,
-            }
+            if self.backend.retains(middle).await? { high = middle } else { low = middle + 1 }
         }
         Ok(high)
     }
 
     /// Each activity with its rate per second. The first shard also does the cluster-wide ones.
     fn activities(&self, compaction: Duration) -> Vec<(Activity, f64)> {
-        let (shape, nodes) = (&self.layout().shape, self.nodes.borrow().len() as f64);
-        let every = |period: Duration, times: f64| match period.is_zero() {
-            true => 0.0,
-            false => times / period.as_secs_f64(),
+        let shape = &self.layout().shape;
+        let nodes = self.nodes.borrow().len() as f64;
+        let every = |period: Duration, times: f64| {
+            if period.is_zero() { 0.0 } else { times / period.as_secs_f64() }
         };
         let once = if self.layout().shard.is_first() { 1.0 } else { 0.0 };
         let churn = if shape.is_load_test() { 0.0 } else { self.layout().pod_rate };
@@ -344,7 +347,8 @@ impl<B: Backend> Simulation<B> {
                     joined.expect("an operation does not panic");
                 }
                 turn = (turn + 1) % self.nodes.borrow().len();
-                let (simulation, node) = (self.clone(), self.nodes.borrow()[turn].clone());
+                let simulation = self.clone();
+                let node = self.nodes.borrow()[turn].clone();
                 let operation = self.operation(activity, &node);
                 if running.len() >= limits::OPERATIONS_IN_FLIGHT_MAX {
                     self.recorder.failure(operation.row(), due, TOO_MANY);
@@ -373,7 +377,8 @@ impl<B: Backend> Simulation<B> {
     /// Waits until all watches are open and have the events of all acknowledged writes, and counts
     /// the missing events.
     async fn await_events(&self, timeout: Duration) {
-        let (mut pending, deadline) = (self.topics(), Instant::now() + timeout);
+        let mut pending = self.topics();
+        let deadline = Instant::now() + timeout;
         loop {
             pending.retain(|topic| !topic.is_delivered());
             let is_done = pending.is_empty() && self.recorder.disconnected.count() == 0;

@@ -54,6 +54,7 @@ impl Delay {
 }
 
 /// Adds a thread's CPU time to [`cpu_time`].
+#[derive(Default)]
 pub(super) struct CpuMeter {
     counted_ns: u64,
 }
@@ -81,7 +82,7 @@ pub(super) fn spawn(
         let priority = libc::sched_param { sched_priority: 2 };
         // SAFETY: `priority` is valid for the call, which does not retain it; 0 is this thread.
         unsafe { libc::sched_setscheduler(0, libc::SCHED_FIFO, &raw const priority) };
-        let mut meter = CpuMeter { counted_ns: 0 };
+        let mut meter = CpuMeter::default();
         work(&mut meter);
         meter.update();
     })

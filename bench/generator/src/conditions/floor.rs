@@ -65,7 +65,8 @@ pub fn multiple(latency_us: f64, floor_us: f64) -> String {
 }
 
 fn median_us(mut work: impl FnMut() -> io::Result<()>) -> io::Result<f64> {
-    let (began, mut times) = (Instant::now(), Vec::new());
+    let began = Instant::now();
+    let mut times = Vec::new();
     // The first one pays for the connection or the file.
     work()?;
     while times.len() < *limits::FLOOR_SAMPLES.start()

@@ -100,7 +100,8 @@ fn connect(
     let server = TcpStream::connect((Ipv4Addr::LOCALHOST, target))?;
     client.set_nodelay(true).and(server.set_nodelay(true))?;
     for (from, to) in [(client.try_clone()?, server.try_clone()?), (server, client)] {
-        let (round_trip, forwarded) = (round_trip.clone(), forwarded.clone());
+        let round_trip = round_trip.clone();
+        let forwarded = forwarded.clone();
         delay::spawn("proxy", move |meter| {
             // If `to` is gone, the other direction reads that, and passes it on with its delay.
             drop(forward(&from, &to, &round_trip, established, &forwarded, meter));
@@ -151,7 +152,8 @@ fn forward(
     forwarded: &AtomicU64,
     meter: &mut CpuMeter,
 ) -> io::Result<()> {
-    let (mut in_flight, mut buffer) = (InFlight::default(), vec![0; limits::PROXY_READ_BYTES]);
+    let mut in_flight = InFlight::default();
+    let mut buffer = vec![0; limits::PROXY_READ_BYTES];
     loop {
         while let Some(chunk) = in_flight.pop_due(Instant::now()) {
             if chunk.is_empty() {
@@ -225,7 +227,9 @@ mod tests {
         let (proxy, mut client, mut server) = connected(Delay::of(round_trip));
         let block: Vec<u8> = (0..=250).collect();
         let sent = block.repeat(3 * limits::PROXY_WINDOW_BYTES / 2 / block.len());
-        let (mut received, began, cpu) = (Vec::new(), Instant::now(), delay::cpu_time());
+        let mut received = Vec::new();
+        let began = Instant::now();
+        let cpu = delay::cpu_time();
         std::thread::scope(|scope| {
             scope.spawn(|| client.write_all(&sent).and(client.shutdown(Shutdown::Write)).unwrap());
             server.read_to_end(&mut received).unwrap();

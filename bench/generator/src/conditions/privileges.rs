@@ -46,7 +46,8 @@ fn of_status(status: &str) -> Option<Privilege> {
 fn of_thread(stat: &str) -> Option<Privilege> {
     // Fields 18 and 19 of proc_pid_stat(5). The second is a name that may hold brackets.
     let mut fields = stat.rsplit_once(')')?.1.split_whitespace().skip(15);
-    let (priority, nice) = (fields.next()?, fields.next()?);
+    let priority = fields.next()?;
+    let nice = fields.next()?;
     match (priority.starts_with('-'), nice.starts_with('-')) {
         (true, _) => Some(Privilege::RealTimePriority),
         (false, true) => Some(Privilege::NegativeNice),

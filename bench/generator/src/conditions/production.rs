@@ -85,7 +85,8 @@ pub(crate) fn install(
     target: &Target,
     members: &[Endpoint],
 ) -> Result<(), String> {
-    let (namespace, timeout) = (Scope::default().namespace, limits::SETUP_REQUEST_TIMEOUT);
+    let namespace = Scope::default().namespace;
+    let timeout = limits::SETUP_REQUEST_TIMEOUT;
     let client = |member| Client::lazy(target, members, member, JSON);
     let create = Box::pin(async {
         let admin = SetupClient { client: Rc::new(client(0)), timeout };

@@ -55,7 +55,8 @@ impl Record {
 
     /// What was imposed, without what was observed. Only results with equal settings are compared.
     pub fn settings(&self) -> Settings {
-        let (mut all, defaults) = (fields(self), fields(&Self::default()));
+        let mut all = fields(self);
+        let defaults = fields(&Self::default());
         let observed = ["floor", "privileges", "peer_warnings"];
         all.retain(|name, value| !observed.contains(&name.as_str()) && defaults[name] != *value);
         all
@@ -63,7 +64,8 @@ impl Record {
 
     /// The imposed delays in words, if there are any.
     pub fn delays(&self) -> Option<String> {
-        let (round_trip, flush) = (self.round_trip_ms, self.flush_latency_ms);
+        let round_trip = self.round_trip_ms;
+        let flush = self.flush_latency_ms;
         let slow = |whose| format!("{} ms per flush on {whose} disk", self.slow_disk_ms);
         let DiskLimits { mebibytes_per_second: bandwidth, operations_per_second: iops } =
             self.disk_limits;

@@ -280,7 +280,8 @@ impl SetupClient {
         };
         // An owner in the namespace is either gone, or is itself examined here.
         let is_examined = |owner: &Value| {
-            let (kind, root) = (text(&owner["kind"]), discovery::root(text(&owner["apiVersion"])));
+            let kind = text(&owner["kind"]);
+            let root = discovery::root(text(&owner["apiVersion"]));
             !is_automatic(kind, text(&owner["name"]))
                 && resources
                     .iter()
@@ -369,7 +370,8 @@ impl SetupClient {
 
     /// The resources that a namespace can hold, and whether every API could be reached.
     async fn namespaced_resources(&self) -> Result<(Vec<Resource>, bool), CallError> {
-        let (mut all, mut complete) = (Vec::new(), true);
+        let mut all = Vec::new();
+        let mut complete = true;
         for version in discovery::api_versions(&self.client, self.timeout).await? {
             let found = discovery::resources(&self.client, &version, self.timeout).await;
             let found = tolerate(&[403, 404, 503], found)?;

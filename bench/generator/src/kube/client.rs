@@ -30,7 +30,6 @@ pub(crate) const MERGE: HeaderValue = HeaderValue::from_static("application/merg
 /// A server-side apply.
 pub(crate) const APPLY: HeaderValue = HeaderValue::from_static("application/apply-patch+yaml");
 
-const OWN_AGENT: HeaderValue = HeaderValue::from_static("mainstay-bench");
 pub(super) const IMPERSONATE_USER: HeaderName = HeaderName::from_static("impersonate-user");
 pub(super) const IMPERSONATE_GROUP: HeaderName = HeaderName::from_static("impersonate-group");
 
@@ -297,7 +296,7 @@ impl Client {
         *head.version_mut() = Version::HTTP_2;
         let headers = head.headers_mut();
         headers.insert(ACCEPT, request.accept.as_ref().unwrap_or(&self.accept).clone());
-        headers.insert(USER_AGENT, self.program.clone().unwrap_or(OWN_AGENT));
+        headers.insert(USER_AGENT, self.program.clone().unwrap_or(crate::AGENT));
         if !request.body.is_empty() {
             headers.insert(CONTENT_TYPE, request.content_type.clone());
         }

@@ -7,11 +7,9 @@ use crate::load::credential::Credential;
 use crate::load::grpc::Endpoint;
 use crate::load::link::Tls;
 use crate::load::tls::TlsSettings;
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, HeaderValue, Uri};
-use serde::Deserialize;
+use mainstay_credentials::kubeconfig::{Kubeconfig, User, read_file};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -52,122 +50,43 @@ pub(crate) fn kubeconfig(address: &str, ca: &str, identity: &str) -> String {
     config.to_string()
 }
 
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "kebab-case")]
-struct Kubeconfig {
-    current_context: Option<String>,
-    contexts: Option<Vec<NamedContext>>,
-    clusters: Option<Vec<NamedCluster>>,
-    users: Option<Vec<NamedUser>>,
-}
-
-#[derive(Deserialize)]
-struct NamedContext {
-    name: String,
-    context: Context,
-}
-
-#[derive(Deserialize)]
-struct Context {
-    cluster: String,
-    #[serde(default)]
-    user: String,
-}
-
-#[derive(Deserialize)]
-struct NamedCluster {
-    name: String,
-    cluster: Cluster,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "kebab-case")]
-struct Cluster {
-    server: String,
-    certificate_authority: Option<String>,
-    certificate_authority_data: Option<String>,
-    insecure_skip_tls_verify: bool,
-    tls_server_name: Option<String>,
-    proxy_url: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct NamedUser {
-    name: String,
-    #[serde(default)]
-    user: User,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "kebab-case")]
-struct User {
-    client_certificate: Option<String>,
-    client_certificate_data: Option<String>,
-    client_key: Option<String>,
-    client_key_data: Option<String>,
-    token: Option<String>,
-    #[serde(rename = "tokenFile")]
-    token_file: Option<String>,
-    username: Option<String>,
-    password: Option<String>,
-    exec: Option<ExecPlugin>,
-    auth_provider: Option<serde_json::Value>,
-    #[serde(rename = "as")]
-    impersonated: Option<String>,
-    as_groups: Vec<String>,
-}
-
-/// Reads a context, the current one by default. As for kubectl, `paths` may list several files,
-/// separated by colons, and the first definition of a name wins.
+/// Reads a context, the current one by default. `paths` may list several files.
 pub fn read(paths: &Path, context: Option<&str>) -> Result<Target, String> {
-    let listed: Vec<PathBuf> = std::env::split_paths(paths).filter(|path| path.exists()).collect();
-    let listed = if paths.exists() || listed.is_empty() { vec![paths.to_owned()] } else { listed };
-    let mut files = Vec::new();
-    for path in &listed {
-        let text = std::fs::read_to_string(path)
-            .map_err(|error| format!("cannot read {}: {error}", path.display()))?;
-        let config = parse(&text).map_err(|error| format!("{}: {error}", path.display()))?;
-        files.push((config, path.parent().unwrap_or(Path::new("."))));
-    }
-    select(&files, context).map_err(|error| format!("{}: {error}", paths.display()))
+    let config = Kubeconfig::read_list(paths)?;
+    select(&config, context).map_err(|error| format!("{}: {error}", paths.display()))
 }
 
-fn parse(text: &str) -> Result<Kubeconfig, String> {
-    super::yaml::from_str(text)
-}
-
-/// Each file comes with the directory that its relative paths start from.
-fn select(files: &[(Kubeconfig, &Path)], context: Option<&str>) -> Result<Target, String> {
-    let mut current = files.iter().filter_map(|(file, _)| file.current_context.as_deref());
-    let name = context.or_else(|| current.find(|name| !name.is_empty())).unwrap_or_default();
-    let mut contexts = files.iter().flat_map(|(file, _)| file.contexts.iter().flatten());
-    let context = contexts.find(|context| context.name == name);
-    let context = &context.ok_or_else(|| format!("no context {name:?}"))?.context;
-    let cluster = files.iter().find_map(|(file, base)| {
-        let named = file.clusters.iter().flatten().find(|named| named.name == context.cluster)?;
-        Some((&named.cluster, *base))
-    });
-    let (cluster, base) = cluster.ok_or_else(|| format!("no cluster {:?}", context.cluster))?;
-    let user = files.iter().find_map(|(file, base)| {
-        let named = file.users.iter().flatten().find(|named| named.name == context.user)?;
-        Some((&named.user, *base))
-    });
-    let (user, user_base) = user.ok_or_else(|| format!("no user {:?}", context.user))?;
-    if cluster.proxy_url.as_ref().is_some_and(|url| !url.is_empty()) {
-        return Err("proxy-url is not supported: a proxy would be measured too".to_owned());
-    }
-    let endpoint = endpoint(&cluster.server)?;
-    let authorities = (&cluster.certificate_authority_data, &cluster.certificate_authority);
+/// `proxy-url` is refused, since a proxy would be measured too.
+fn select(config: &Kubeconfig, name: Option<&str>) -> Result<Target, String> {
+    let mut context = config.context(name)?;
+    let impersonation = take_impersonation(&mut context.user)?;
+    let plugin = context.user.exec.take();
+    let server = context.endpoint(&read_file)?;
+    let endpoint = endpoint(&server.url)?;
     let mut settings = TlsSettings {
-        authorities: pem("certificate-authority", authorities, base)?,
-        identity: user.identity(user_base)?,
-        skip_verification: cluster.insecure_skip_tls_verify,
-        server_name: cluster.tls_server_name.clone(),
+        authorities: server.authorities,
+        identity: (!server.key.is_empty()).then_some((server.certificate, server.key)),
+        skip_verification: server.unverified,
+        server_name: server.server_name,
     };
-    let credential = user.credential(user_base, &cluster.server, &mut settings)?;
+    let user = context.user;
+    let credential = if user.token_file.is_some() {
+        let issue = move || {
+            Ok::<_, String>((user.authorization(&read_file)?, Some(limits::TOKEN_LIFETIME)))
+        };
+        Some(Credential::refreshed(AUTHORIZATION, issue()?, issue)?)
+    } else if !server.authorization.is_empty() {
+        Some(Credential::fixed(AUTHORIZATION, &server.authorization)?)
+    } else if let Some(plugin) = plugin.filter(|_| settings.identity.is_none()) {
+        let plugin: ExecPlugin =
+            serde_json::from_value(plugin).map_err(|error| format!("exec: {error}"))?;
+        plugin.credential(&user.directory, &server.url, &mut settings)?
+    } else {
+        None
+    };
     let tls = settings.build(&endpoint)?;
-    let endpoint = endpoint.with_headers(user.impersonation()?, credential);
-    Ok(Target { endpoint, tls, certificates: base.join("pki") })
+    let endpoint = endpoint.with_headers(impersonation, credential);
+    Ok(Target { endpoint, tls, certificates: context.cluster.directory.join("pki") })
 }
 
 fn endpoint(server: &str) -> Result<Endpoint, String> {
@@ -177,74 +96,14 @@ fn endpoint(server: &str) -> Result<Endpoint, String> {
     Ok(Endpoint::parse(&authority)?.with_base_path(uri.path().trim_end_matches('/')))
 }
 
-/// Both in PEM.
-type CertificateAndKey = (Vec<u8>, Vec<u8>);
-
-impl User {
-    fn identity(&self, base: &Path) -> Result<Option<CertificateAndKey>, String> {
-        let certificate = (&self.client_certificate_data, &self.client_certificate);
-        let certificate = pem("client-certificate", certificate, base)?;
-        match (certificate, pem("client-key", (&self.client_key_data, &self.client_key), base)?) {
-            (Some(_), None) => Err("client-key: missing".to_owned()),
-            (None, Some(_)) => Err("client-certificate: missing".to_owned()),
-            (certificate, key) => Ok(certificate.zip(key)),
-        }
-    }
-
-    /// The `Authorization` header. An exec plugin may supply a client certificate instead.
-    fn credential(
-        &self,
-        base: &Path,
-        server: &str,
-        settings: &mut TlsSettings,
-    ) -> Result<Option<Credential>, String> {
-        if let Some(path) = &self.token_file {
-            let path = base.join(path);
-            let issue = move || match std::fs::read_to_string(&path) {
-                Ok(token) => Ok((format!("Bearer {}", token.trim()), Some(limits::TOKEN_LIFETIME))),
-                Err(error) => Err(format!("tokenFile: {}: {error}", path.display())),
-            };
-            return Credential::refreshed(AUTHORIZATION, issue()?, issue).map(Some);
-        }
-        if let Some(token) = &self.token {
-            return Credential::fixed(AUTHORIZATION, &format!("Bearer {token}")).map(Some);
-        }
-        if let Some((name, password)) = self.username.as_ref().zip(self.password.as_ref()) {
-            let basic = BASE64_STANDARD.encode(format!("{name}:{password}"));
-            return Credential::fixed(AUTHORIZATION, &format!("Basic {basic}")).map(Some);
-        }
-        if self.auth_provider.is_some() {
-            return Err("auth-provider is not supported; use an exec plugin or a token".to_owned());
-        }
-        let Some(plugin) = &self.exec else { return Ok(None) };
-        plugin.credential(base, server, settings)
-    }
-
-    fn impersonation(&self) -> Result<HeaderMap, String> {
-        let users = self.impersonated.iter().map(|user| (IMPERSONATE_USER, user));
-        let groups = self.as_groups.iter().map(|group| (IMPERSONATE_GROUP, group));
-        let header = |(name, text): (_, &String)| match HeaderValue::from_bytes(text.as_bytes()) {
-            Ok(value) => Ok((name, value)),
-            Err(_) => Err(format!("cannot impersonate {text:?}: not a valid header value")),
-        };
-        users.chain(groups).map(header).collect()
-    }
-}
-
-/// PEM data that is given inline as base64, or as a path.
-fn pem(
-    name: &str,
-    source: (&Option<String>, &Option<String>),
-    base: &Path,
-) -> Result<Option<Vec<u8>>, String> {
-    let result = match source {
-        (Some(data), _) => BASE64_STANDARD.decode(data).map_err(|error| error.to_string()),
-        (None, Some(path)) => {
-            std::fs::read(base.join(path)).map_err(|error| format!("{path}: {error}"))
-        }
-        (None, None) => return Ok(None),
+fn take_impersonation(user: &mut User) -> Result<HeaderMap, String> {
+    let name = user.as_user.take().map(|name| (IMPERSONATE_USER, name));
+    let groups = user.as_groups.drain(..).map(|group| (IMPERSONATE_GROUP, group));
+    let header = |(name, text): (_, String)| match HeaderValue::from_bytes(text.as_bytes()) {
+        Ok(value) => Ok((name, value)),
+        Err(_) => Err(format!("cannot impersonate {text:?}: not a valid header value")),
     };
-    result.map(Some).map_err(|error| format!("{name}: {error}"))
+    name.into_iter().chain(groups).map(header).collect()
 }
 
 #[cfg(test)]
@@ -258,9 +117,9 @@ mod tests {
         users: [{name: u, user: {token: x}}]\n";
 
     fn target(texts: &[&str]) -> Result<Target, String> {
-        let files: Vec<_> =
-            texts.iter().map(|text| (parse(text).unwrap(), Path::new("."))).collect();
-        select(&files, None)
+        let mut config = Kubeconfig::default();
+        texts.iter().for_each(|text| config.append(Kubeconfig::parse(text, ".".as_ref()).unwrap()));
+        select(&config, None)
     }
 
     fn headers(texts: &[&str]) -> HeaderMap {
@@ -272,9 +131,9 @@ mod tests {
     #[test]
     fn what_is_missing_or_unsupported_is_named() {
         for (from, to, expected) in [
-            ("{name: a,", "{name: b,", "no context \"a\""),
-            ("{name: c,", "{name: d,", "no cluster \"c\""),
-            ("{name: u,", "{name: v,", "no user \"u\""),
+            ("{name: a,", "{name: b,", "context \"a\" does not exist"),
+            ("{name: c,", "{name: d,", "cluster \"c\" does not exist"),
+            ("{name: u,", "{name: v,", "user \"u\" does not exist"),
             ("https:", "http:", "is not an https:// URL"),
             ("token: x", "client-key-data: eA==", "client-certificate: missing"),
             ("token: x", "tokenFile: absent", "tokenFile"),

@@ -19,15 +19,17 @@ pub(crate) struct Resource {
 impl Resource {
     #[cfg(test)]
     pub(crate) fn example(api_version: &str, plural: &str, namespaced: bool) -> Self {
-        let (plural, kind) = (plural.to_owned(), plural.to_uppercase());
+        let kind = plural.to_uppercase();
+        let plural = plural.to_owned();
         Self { root: root(api_version), plural, kind, namespaced, deletable: true }
     }
 
     /// The path of its collection, in `namespace` if it is namespaced.
     pub(crate) fn collection(&self, namespace: &str) -> String {
-        match self.namespaced {
-            true => format!("{}/namespaces/{namespace}/{}", self.root, self.plural),
-            false => self.everywhere(),
+        if self.namespaced {
+            format!("{}/namespaces/{namespace}/{}", self.root, self.plural)
+        } else {
+            self.everywhere()
         }
     }
 

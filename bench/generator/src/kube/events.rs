@@ -89,9 +89,10 @@ impl Splitter {
             self.partial.reserve(end.unwrap_or(0).min(limits::EVENT_BYTES_MAX));
             // Taking the chunk releases the connection's read buffer, which it points into.
             self.partial.extend_from_slice(&std::mem::take(&mut self.chunk));
-            return match self.partial.len() > limits::EVENT_BYTES_MAX {
-                true => Err(CallError::Protocol("a watch event is larger than the limit")),
-                false => Ok(None),
+            return if self.partial.len() > limits::EVENT_BYTES_MAX {
+                Err(CallError::Protocol("a watch event is larger than the limit"))
+            } else {
+                Ok(None)
             };
         };
         let mut event = self.chunk.split_to(needed);

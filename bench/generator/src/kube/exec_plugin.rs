@@ -68,7 +68,7 @@ impl ExecPlugin {
     ) -> Result<Option<Credential>, String> {
         let mut plugin = self.clone();
         if self.command.contains('/') {
-            plugin.command = base.join(&self.command).display().to_string();
+            plugin.command = Path::new(".").join(base).join(&self.command).display().to_string();
         }
         let interactive =
             self.interactive_mode.as_deref() != Some("Never") && std::io::stdin().is_terminal();

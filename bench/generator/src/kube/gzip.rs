@@ -106,7 +106,8 @@ mod tests {
         };
         let unfinished = member(member(Vec::new()).finish().unwrap());
         for step in [1, 7, 100, usize::MAX] {
-            let (mut decompressor, mut all) = (Decompressor::new(), Vec::new());
+            let mut decompressor = Decompressor::new();
+            let mut all = Vec::new();
             for part in unfinished.get_ref().chunks(step) {
                 decompressor.feed(Bytes::copy_from_slice(part));
                 all.extend(std::iter::from_fn(|| decompressor.next().unwrap()).flatten());
@@ -127,7 +128,8 @@ mod tests {
         let mut parts = Vec::from_iter(texts.iter().map(flushed));
         parts.push(encoder.finish().unwrap().into());
         for _ in 0..3 {
-            let (mut decompressor, mut all) = (Decompressor::new(), Vec::new());
+            let mut decompressor = Decompressor::new();
+            let mut all = Vec::new();
             for part in &parts {
                 decompressor.feed(part.clone());
                 all.extend(std::iter::from_fn(|| decompressor.next().unwrap()).flatten());

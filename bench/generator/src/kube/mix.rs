@@ -182,7 +182,8 @@ impl Mix {
                 path.display()
             )
         };
-        let text = super::yaml::read_text(path, FILE_BYTES_MAX).map_err(|error| failed(&error))?;
+        let text =
+            mainstay_text::read_at_most(path, FILE_BYTES_MAX).map_err(|error| failed(&error))?;
         let mix = serde_json::from_str(&text).map_err(|error| error.to_string());
         let checked = mix.and_then(|mix: Self| mix.check().map(|()| mix));
         checked.map_err(|error| format!("{}: {error}", path.display()))

@@ -70,8 +70,8 @@ impl Authority {
         user: &str,
     ) -> Result<PathBuf, String> {
         let write = || -> Result<_, Box<dyn Error>> {
-            let ((certificate, key), path) =
-                (self.issue(user, None)?, directory.join("kubeconfig"));
+            let (certificate, key) = self.issue(user, None)?;
+            let path = directory.join("kubeconfig");
             std::fs::write(directory.join("client.crt"), certificate.pem())?;
             let mut private = File::options();
             private.write(true).create_new(true).mode(0o600);

@@ -108,7 +108,9 @@ mod tests {
     #[test]
     fn only_the_time_changes() {
         let lease = |time: &[u8]| {
-            let (mut spec, mut object, mut envelope) = (Vec::new(), Vec::new(), PREFIX.to_vec());
+            let mut spec = Vec::new();
+            let mut object = Vec::new();
+            let mut envelope = PREFIX.to_vec();
             bytes(&mut spec, 1, b"");
             number(&mut spec, 2, 0);
             bytes(&mut spec, 4, time);

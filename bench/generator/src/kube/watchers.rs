@@ -23,7 +23,8 @@ use std::time::{Duration, Instant};
 pub(super) const STAMP_MARKER: &str = r#""stamp":""#;
 
 pub(super) fn node_watch_path(scope: &Scope, node: u64, slot: usize) -> String {
-    let (name, namespace) = (scope.node_name(node), &scope.namespace);
+    let name = scope.node_name(node);
+    let namespace = &scope.namespace;
     let watch = "watch=true&allowWatchBookmarks=true";
     match slot {
         0 => format!("/api/v1/pods?{watch}&fieldSelector=spec.nodeName%3D{name}"),
@@ -94,9 +95,10 @@ impl Watch {
         timeout: Duration,
     ) -> Result<Self, CallError> {
         // The server's own timeout could end it during a long run.
-        let path = match path.contains("timeoutSeconds=") {
-            true => path.to_owned(),
-            false => format!("{path}&timeoutSeconds={}", 3 * limits::DURATION_MAX.as_secs()),
+        let path = if path.contains("timeoutSeconds=") {
+            path.to_owned()
+        } else {
+            format!("{path}&timeoutSeconds={}", 3 * limits::DURATION_MAX.as_secs())
         };
         let request = ApiRequest { accept, ..ApiRequest::get(&path) };
         let events = within(timeout, Session::retrying(client, &|| ()).watch(&request)).await?;
@@ -223,10 +225,8 @@ pub(crate) async fn run_measured(
             context.failure(&endpoint, &failure);
         }
         // Each count is read once, because other threads may still write.
-        let (leases, puts) = (
-            lease_writes.load(Ordering::Relaxed),
-            context.shared().puts_expected.borrow().unwrap_or(0),
-        );
+        let leases = lease_writes.load(Ordering::Relaxed);
+        let puts = context.shared().puts_expected.borrow().unwrap_or(0);
         let missing = counts.iter().map(|(purpose, received, endpoint)| {
             let expected = if *purpose == Purpose::Leases { leases } else { puts };
             (endpoint.as_ref(), expected.saturating_sub(received.get()))

@@ -114,7 +114,8 @@ mod tests {
             Credential::refreshed(AUTHORIZATION, first, || Ok(("second".to_owned(), None)))
                 .unwrap();
         assert!(!format!("{credential:?}").contains("first"));
-        let (mut headers, started) = (HeaderMap::new(), Instant::now());
+        let mut headers = HeaderMap::new();
+        let started = Instant::now();
         while headers.get(AUTHORIZATION).is_none_or(|value| value != "second") {
             assert!(started.elapsed() < Duration::from_secs(30), "not refreshed");
             std::thread::sleep(Duration::from_millis(20));
@@ -125,7 +126,8 @@ mod tests {
 
     #[tokio::test]
     async fn the_refusals_of_one_token_share_one_login() {
-        let (logins, lifetime) = (Arc::new(AtomicU32::new(0)), Some(Duration::from_secs(3600)));
+        let logins = Arc::new(AtomicU32::new(0));
+        let lifetime = Some(Duration::from_secs(3600));
         let counted = logins.clone();
         let issue = move || Ok((counted.fetch_add(1, Ordering::Relaxed).to_string(), lifetime));
         let credential = Credential::refreshed(AUTHORIZATION, issue().unwrap(), issue).unwrap();

@@ -140,7 +140,8 @@ pub fn find_leader(endpoints: &[Endpoint]) -> Result<(Endpoint, u64), String> {
         let term = async {
             let status = client.call(STATUS, &[]).await?;
             let member = wire::number(wire::message(&status, 1)?.unwrap_or_default(), 2)?;
-            let (leader, term) = (wire::number(&status, 4)?, wire::number(&status, 6)?);
+            let leader = wire::number(&status, 4)?;
+            let term = wire::number(&status, 6)?;
             Ok::<_, CallError>((member == leader).then_some(term))
         };
         match block_on(async { term.await.map_err(|error| error.to_string()) }) {
@@ -251,7 +252,8 @@ impl EtcdClient {
             let deletions = keys.chunks(limits::TXN_OPERATIONS).map(|keys| {
                 let mut request = Vec::new();
                 for (key, _) in keys {
-                    let (mut delete, mut operation) = (Vec::new(), Vec::new());
+                    let mut delete = Vec::new();
+                    let mut operation = Vec::new();
                     put_bytes(&mut delete, 1, key);
                     put_bytes(&mut operation, 3, &delete);
                     put_bytes(&mut request, 2, &operation);
@@ -290,7 +292,8 @@ impl EtcdClient {
 
 /// A transaction that runs `operation` if `key` has this modification revision (0: it is absent).
 pub(crate) fn if_unchanged(key: &str, revision: u64, operation: &[u8]) -> Vec<u8> {
-    let (mut compare, mut request) = (Vec::new(), Vec::new());
+    let mut compare = Vec::new();
+    let mut request = Vec::new();
     put_number(&mut compare, 2, 2); // target: the modification revision
     put_bytes(&mut compare, 3, key.as_bytes());
     put_varint(&mut compare, 6 << 3); // present even when 0, because it is a oneof
@@ -317,7 +320,8 @@ pub fn log_in(
     let mut request = Vec::new();
     put_bytes(&mut request, 1, user.as_bytes());
     put_bytes(&mut request, 2, password.as_bytes());
-    let (endpoints, user) = (endpoints.to_vec(), user.to_owned());
+    let endpoints = endpoints.to_vec();
+    let user = user.to_owned();
     let issue = move || -> Result<Issued, String> {
         block_on(async {
             let response = EtcdClient::new(&endpoints, timeout).call(AUTHENTICATE, &request).await;

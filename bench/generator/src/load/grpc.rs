@@ -12,7 +12,7 @@ use thiserror::Error;
 use super::credential::Credential;
 use super::link::{Link, Tls};
 use super::runtime::within;
-use super::wire::WireError;
+use super::wire::{self, WireError};
 use crate::limits;
 
 const LIMITS: Limits = Limits::new(limits::RESPONSE_BYTES_MAX, None);
@@ -22,6 +22,8 @@ const LIMITS: Limits = Limits::new(limits::RESPONSE_BYTES_MAX, None);
 pub enum Method {
     /// `etcdserverpb.KV/Range`
     Range,
+    /// `etcdserverpb.KV/RangeStream`
+    RangeStream,
     /// `etcdserverpb.KV/Put`
     Put,
     /// `etcdserverpb.KV/Txn`
@@ -34,8 +36,9 @@ pub enum Method {
     MemberAdd,
 }
 
-const METHODS: [(Method, &str); 6] = [
+const METHODS: [(Method, &str); 7] = [
     (Method::Range, "/etcdserverpb.KV/Range"),
+    (Method::RangeStream, "/etcdserverpb.KV/RangeStream"),
     (Method::Put, "/etcdserverpb.KV/Put"),
     (Method::Txn, "/etcdserverpb.KV/Txn"),
     (Method::Watch, "/etcdserverpb.Watch/Watch"),
@@ -112,7 +115,8 @@ pub(crate) fn error_text(message: &[u8]) -> String {
     let text = crate::result::summary::printable(String::from_utf8_lossy(message).trim_end());
     let parts =
         text.split('"').map(|part| if part.starts_with("bench-") { "bench-#" } else { part });
-    let (text, mut follows_equals) = (parts.collect::<Vec<_>>().join("\""), false);
+    let text = parts.collect::<Vec<_>>().join("\"");
+    let mut follows_equals = false;
     let mask = |word: &str| {
         let end = word.trim_end_matches(|last: char| !last.is_alphanumeric());
         let digits = end.bytes().filter(u8::is_ascii_digit).count();
@@ -180,7 +184,8 @@ impl Endpoint {
         if authority.contains('/') || port.is_none() {
             return Err(format!("{text:?} is not an endpoint, expected http://HOST:PORT"));
         }
-        let (authority, base_path) = (authority.to_owned(), String::new());
+        let authority = authority.to_owned();
+        let base_path = String::new();
         Ok(Self { authority, tls: None, base_path, headers: HeaderMap::new(), credential: None })
     }
 
@@ -266,33 +271,54 @@ impl Channel {
         frame: Bytes,
         timeout: Duration,
     ) -> Result<Bytes, CallError> {
-        within(timeout, self.call(self.uris[method as usize].clone(), frame)).await
+        within(timeout, self.call(self.uris[method as usize].clone(), frame, read_message)).await
     }
 
     /// A unary call of any method, without a timeout.
     pub(crate) async fn unary_at(&self, path: &str, frame: Bytes) -> Result<Bytes, CallError> {
-        self.call(uri(self.link.endpoint(), path)?, frame).await
+        self.call(uri(self.link.endpoint(), path)?, frame, read_message).await
+    }
+
+    /// Reads a RangeStream to its end within `timeout`, and returns the number of its keys.
+    pub(crate) async fn range_stream(
+        &self,
+        frame: Bytes,
+        timeout: Duration,
+    ) -> Result<usize, CallError> {
+        let uri = self.uris[Method::RangeStream as usize].clone();
+        within(timeout, self.call(uri, frame, count_keys)).await
     }
 
     /// Like etcd's client, logs in again and repeats the call if its token is refused.
-    async fn call(&self, uri: Uri, frame: Bytes) -> Result<Bytes, CallError> {
+    async fn call<T, F: Future<Output = Result<T, CallError>>>(
+        &self,
+        uri: Uri,
+        frame: Bytes,
+        read: impl Fn(Responses) -> F + Copy,
+    ) -> Result<T, CallError> {
         if let Some(credential) = &self.link.endpoint().credential {
             for _ in 0..limits::LOGINS_MAX {
                 let generation = credential.generation();
-                match self.send(uri.clone(), frame.clone()).await {
+                match self.send(uri.clone(), frame.clone(), read).await {
                     Err(error) if error.refuses_token() => {}
                     response => return response,
                 }
                 Box::pin(credential.renew(generation)).await;
             }
         }
-        self.send(uri, frame).await
+        self.send(uri, frame, read).await
     }
 
-    async fn send(&self, uri: Uri, frame: Bytes) -> Result<Bytes, CallError> {
+    async fn send<T, F: Future<Output = Result<T, CallError>>>(
+        &self,
+        uri: Uri,
+        frame: Bytes,
+        read: impl Fn(Responses) -> F,
+    ) -> Result<T, CallError> {
         let (response, _) =
             mainstay_grpc::start(self.link.ready().await?, self.head(uri), frame, true)?;
-        Ok(Responses::receive(response, LIMITS).await?.single().await?)
+        let responses = Responses::receive(response, LIMITS).await?;
+        read(responses).await
     }
 
     /// Starts a bidirectional call and returns both halves once the response headers arrive.
@@ -336,6 +362,20 @@ impl Channel {
         self.link.endpoint().add_headers(head.headers_mut());
         head
     }
+}
+
+async fn read_message(mut responses: Responses) -> Result<Bytes, CallError> {
+    Ok(responses.single().await?)
+}
+
+/// Keeps no response of a RangeStream, so that the range may have any size.
+async fn count_keys(mut responses: Responses) -> Result<usize, CallError> {
+    const RANGE_RESPONSE: u64 = 1;
+    let mut keys = 0;
+    while let Some(response) = responses.next().await? {
+        keys += wire::range_length(wire::message(&response, RANGE_RESPONSE)?.unwrap_or_default())?;
+    }
+    Ok(keys)
 }
 
 fn uri(endpoint: &Endpoint, path: &str) -> Result<Uri, CallError> {

@@ -229,11 +229,14 @@ impl Job {
         let is_fixed = has_fixed_prefix || keeps || self.variation.key_size.is_some();
         let count = if is_fixed { 1 } else { limits::GENERATORS_MAX };
         let (number, claim) =
-            Claim::first_free(count, &intent, numbered).await.map_err(|error| match writes {
-                true => error,
-                false => format!(
-                    "{error}. With --no-prepare, this load writes nothing and needs no claim"
-                ),
+            Claim::first_free(count, &intent, numbered).await.map_err(|error| {
+                if writes {
+                    error
+                } else {
+                    format!(
+                        "{error}. With --no-prepare, this load writes nothing and needs no claim"
+                    )
+                }
             })?;
         self.plan.prefix = numbered(number).prefix;
         Ok(Held::Keys(Box::new(claim)))

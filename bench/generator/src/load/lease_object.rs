@@ -41,7 +41,8 @@ fn metadata(name: &[u8]) -> Vec<u8> {
     put_bytes(&mut owner, 4, b"5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11");
     put_bytes(&mut owner, 5, b"v1");
 
-    let (mut fields, mut managed) = (Vec::new(), Vec::new());
+    let mut fields = Vec::new();
+    let mut managed = Vec::new();
     put_bytes(&mut fields, 1, FIELDS);
     put_bytes(&mut managed, 1, b"kubelet");
     put_bytes(&mut managed, 2, b"Update");

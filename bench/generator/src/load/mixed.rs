@@ -26,14 +26,16 @@ pub enum RequestKind {
     TxnPut,
     Range,
     List,
+    RangeStream,
     KeepAlive,
 }
 
-const KINDS: [(&str, RequestKind); 5] = [
+const KINDS: [(&str, RequestKind); 6] = [
     ("put", RequestKind::Put),
     ("txn-put", RequestKind::TxnPut),
     ("range", RequestKind::Range),
     ("list", RequestKind::List),
+    ("range-stream", RequestKind::RangeStream),
     ("keep-alive", RequestKind::KeepAlive),
 ];
 
@@ -79,6 +81,7 @@ struct Templates {
     put: Arc<Template>,
     get: Arc<Template>,
     list: Arc<Template>,
+    all_keys: Arc<Template>,
     update: Arc<UpdateTemplates>,
 }
 
@@ -93,15 +96,16 @@ pub(super) async fn prepare(
     team.prepared.wait().await;
     let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
     let wait = team.start_at.unwrap_or(0).saturating_sub(now).min(limits::DURATION_MAX.as_secs());
-    let (clients, shares) =
-        (EtcdClient::for_each(&plan.endpoints, plan.request_timeout), Shares::of(plan));
+    let clients = EtcdClient::for_each(&plan.endpoints, plan.request_timeout);
+    let shares = Shares::of(plan);
     let needs_lease = mix.has(&[RequestKind::KeepAlive]);
     let keepers = (thread..plan.clients).step_by(plan.threads).map(|number| {
         let client = clients[shares.endpoint_of(number)].clone();
         async move {
-            let lease = match needs_lease {
-                true => Some(client.grant(limits::KEEP_ALIVE_TTL_SECONDS + wait).await?),
-                false => None,
+            let lease = if needs_lease {
+                Some(client.grant(limits::KEEP_ALIVE_TTL_SECONDS + wait).await?)
+            } else {
+                None
             };
             Ok((number, LeaseKeeper { client, lease, stream: None, connection: None }))
         }
@@ -123,6 +127,7 @@ pub(super) async fn run_clients(
         put: Arc::new(template::put(&shape, &value)),
         get: Arc::new(template::get(&shape, mix.serializable)),
         list: Arc::new(template::list(&shape, limits::LIST_PAGE, mix.serializable)),
+        all_keys: Arc::new(template::list(&shape, 0, mix.serializable)),
         update: Arc::new(UpdateTemplates::new(&shape, &value)),
     });
     let channels: Rc<[_]> = channels.into();
@@ -148,13 +153,15 @@ async fn run_client(
     number: usize,
 ) {
     let shared = context.shared();
-    let (key_space, timeout) = (shared.plan.key_space, shared.plan.request_timeout);
+    let key_space = shared.plan.key_space;
+    let timeout = shared.plan.request_timeout;
     let mut random = context.random(number);
     let workload = |kind| -> Option<Box<dyn Workload>> {
         Some(match kind {
             RequestKind::Put => Box::new(Puts::new(templates.put.clone(), key_space)),
             RequestKind::Range => Box::new(Ranges::new(templates.get.clone(), key_space)),
             RequestKind::List => Box::new(Ranges::new(templates.list.clone(), key_space)),
+            RequestKind::RangeStream => Box::new(Ranges::streamed(templates.all_keys.clone())),
             RequestKind::TxnPut => Box::new(context.updates(&templates.update, &templates.put)),
             RequestKind::KeepAlive => return None,
         })
@@ -198,9 +205,11 @@ impl LeaseKeeper {
             None => *self.lease.insert(self.client.grant(limits::KEEP_ALIVE_TTL_SECONDS).await?),
         };
         let request = frame(&number_message(lease));
-        let (endpoint, generation) = (channel.link().endpoint(), channel.link().generation());
+        let endpoint = channel.link().endpoint();
+        let generation = channel.link().generation();
         if self.connection.as_ref().is_none_or(|(at, old)| (at, *old) != (endpoint, generation)) {
-            (self.stream, self.connection) = (None, Some((endpoint.clone(), generation)));
+            self.stream = None;
+            self.connection = Some((endpoint.clone(), generation));
         }
         // Taken, so that a failure or a timeout discards a stream with a response outstanding.
         let (sender, mut reader) = match self.stream.take() {

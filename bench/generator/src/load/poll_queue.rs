@@ -60,11 +60,13 @@ mod tests {
     fn another_task_passes_the_queued_futures_and_all_of_them_end() {
         const FUTURES: usize = 1000;
         const POLLS: usize = 3;
-        let (queue, polls) = (PollQueue::new(), Rc::new(Cell::new(0)));
+        let queue = PollQueue::new();
+        let polls = Rc::new(Cell::new(0));
         let test = async {
             let mut tasks = JoinSet::new();
             for _ in 0..FUTURES {
-                let (queue, polls) = (queue.clone(), polls.clone());
+                let queue = queue.clone();
+                let polls = polls.clone();
                 let busy = Box::pin(async move {
                     for _ in 0..POLLS {
                         polls.update(|polls| polls + 1);

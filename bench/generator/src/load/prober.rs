@@ -55,8 +55,10 @@ impl Prober {
         every: Duration,
         timeout: Duration,
     ) -> Result<Self, String> {
-        let (results, stop) = (Arc::new(Mutex::default()), Arc::new(AtomicBool::new(false)));
-        let (thread_results, thread_stop) = (results.clone(), stop.clone());
+        let results = Arc::new(Mutex::default());
+        let stop = Arc::new(AtomicBool::new(false));
+        let thread_results = results.clone();
+        let thread_stop = stop.clone();
         let thread = std::thread::Builder::new()
             .name("prober".to_owned())
             .spawn(move || run(&endpoints, every, timeout, &thread_results, &thread_stop))
@@ -157,7 +159,8 @@ async fn probe(lane: Rc<Lane>, state: Rc<State>, number: u64, timeout: Duration)
     let frame = BUFFER
         .with(|buffer| state.template.render(number % KEYS, number, 0, &mut buffer.borrow_mut()));
     lane.in_flight.set(lane.in_flight.get() + 1);
-    let (sent, generation) = (Instant::now(), lane.channel.link().generation());
+    let sent = Instant::now();
+    let generation = lane.channel.link().generation();
     let result = lane.channel.unary(Method::Put, frame, timeout).await;
     let now = Instant::now();
     lane.in_flight.set(lane.in_flight.get() - 1);

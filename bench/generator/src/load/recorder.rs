@@ -43,7 +43,8 @@ pub struct Metrics {
 
 impl Default for Metrics {
     fn default() -> Self {
-        let (parts, errors) = (BTreeMap::new(), BTreeMap::new());
+        let parts = BTreeMap::new();
+        let errors = BTreeMap::new();
         Self { latencies: new_histogram(), parts, errors, conflicts: 0, puts: 0 }
     }
 }

@@ -33,6 +33,8 @@ pub enum Kind {
         list_limit: Option<u64>,
         /// Allow the response to be stale.
         serializable: bool,
+        /// Send the list as a RangeStream.
+        is_streamed: bool,
     },
     /// Watchers on the prefix and writers beneath it.
     Watch {
@@ -54,6 +56,7 @@ impl Kind {
             Self::Put => "put",
             Self::TxnPut => "txn-put",
             Self::LeaseFlood => "lease-flood",
+            Self::Range { is_streamed: true, .. } => "range-stream",
             Self::Range { list_limit: Some(_), .. } => "list",
             Self::Range { .. } => "range",
             Self::Watch { .. } => "watch",
@@ -189,7 +192,8 @@ pub enum Event {
 /// When a server cannot be reached or the keys cannot be prepared. Errors of single requests
 /// are counted, not returned.
 pub fn run(job: &Job, observer: &mut dyn Observer) -> Result<Finished, RunError> {
-    let (team, mut threads) = (Arc::new(Team::new(job)), Vec::new());
+    let team = Arc::new(Team::new(job));
+    let mut threads = Vec::new();
     let window = run_threads(job, &team, &mut threads, observer);
     team.cancel();
     let panics = threads.into_iter().filter_map(|thread| thread.join().err()).count();
@@ -219,7 +223,9 @@ fn run_threads<'a>(
     for number in 0..plan.threads {
         let (start_in, start) = tokio::sync::oneshot::channel();
         starts.push(start_in);
-        let (shared, team, events_in) = (shared.clone(), team.clone(), events_in.clone());
+        let shared = shared.clone();
+        let team = team.clone();
+        let events_in = events_in.clone();
         let thread = std::thread::Builder::new()
             .name(format!("{THREAD_PREFIX}{number}"))
             .spawn(move || {

@@ -28,7 +28,8 @@ pub(crate) async fn concurrently<T: 'static, E: 'static>(
     in_flight: usize,
     mut tasks: impl Iterator<Item = impl Future<Output = Result<T, E>> + 'static>,
 ) -> Result<Vec<T>, E> {
-    let (mut running, mut results) = (JoinSet::new(), Vec::new());
+    let mut running = JoinSet::new();
+    let mut results = Vec::new();
     loop {
         while running.len() < in_flight
             && let Some(task) = tasks.next()

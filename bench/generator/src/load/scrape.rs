@@ -29,7 +29,8 @@ pub(crate) struct Scrape {
 pub(crate) fn scrape_all(endpoints: &[Endpoint]) -> Result<Vec<Scrape>, String> {
     let mut all: Vec<Scrape> = Vec::new();
     for endpoint in endpoints {
-        let (process, mut matches) = (scrape(endpoint)?, Vec::new());
+        let process = scrape(endpoint)?;
+        let mut matches = Vec::new();
         for (index, Scrape { process: before, .. }) in all.iter().enumerate() {
             if process.start_unix_seconds.is_some()
                 && process.start_unix_seconds == before.start_unix_seconds
@@ -64,10 +65,12 @@ pub(crate) fn metrics_page(endpoint: &Endpoint) -> Result<String, String> {
 
 /// HTTP/1.0, because etcd serves only gRPC over cleartext HTTP/2, and because it rules out chunks.
 fn fetch(endpoint: &Endpoint, path: &str) -> Result<String, Box<dyn Error>> {
-    let (authority, base) = (endpoint.authority(), endpoint.base_path());
+    let authority = endpoint.authority();
+    let base = endpoint.base_path();
     let mut request = format!("GET {base}{path} HTTP/1.0\r\nhost: {authority}\r\n").into_bytes();
     let mut headers = http::HeaderMap::new();
     endpoint.add_headers(&mut headers);
+    headers.entry(http::header::USER_AGENT).or_insert(crate::AGENT);
     for (name, value) in &headers {
         request.extend([name.as_str().as_bytes(), b": ", value.as_bytes(), b"\r\n"].concat());
     }

@@ -29,7 +29,8 @@ impl Shares {
 
     /// The index of a client's endpoint.
     pub(super) fn endpoint_of(self, client: usize) -> usize {
-        let (thread, position) = (client % self.threads, client / self.threads);
+        let thread = client % self.threads;
+        let position = client / self.threads;
         let of_thread = (self.connections - thread).div_ceil(self.threads);
         (thread + position % of_thread * self.threads) % self.endpoints
     }
@@ -40,7 +41,8 @@ impl Shares {
         let senders: BTreeSet<_> =
             connections.map(|connection| connection % self.threads).collect();
         let rank = senders.iter().position(|sender| *sender == thread)?;
-        let (first, step) = (endpoint + rank * self.endpoints, senders.len() * self.endpoints);
+        let first = endpoint + rank * self.endpoints;
+        let step = senders.len() * self.endpoints;
         Some(Schedule { rate, thread: first as u64, threads: step as u64 })
     }
 }

@@ -175,7 +175,9 @@ fn update(shape: &KeyShape, value: &[u8], width: usize) -> Template {
     let revision_in_compare = compare.len();
     compare.resize(compare.len() + width, 0);
 
-    let (mut success, mut range, mut failure) = (Vec::new(), Vec::new(), Vec::new());
+    let mut success = Vec::new();
+    let mut range = Vec::new();
+    let mut failure = Vec::new();
     put_bytes(&mut success, 2, &put_message(shape, value));
     put_bytes(&mut range, 1, &shape.placeholder());
     put_bytes(&mut failure, 1, &range);
@@ -294,7 +296,8 @@ mod tests {
     #[test]
     fn every_request_is_byte_for_byte_what_prost_encodes() {
         let key = Bytes::from("/registry/things/00042");
-        let (prefix, end) = (Bytes::from("/registry/things/"), Bytes::from("/registry/things0"));
+        let prefix = Bytes::from("/registry/things/");
+        let end = Bytes::from("/registry/things0");
         let mut buffer = BytesMut::new();
         let mut check = |template: Template, expected: Vec<u8>| {
             let frame = template.render(42, 0, 0, &mut buffer);

@@ -3,16 +3,11 @@
 use super::grpc::Endpoint;
 use super::link::Tls;
 use futures_rustls::TlsAcceptor;
-use futures_rustls::rustls::client::danger::{
-    HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
-};
-use futures_rustls::rustls::crypto::{self, WebPkiSupportedAlgorithms, aws_lc_rs};
+use futures_rustls::rustls::crypto::aws_lc_rs;
 use futures_rustls::rustls::pki_types::pem::PemObject;
-use futures_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use futures_rustls::rustls::{
-    CipherSuite, ClientConfig, DigitallySignedStruct, Error, RootCertStore, ServerConfig,
-    SignatureScheme,
-};
+use futures_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use futures_rustls::rustls::{CipherSuite, ClientConfig, RootCertStore, ServerConfig};
+use mainstay_net::tls::AnyCertificate;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -57,13 +52,15 @@ impl TlsSettings {
         provider
             .cipher_suites
             .insert(0, rustls::crypto::ring::cipher_suite::TLS13_AES_128_GCM_SHA256);
-        let any_server = Arc::new(AnyServer(provider.signature_verification_algorithms));
-        let builder = ClientConfig::builder_with_provider(Arc::new(provider))
+        let provider = Arc::new(provider);
+        let any_server = Arc::new(AnyCertificate(provider.clone()));
+        let builder = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(|error| error.to_string())?;
-        let builder = match self.skip_verification {
-            true => builder.dangerous().with_custom_certificate_verifier(any_server),
-            false => builder.with_root_certificates(self.roots()?),
+        let builder = if self.skip_verification {
+            builder.dangerous().with_custom_certificate_verifier(any_server)
+        } else {
+            builder.with_root_certificates(self.roots()?)
         };
         let mut config = match &self.identity {
             None => builder.with_no_client_auth(),
@@ -120,44 +117,5 @@ fn certificates(pem: &[u8], what: &str) -> Result<Vec<CertificateDer<'static>>, 
     match CertificateDer::pem_slice_iter(pem).collect::<Result<Vec<_>, _>>() {
         Ok(found) if found.is_empty() => Err(format!("{what}: no PEM certificate found")),
         result => result.map_err(|error| format!("{what}: {error}")),
-    }
-}
-
-/// Accepts any certificate whose key signed the handshake.
-#[derive(Debug)]
-struct AnyServer(WebPkiSupportedAlgorithms);
-
-impl ServerCertVerifier for AnyServer {
-    fn verify_server_cert(
-        &self,
-        _: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls12_signature(message, certificate, signature, &self.0)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        crypto::verify_tls13_signature(message, certificate, signature, &self.0)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.supported_schemes()
     }
 }

@@ -66,7 +66,8 @@ impl TlsStream {
     /// none, it encrypts `write`.
     fn step(&mut self, read: &mut ReadBuf<'_>, write: &[u8]) -> io::Result<Step> {
         let status = self.session.process_tls_records(&mut self.incoming);
-        let (mut processed, mut step) = (status.discard, Step::Advanced);
+        let mut processed = status.discard;
+        let mut step = Step::Advanced;
         match status.state.map_err(invalid)? {
             ConnectionState::ReadTraffic(mut traffic) => {
                 while let Some(record) = traffic.next_record().transpose().map_err(invalid)? {
@@ -132,10 +133,7 @@ fn grow(buffer: &mut BytesMut, length: usize) -> &mut [u8] {
 
 /// Frees a buffer that becomes empty, so that the next connection gets memory that is in the cache.
 fn consume(buffer: &mut BytesMut, length: usize) {
-    match length == buffer.len() {
-        true => *buffer = BytesMut::new(),
-        false => buffer.advance(length),
-    }
+    if length == buffer.len() { *buffer = BytesMut::new() } else { buffer.advance(length) }
 }
 
 impl AsyncRead for TlsStream {
@@ -144,7 +142,8 @@ impl AsyncRead for TlsStream {
         context: &mut Context<'_>,
         out: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let (this, room) = (self.get_mut(), out.remaining());
+        let this = self.get_mut();
+        let room = out.remaining();
         let length = put(out, &this.plaintext);
         consume(&mut this.plaintext, length);
         while out.remaining() > 0 && !this.has_ended {

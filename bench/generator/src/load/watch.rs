@@ -92,7 +92,8 @@ impl Sequence {
         if revision <= self.revision {
             return Err(OUT_OF_ORDER);
         }
-        (self.revision, self.received) = (revision, self.received + 1);
+        self.revision = revision;
+        self.received += 1;
         Ok(())
     }
 }
@@ -106,7 +107,8 @@ pub(super) async fn run(
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
-    let (plan, mut writers) = (&shared.plan, Vec::new());
+    let plan = &shared.plan;
+    let mut writers = Vec::new();
     if number == 0 {
         for endpoint in &plan.endpoints[..Shares::of(plan).endpoints] {
             writers
@@ -119,7 +121,8 @@ pub(super) async fn run(
     team.prepared.wait().await;
     let mut streams = Vec::new();
     for (numbers, channel) in streams_of(number, plan).into_iter().zip(channels.iter().cycle()) {
-        let (requested, wants_previous) = (numbers.collect(), team.variation.prev_kv);
+        let requested = numbers.collect();
+        let wants_previous = team.variation.prev_kv;
         let watchers = Watchers { requested, wants_previous, by_id: BTreeMap::new() };
         let mut stream = Stream { channel: channel.clone(), call: None, watchers };
         if team.variation.old_revisions.is_none() {
@@ -156,12 +159,14 @@ fn put_template(plan: &Plan) -> Template {
 
 /// Writes the previous values and the old revisions, if the job has any.
 async fn prepare(plan: &Plan, team: &Team, channel: &Rc<Channel>) -> Result<(), CallError> {
-    let (written, old) = (&team.written, team.variation.old_revisions.unwrap_or(0));
+    let written = &team.written;
+    let old = team.variation.old_revisions.unwrap_or(0);
     let previous = if team.variation.prev_kv { written.keys } else { 0 };
     if previous + old == 0 {
         return Ok(());
     }
-    let (template, timeout) = (put_template(plan), plan.request_timeout);
+    let template = put_template(plan);
+    let timeout = plan.request_timeout;
     let put = |number: u64| {
         let request = template.render(number % written.keys, 0, 0, &mut BytesMut::new());
         let channel = channel.clone();
@@ -185,9 +190,12 @@ fn streams_of(number: usize, plan: &Plan) -> Vec<Range<u64>> {
 }
 
 fn create_request(plan: &Plan, team: &Team, watcher: u64) -> Bytes {
-    let (shape, mut create, mut request) = (key_shape(plan), Vec::new(), Vec::new());
+    let shape = key_shape(plan);
+    let mut create = Vec::new();
+    let mut request = Vec::new();
     if team.variation.distinct_keys {
-        let (number, digits) = (watcher % team.written.keys, shape.digits);
+        let number = watcher % team.written.keys;
+        let digits = shape.digits;
         put_bytes(&mut create, 1, format!("{}{number:0digits$}", shape.prefix).as_bytes());
     } else {
         put_bytes(&mut create, 1, shape.prefix.as_bytes());
@@ -216,7 +224,8 @@ impl Stream {
     async fn create(&mut self, plan: &Plan, team: &Team) -> Result<(), CallError> {
         self.open(plan, team).await?;
         while !self.watchers.requested.is_empty() {
-            let (response, mut has_events) = (self.next().await?, false);
+            let response = self.next().await?;
+            let mut has_events = false;
             self.watchers.read(&response, |_| has_events = true)?;
             if has_events {
                 return Err(CallError::Protocol("an event came before the first put"));
@@ -243,9 +252,12 @@ impl Stream {
     /// The number of events that each watcher lacks, once the writers have ended.
     fn missing(&self, context: &Context, team: &Team) -> impl Iterator<Item = u64> {
         let all = context.shared().puts_expected.borrow().unwrap_or(0);
-        let expected = move |number| match team.variation.distinct_keys {
-            true => team.written.puts(number).load(Ordering::Relaxed),
-            false => all,
+        let expected = move |number| {
+            if team.variation.distinct_keys {
+                team.written.puts(number).load(Ordering::Relaxed)
+            } else {
+                all
+            }
         };
         let created =
             self.watchers.by_id.values().map(|watcher| (watcher.number, watcher.sequence.received));
@@ -255,7 +267,8 @@ impl Stream {
 
     /// Receives until the writers have ended, and no event is missing or none arrives in time.
     async fn receive(&mut self, context: &Context, team: &Team) -> Result<(), CallError> {
-        let (plan, mut opened) = (&context.shared().plan, context.start());
+        let plan = &context.shared().plan;
+        let mut opened = context.start();
         let mut puts = context.shared().puts_expected.subscribe();
         if self.call.is_none() {
             // Old events would otherwise arrive during the warm-up.
@@ -285,7 +298,8 @@ impl Stream {
                 () = timeout, if writers_ended => return Ok(()),
                 response = self.next() => response?,
             };
-            let (now, endpoint) = (Instant::now(), self.channel.link().endpoint());
+            let now = Instant::now();
+            let endpoint = self.channel.link().endpoint();
             self.watchers.read(&response, |event| match event {
                 Ok(stamp) => {
                     let due = opened.max(context.start() + Duration::from_nanos(stamp));
@@ -350,7 +364,8 @@ fn stamp(pair: &[u8]) -> Result<Option<u64>, WireError> {
 
 async fn write_all(context: Rc<Context>, team: Arc<Team>, channels: Vec<Rc<Channel>>) {
     let plan = &context.shared().plan;
-    let (template, mut writers) = (Rc::new(put_template(plan)), tokio::task::JoinSet::new());
+    let template = Rc::new(put_template(plan));
+    let mut writers = tokio::task::JoinSet::new();
     for (client, channel) in (0..plan.clients).zip(channels.into_iter().cycle()) {
         writers.spawn_local(write(
             context.clone(),
@@ -372,7 +387,8 @@ async fn write(
     template: Rc<Template>,
     client: usize,
 ) {
-    let (timeout, mut random) = (context.shared().plan.request_timeout, context.random(client));
+    let timeout = context.shared().plan.request_timeout;
+    let mut random = context.random(client);
     while let Some(intended) = context.next_for(client).await {
         let stamp = intended.saturating_duration_since(context.start()).as_nanos() as u64;
         let index = random.below(team.written.keys);

@@ -112,7 +112,8 @@ pub(crate) fn run(
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
-    let (plan, mut cancelled) = (&shared.plan, team.cancelled.subscribe());
+    let plan = &shared.plan;
+    let mut cancelled = team.cancelled.subscribe();
     let compact = async {
         if let Some(period) = team.compact_every.filter(|_| number == 0) {
             let client = EtcdClient::new(&plan.endpoints, plan.request_timeout);
@@ -211,7 +212,9 @@ async fn prepare(
     let mut tasks = tokio::task::JoinSet::new();
     for task in 0..limits::PREPARE_IN_FLIGHT {
         let channel = channels[task % channels.len()].clone();
-        let (shared, template, next) = (shared.clone(), template.clone(), next.clone());
+        let shared = shared.clone();
+        let template = template.clone();
+        let next = next.clone();
         tasks.spawn_local(async move {
             let mut buffer = BytesMut::new();
             loop {
@@ -299,8 +302,9 @@ impl Context {
     }
 
     async fn next_at(&self, endpoint: usize) -> Option<Instant> {
-        let (now, plan, Start { start, deadline }) =
-            (Instant::now(), &self.shared.plan, self.start);
+        let now = Instant::now();
+        let plan = &self.shared.plan;
+        let Start { start, deadline } = self.start;
         let grace_began = now.checked_sub(limits::LATE_SEND_GRACE).unwrap_or(start);
         if self.shared.stop.load(Ordering::Relaxed)
             || deadline.is_some_and(|end| grace_began >= end)
@@ -329,7 +333,8 @@ impl Context {
     /// Counts an endpoint's requests that were due before `end` and are still unsent as failed.
     fn give_up(&self, index: usize, end: Instant) {
         let Some(pacer) = self.pacers.get(&index) else { return };
-        let (slots, endpoint) = (pacer.abandon(end), self.shared.plan.endpoints.get(index));
+        let slots = pacer.abandon(end);
+        let endpoint = self.shared.plan.endpoints.get(index);
         self.failures(endpoint, UNSENT, slots.end - slots.start);
         if let Some((listener, endpoint)) = self.listener().zip(endpoint) {
             slots.for_each(|slot| listener.operation(endpoint, pacer.due(slot), Err(UNSENT)));
@@ -517,10 +522,12 @@ impl Requests {
         let shape = key_shape(plan);
         let value = value(plan, &shape);
         let simple = match plan.kind {
-            Kind::Range { list_limit: Some(limit), serializable } => {
+            Kind::Range { list_limit: Some(limit), serializable, .. } => {
                 template::list(&shape, limit, serializable)
             }
-            Kind::Range { list_limit: None, serializable } => template::get(&shape, serializable),
+            Kind::Range { list_limit: None, serializable, .. } => {
+                template::get(&shape, serializable)
+            }
             _ => template::put(&shape, &value),
         };
         let updates = matches!(plan.kind, Kind::TxnPut | Kind::LeaseFlood);
@@ -530,7 +537,8 @@ impl Requests {
 
     fn workload(&self, context: &Context, client: usize) -> Box<dyn Workload> {
         let Shared { plan, revisions, .. } = context.shared();
-        let (key_space, client) = (plan.key_space, client as u64);
+        let key_space = plan.key_space;
+        let client = client as u64;
         match &self.update {
             Some(update) if plan.kind == Kind::LeaseFlood => {
                 let step = plan.clients as u64;
@@ -538,6 +546,9 @@ impl Requests {
                 Box::new(Updates::new(update.clone(), revisions.clone(), choice))
             }
             Some(update) => Box::new(context.updates(update, &self.simple)),
+            None if matches!(plan.kind, Kind::Range { is_streamed: true, .. }) => {
+                Box::new(Ranges::streamed(self.simple.clone()))
+            }
             None if matches!(plan.kind, Kind::Range { .. }) => {
                 Box::new(Ranges::new(self.simple.clone(), key_space))
             }
@@ -610,11 +621,14 @@ pub(super) async fn operation(
     random: &mut Random,
 ) -> Result<u32, CallError> {
     let mut request = workload.next(random, &mut context.buffer.borrow_mut());
+    if request.0 == Method::RangeStream {
+        return Box::pin(stream_range(context, channel, request.1)).await.map(|()| 0);
+    }
     for conflicts in 0..limits::CONFLICT_RETRIES_MAX {
         let read = matches!(request.0, Method::Range).then(|| (request.1.clone(), Instant::now()));
         let response = call(context, channel, request).await?;
         if let Some((frame, sent)) = read {
-            check_read(context, &frame[template::GRPC_PREFIX_BYTES..], &response, sent)?;
+            check_read(context, &frame, wire::range_length(&response)?, sent)?;
         }
         match workload.finish(&response) {
             Ok(Outcome::Done) => return Ok(conflicts),
@@ -627,23 +641,30 @@ pub(super) async fn operation(
     Err(CallError::Conflicts(limits::CONFLICT_RETRIES_MAX))
 }
 
+async fn stream_range(context: &Context, channel: &Channel, frame: Bytes) -> Result<(), CallError> {
+    let sent = Instant::now();
+    let keys = channel.range_stream(frame.clone(), context.shared.plan.request_timeout).await?;
+    check_read(context, &frame, keys, sent)
+}
+
 /// A read that lacks keys is cheaper. It has failed if the keys must exist, and is otherwise noted.
 fn check_read(
     context: &Context,
-    request: &[u8],
-    response: &[u8],
+    frame: &[u8],
+    keys: usize,
     sent: Instant,
 ) -> Result<(), CallError> {
     const RANGE_END: u64 = 2;
     const LIMIT: u64 = 3;
     const SERIALIZABLE: u64 = 7;
+    let request = &frame[template::GRPC_PREFIX_BYTES..];
     let plan = &context.shared.plan;
     let expected = match (wire::message(request, RANGE_END)?, wire::number(request, LIMIT)?) {
         (None | Some([]), _) => 1,
         (_, 0) => plan.key_space,
         (_, limit) => plan.key_space.min(limit),
     };
-    if (wire::range_length(response)? as u64) < expected {
+    if (keys as u64) < expected {
         if plan.prepare && wire::number(request, SERIALIZABLE)? == 0 {
             return Err(CallError::Protocol("a read lacks keys that were written"));
         }

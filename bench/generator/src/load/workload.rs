@@ -74,6 +74,7 @@ impl Workload for Puts {
 
 /// Reads: of one random key, or of a whole prefix (the template has no key to patch then).
 pub struct Ranges {
+    method: Method,
     template: Arc<Template>,
     key_space: u64,
 }
@@ -82,13 +83,18 @@ impl Ranges {
     /// Sends `template` for random keys out of `key_space`.
     #[must_use]
     pub(crate) fn new(template: Arc<Template>, key_space: u64) -> Self {
-        Self { template, key_space }
+        Self { method: Method::Range, template, key_space }
+    }
+
+    /// Sends the list `template` as a RangeStream.
+    pub(super) fn streamed(template: Arc<Template>) -> Self {
+        Self { method: Method::RangeStream, template, key_space: 1 }
     }
 }
 
 impl Workload for Ranges {
     fn next(&mut self, random: &mut Random, buffer: &mut BytesMut) -> (Method, Bytes) {
-        (Method::Range, self.template.render(random.below(self.key_space), 0, 0, buffer))
+        (self.method, self.template.render(random.below(self.key_space), 0, 0, buffer))
     }
 
     fn finish(&mut self, response: &[u8]) -> Result<Outcome, WireError> {
@@ -236,7 +242,8 @@ mod tests {
         let revisions = no_revisions(10);
         let choice = KeyChoice::Own { next: 4, first: 4, step: 10, key_space: 10 };
         let mut updates = Updates::new(templates, revisions.clone(), choice);
-        let (mut random, mut buffer) = (Random::new(1), BytesMut::new());
+        let mut random = Random::new(1);
+        let mut buffer = BytesMut::new();
         updates.next(&mut random, &mut buffer);
 
         // TxnResponse{header{revision: 9}, responses[{range{kvs[{mod_revision: 7}]}}]}

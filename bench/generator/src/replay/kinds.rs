@@ -72,7 +72,8 @@ impl Catalog {
     pub(super) fn new(served: &[(String, Resource)], allowed: &[String]) -> Result<Self, String> {
         let built_in: Vec<Kind> =
             crate::kube::yaml::from_str(include_str!("kinds.yaml")).expect("tested to be valid");
-        let (mut catalog, mut unused) = (Self::default(), allowed.to_vec());
+        let mut catalog = Self::default();
+        let mut unused = allowed.to_vec();
         for (api_version, resource) in served {
             let key = (api_version.clone(), resource.plural.clone());
             let known =
@@ -131,7 +132,8 @@ impl Kind {
             &mut object,
             &[("{{name}}", name), ("{{namespace}}", namespace), ("{{now}}", &now)],
         );
-        (object["apiVersion"], object["kind"]) = (json!(self.api_version), json!(self.name));
+        object["apiVersion"] = json!(self.api_version);
+        object["kind"] = json!(self.name);
         self.taken_from(logged, &self.created).apply(&mut object);
         if self.scope == Scope::Review {
             return object;
@@ -155,11 +157,10 @@ impl Kind {
     pub(super) fn change(&self, logged: &Value, subresource: &str, line: u64) -> Change {
         let mut change = self.taken_from(logged, &self.changed);
         change.0.retain(|(pointer, _)| pointer.starts_with("/status") == (subresource == "status"));
-        change.0.push(match self.is_lease() {
-            true => {
-                ("/spec/renewTime".into(), json!(objects::micro_time(OffsetDateTime::now_utc())))
-            }
-            false => (LINE.into(), json!(line.to_string())),
+        change.0.push(if self.is_lease() {
+            ("/spec/renewTime".into(), json!(objects::micro_time(OffsetDateTime::now_utc())))
+        } else {
+            (LINE.into(), json!(line.to_string()))
         });
         change
     }

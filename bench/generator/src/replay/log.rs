@@ -153,7 +153,8 @@ impl Events {
         if !self.read_line()? {
             return Ok(None);
         }
-        let (line, is_terminated) = (self.line, self.buffer.ends_with(b"\n"));
+        let line = self.line;
+        let is_terminated = self.buffer.ends_with(b"\n");
         if self.buffer.starts_with(&[0xff, 0xfe]) || self.buffer.starts_with(&[0xfe, 0xff]) {
             return Err(self.failure(line, "the file is UTF-16; convert it to UTF-8"));
         }
@@ -228,7 +229,8 @@ mod tests {
 
     /// The number of events, and the torn line.
     fn read(bytes: impl Into<Vec<u8>>) -> Result<(usize, Option<u64>), String> {
-        let (mut events, mut count) = (Events::new("a", io::Cursor::new(bytes.into())).unwrap(), 0);
+        let mut events = Events::new("a", io::Cursor::new(bytes.into())).unwrap();
+        let mut count = 0;
         while events.next()?.is_some() {
             count += 1;
         }

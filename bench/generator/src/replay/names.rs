@@ -27,9 +27,10 @@ impl Names {
     pub(super) fn namespace(&self, logged: &str) -> String {
         let is_label = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
         let fits = self.prefix.len() + logged.len() <= LABEL_CHARS_MAX;
-        match fits && logged.bytes().all(is_label) && !logged.ends_with('-') && !logged.is_empty() {
-            true => [&self.prefix, logged].concat(),
-            false => format!("{}{:016x}", self.prefix, hash(logged)),
+        if fits && logged.bytes().all(is_label) && !logged.ends_with('-') && !logged.is_empty() {
+            [&self.prefix, logged].concat()
+        } else {
+            format!("{}{:016x}", self.prefix, hash(logged))
         }
     }
 

@@ -94,7 +94,8 @@ impl Player {
     async fn connect(replay: Arc<Replay>, context: Rc<Context>) -> Result<Self, CallError> {
         let plan = &context.shared().plan;
         let target = plan.target.as_ref().ok_or(CallError::Protocol("no API server is named"))?;
-        let (setup_client, mut connections) = (SetupClient::of(plan)?, Vec::new());
+        let setup_client = SetupClient::of(plan)?;
+        let mut connections = Vec::new();
         for number in 0..plan.connections {
             let client = Client::lazy(target, &plan.endpoints, number, JSON);
             client.exchange(ApiRequest::get("/version"), plan.request_timeout).await?;
@@ -117,7 +118,8 @@ impl Player {
         let replay = self.replay.clone();
         let reader = std::thread::spawn(move || schedule::run(&replay, &sender));
         let in_flight = Arc::new(Semaphore::new(limits::REPLAY_IN_FLIGHT_MAX));
-        let (mut order, mut tasks) = (Order::default(), JoinSet::new());
+        let mut order = Order::default();
+        let mut tasks = JoinSet::new();
         while let Some(message) = messages.recv().await.filter(|_| !crate::interrupt::requested()) {
             match message {
                 Message::EndWatch(id) => drop(self.watches.borrow_mut().remove(&id)),
@@ -146,7 +148,8 @@ impl Player {
         mut scheduled: Scheduled,
         permit: OwnedSemaphorePermit,
     ) {
-        let (request, mut ended) = (&scheduled.request, None);
+        let request = &scheduled.request;
+        let mut ended = None;
         if matches!(scheduled.call.action, Action::Watch(_)) {
             let mut watches = self.watches.borrow_mut();
             if watches.len() >= limits::WATCHERS_MAX {
@@ -266,7 +269,8 @@ impl Player {
 
     /// Returns whether another attempt can succeed.
     async fn repair(&self, scheduled: &mut Scheduled, status: u16) -> Result<bool, CallError> {
-        let (request, setup_client) = (&scheduled.request, &self.setup_client);
+        let request = &scheduled.request;
+        let setup_client = &self.setup_client;
         let target =
             request.target.as_ref().filter(|_| scheduled.call.is_ours && request.succeeded());
         let Some(target) = target else { return Ok(false) };
@@ -315,9 +319,10 @@ impl Player {
                     return session.drain(&write).await.map(|_| None);
                 }
                 let response = session.call(&write).await?;
-                match ["", "status"].contains(&&*target.subresource) && method != Method::DELETE {
-                    true => self.replay.retain(target, &response),
-                    false => drop(self.replay.stored().take(target)),
+                if ["", "status"].contains(&&*target.subresource) && method != Method::DELETE {
+                    self.replay.retain(target, &response)
+                } else {
+                    drop(self.replay.stored().take(target))
                 }
                 if target.is("namespaces") && method == Method::DELETE {
                     let mut deleted = self.deleted_namespaces.borrow_mut();

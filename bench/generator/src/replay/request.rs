@@ -51,7 +51,8 @@ pub(super) fn hash(value: impl Hash) -> u64 {
 
 impl Target {
     pub(super) fn of_namespace(name: &str) -> Self {
-        let (version, resource) = ("v1".to_owned(), "namespaces".to_owned());
+        let version = "v1".to_owned();
+        let resource = "namespaces".to_owned();
         Self { version, resource, name: name.to_owned(), ..Self::default() }
     }
 
@@ -61,9 +62,10 @@ impl Target {
     }
 
     pub(super) fn api_version(&self) -> String {
-        match self.group.is_empty() {
-            true => self.version.clone(),
-            false => format!("{}/{}", self.group, self.version),
+        if self.group.is_empty() {
+            self.version.clone()
+        } else {
+            format!("{}/{}", self.group, self.version)
         }
     }
 
@@ -170,16 +172,5 @@ impl Request {
 }
 
 fn percent_decoded(text: &str) -> String {
-    let (mut decoded, mut rest) = (Vec::new(), text.as_bytes());
-    while let [first, tail @ ..] = rest {
-        let digit = |index: usize| char::from(*tail.get(index)?).to_digit(16);
-        let (byte, digits) = match (first, digit(0), digit(1)) {
-            (b'%', Some(high), Some(low)) => ((high * 16 + low) as u8, 2),
-            (b'+', ..) => (b' ', 0),
-            _ => (*first, 0),
-        };
-        decoded.push(byte);
-        rest = &tail[digits..];
-    }
-    String::from_utf8_lossy(&decoded).into_owned()
+    percent_encoding::percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned()
 }

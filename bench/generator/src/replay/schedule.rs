@@ -26,7 +26,8 @@ pub(super) struct Scheduled {
 
 /// Returns at the end of the log, after a signal, or when nobody receives any more.
 pub(super) fn run(replay: &Replay, player: &Sender<Message>) -> Result<(), String> {
-    let (translator, mut origins) = (&replay.translator, replay.origins()?);
+    let translator = &replay.translator;
+    let mut origins = replay.origins()?;
     // The first item takes longest, because the reader fills its windows.
     let mut next = origins.next()?;
     let start = Instant::now();

@@ -94,7 +94,9 @@ impl Replay {
     ) -> Result<u64, String> {
         let failed = |error: CallError| format!("cannot prepare: {error}");
         setup_client.create_lease_namespace().await.map_err(failed)?;
-        let (mut origins, mut batch, mut count) = (self.origins()?, Vec::new(), 0);
+        let mut origins = self.origins()?;
+        let mut batch = Vec::new();
+        let mut count = 0;
         loop {
             if interrupt::requested() {
                 return Err("stopped while preparing".to_owned());
@@ -119,7 +121,8 @@ impl Replay {
             }
             if has_ended || batch.len() == limits::REPLAY_IN_FLIGHT_MAX {
                 let creations = batch.drain(..).map(|request| {
-                    let (replay, setup_client) = (self.clone(), setup_client.clone());
+                    let replay = self.clone();
+                    let setup_client = setup_client.clone();
                     // Its first request tries again: its namespace may come later. If the server
                     // still refuses the object, that request fails and names the cause.
                     async move {
@@ -198,7 +201,8 @@ pub(super) async fn remove_objects(
         let page = setup_client.metadata_page(NAMESPACES, "", &mut token).await?;
         let names = page.iter().filter_map(|namespace| namespace["metadata"]["name"].as_str());
         let removals = names.filter(|name| is_ours(name)).map(|name| {
-            let (setup_client, name) = (setup_client.clone(), name.to_owned());
+            let setup_client = setup_client.clone();
+            let name = name.to_owned();
             async move { Box::pin(remove_namespace(&setup_client, &name)).await }
         });
         concurrently(limits::CLEANUP_NAMESPACES_IN_FLIGHT, removals).await?;

@@ -75,7 +75,8 @@ impl Survey {
     }
 
     fn place(&mut self, request: &Request, pod: &Target) {
-        let (body, is_binding) = (request.body(), pod.subresource == "binding");
+        let body = request.body();
+        let is_binding = pod.subresource == "binding";
         let named = if is_binding { &body["target"]["name"] } else { &body["spec"]["nodeName"] };
         let node = request.node().or(named.as_str()).filter(|name| !name.is_empty()).map(hash);
         let has_room = self.placements.len() < limits::REPLAY_TRACKED_MAX;

@@ -33,12 +33,13 @@ pub struct Tally {
 impl Tally {
     /// The name under which a request is counted and timed, such as `patch pods/status`.
     pub(super) fn row(&mut self, request: &Request) -> &'static str {
-        let (verb, path) =
-            (&*request.verb, request.uri.split(['/', '?']).nth(1).unwrap_or_default());
+        let verb = &*request.verb;
+        let path = request.uri.split(['/', '?']).nth(1).unwrap_or_default();
         let (words, row) = match &request.target {
             None => ([verb, path, ""], format!("{verb} /{path}")),
             Some(target) => {
-                let (resource, subresource) = (&*target.resource, &*target.subresource);
+                let resource = &*target.resource;
+                let subresource = &*target.subresource;
                 let slash = if subresource.is_empty() { "" } else { "/" };
                 ([verb, resource, subresource], format!("{verb} {resource}{slash}{subresource}"))
             }
@@ -84,8 +85,8 @@ impl Tally {
             let mut largest: Vec<_> = rows.iter().collect();
             largest.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
             let names: Vec<&str> = largest.iter().take(ROWS_SHOWN).map(|(row, _)| **row).collect();
-            let (total, more) =
-                (number(rows.values().sum()), if rows.len() > ROWS_SHOWN { ", ..." } else { "" });
+            let total = number(rows.values().sum());
+            let more = if rows.len() > ROWS_SHOWN { ", ..." } else { "" };
             let _ = writeln!(out, "  {label}  {total} x {reason} ({}{more})", names.join(", "));
         }
         out

@@ -80,7 +80,8 @@ impl Timeline {
     }
 
     fn add(&mut self, event: AuditEvent) {
-        let (line, stage) = (self.events.line, event.stage);
+        let line = self.events.line;
+        let stage = event.stage;
         let received = event.request_received_timestamp.0;
         let logged = event.stage_timestamp.map_or(received, |time| time.0);
         let behind = self.latest_read.saturating_sub(logged.saturating_add(self.shift));

@@ -104,7 +104,8 @@ impl Translator {
             return Err("it was not authenticated");
         }
         let Some(target) = &request.target else {
-            let (path, user) = (other_path(request)?, self.user(request, None)?);
+            let path = other_path(request)?;
+            let user = self.user(request, None)?;
             return Ok(Call { path, action: Action::Read, user, is_ours: false });
         };
         let words = [&target.group, &target.version, &target.resource, &target.subresource];
@@ -149,10 +150,8 @@ impl Translator {
         let Address { namespace, name, .. } = self.address(target);
         let is_whole =
             target.subresource.is_empty() && (request.creates() || request.verb == "update");
-        let (mut logged, size) = match is_whole {
-            true => (request.body(), request.body_bytes()),
-            false => (Value::Null, 0),
-        };
+        let (mut logged, size) =
+            if is_whole { (request.body(), request.body_bytes()) } else { (Value::Null, 0) };
         if let Some(labels) = request.labels.as_ref().filter(|_| logged.is_null()) {
             logged = json!({"metadata": {"labels": labels}});
         }
@@ -172,7 +171,8 @@ impl Translator {
         if !self.impersonates {
             return Ok(None);
         }
-        let (mut user, mut groups) = (request.user.clone(), request.groups.clone());
+        let mut user = request.user.clone();
+        let mut groups = request.groups.clone();
         if let Some(node) = request.node() {
             let pod = written.filter(|target| target.is("pods"));
             let placed = pod.and_then(|pod| self.survey.placement(pod).node);
@@ -201,7 +201,8 @@ impl Translator {
     /// The log's resource versions and continue tokens mean nothing to another server. A read that
     /// a cache may serve stays one, and a later page is requested as a first one.
     fn read(&self, request: &Request, target: &Target) -> Result<(String, Action), Skip> {
-        let (address, is_get) = (self.address(target), request.verb == "get");
+        let address = self.address(target);
+        let is_get = request.verb == "get";
         let mut query = parameters(request, &["timeout"]);
         let version = request.parameter("resourceVersion").filter(|version| !version.is_empty());
         let from_cache = version.as_ref().map(|_| ("resourceVersion", "0".to_owned()));
@@ -247,7 +248,8 @@ impl Translator {
         target: &Target,
         kind: &Kind,
     ) -> Result<(String, Action), Skip> {
-        let (verb, address) = (&*request.verb, self.address(target));
+        let verb = &*request.verb;
+        let address = self.address(target);
         if kind.scope == Scope::Review && verb == "create" && target.subresource.is_empty() {
             let path = format!("{}/{}", root(target), target.resource);
             return Ok((
@@ -291,7 +293,8 @@ impl Translator {
         kind: &Kind,
         query: &mut Vec<(&'static str, String)>,
     ) -> Result<Action, Skip> {
-        let (logged, name) = (request.body(), self.names.object(target, &target.name));
+        let logged = request.body();
+        let name = self.names.object(target, &target.name);
         let subresource = |api_version: &str, kind: &str| json!({"apiVersion": api_version, "kind": kind, "metadata": {"name": name}});
         Ok(match (&*request.verb, &*target.subresource) {
             ("create", "") => json_write(Method::POST, &self.object(request, target, kind)),
@@ -393,9 +396,10 @@ fn other_path(request: &Request) -> Result<String, Skip> {
         _ => false,
     };
     let is_plain = |segment: &&str| !segment.is_empty() && is_word(segment);
-    match request.verb == "get" && is_known && segments[2..].iter().all(is_plain) {
-        true => Ok(path.to_owned()),
-        false => Err("it is not a read of discovery, health, version, metrics or OpenAPI"),
+    if request.verb == "get" && is_known && segments[2..].iter().all(is_plain) {
+        Ok(path.to_owned())
+    } else {
+        Err("it is not a read of discovery, health, version, metrics or OpenAPI")
     }
 }
 

@@ -241,12 +241,14 @@ impl EndedWindow {
 }
 
 fn difference(first: &[Scrape], last: &[Scrape]) -> Result<(Duration, u64), String> {
-    let (mut cpu, mut resident) = (Duration::ZERO, 0);
+    let mut cpu = Duration::ZERO;
+    let mut resident = 0;
     for (first, last) in first.iter().zip(last) {
         if first.matches.iter().any(|earlier| last.matches.contains(earlier)) {
             continue; // a further address of a process that has been counted
         }
-        let (first, last) = (&first.process, &last.process);
+        let first = &first.process;
+        let last = &last.process;
         // A start time is derived from the time of the boot, which can move by a second.
         if last.start_unix_seconds > first.start_unix_seconds.map(|start| start + 1.0) {
             return Err("the start time in /metrics changed: the server restarted".to_owned());
@@ -269,7 +271,8 @@ impl Costs {
             server.cpu_us_per_operation = server.cpu_cores * 1e6 / operations_per_second.max(1e-9);
         }
         // Each divided all of the bytes by its own operations.
-        (self.written_bytes_per_operation, self.written_bytes_source) = (None, None);
+        self.written_bytes_per_operation = None;
+        self.written_bytes_source = None;
         self.host.merge(&other.host);
         self.loader_cores = self.loader_cores.max(other.loader_cores);
         self.loader_resident_peak_bytes =

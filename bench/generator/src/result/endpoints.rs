@@ -29,7 +29,8 @@ pub struct EndpointResult {
 impl EndpointResult {
     fn add(&mut self, histogram: &SavedHistogram) {
         self.histogram.add(histogram);
-        (self.operations, self.latency) = (self.histogram.0.len(), self.histogram.latencies());
+        self.operations = self.histogram.0.len();
+        self.latency = self.histogram.latencies();
     }
 
     fn add_part(&mut self, name: &str, histogram: &SavedHistogram) {

@@ -107,7 +107,7 @@ impl Parameters {
         };
         let (watchers, list_limit, serializable) = match plan.kind {
             Kind::Watch { watchers, .. } => (Some(watchers), None, false),
-            Kind::Range { list_limit, serializable } => (None, list_limit, serializable),
+            Kind::Range { list_limit, serializable, .. } => (None, list_limit, serializable),
             Kind::Kube(mix) if mix.watchers > 0 => (Some(mix.watchers), None, false),
             _ => (None, None, false),
         };

@@ -101,7 +101,8 @@ mod tests {
         log.finish().unwrap();
         drop(log);
 
-        let (mut read, mut bases) = (Vec::new(), 0);
+        let mut read = Vec::new();
+        let mut bases = 0;
         for entry in IntervalLogIterator::new(&bytes) {
             match entry.unwrap() {
                 LogEntry::Interval(interval) => {

@@ -67,7 +67,8 @@ impl PerfData {
 
 /// The results of `etcd`, `kube` and `compare`. Repetitions of a run are numbered as rounds.
 pub fn of_runs(runs: &[SavedRun]) -> PerfData {
-    let (mut all, mut rounds) = (PerfData::default(), BTreeMap::new());
+    let mut all = PerfData::default();
+    let mut rounds = BTreeMap::new();
     for run in runs {
         let mut labels = Labels::from([
             ("Server", run.details.label.clone()),

@@ -23,7 +23,8 @@ pub struct RoleResult {
 
 impl ByRole {
     pub fn of(endpoints: &ByEndpoint, leader_address: &str) -> Self {
-        let (mut leader, mut followers) = (SavedHistogram::default(), SavedHistogram::default());
+        let mut leader = SavedHistogram::default();
+        let mut followers = SavedHistogram::default();
         for one in &endpoints.0 {
             let role = if one.endpoint == leader_address { &mut leader } else { &mut followers };
             role.add(&one.histogram);

@@ -183,7 +183,8 @@ impl SavedRun {
 
 impl RunResult {
     pub fn saved(&self) -> SavedRun {
-        let (figures, parameters) = (&self.figures, &self.figures.asked);
+        let figures = &self.figures;
+        let parameters = &self.figures.asked;
         SavedRun {
             parameters: serde_json::from_value(serde_json::json!(parameters))
                 .expect("the fields have the same names"),
@@ -254,7 +255,8 @@ impl Observer for Collector {
         if is_last && (length.is_zero() || length.as_secs_f64() < previous / 4.0) {
             return;
         }
-        let (latency, seconds) = (Latencies::of(&metrics.latencies), length.as_secs_f64());
+        let latency = Latencies::of(&metrics.latencies);
+        let seconds = length.as_secs_f64();
         self.timeline.push(TimePoint {
             seconds: (start + length).as_secs_f64(),
             operations_per_second: metrics.operations() as f64 / seconds.max(1e-9),

@@ -29,7 +29,8 @@ pub fn warnings(figures: &Figures) -> Vec<String> {
     if failed > 0 {
         warnings.push(failure_warning(figures.operations, failed, figures.unsent));
     }
-    let (threads, loader_cores) = (figures.parameters().threads, loader_cores(figures));
+    let threads = figures.parameters().threads;
+    let loader_cores = loader_cores(figures);
     if loader_was_the_limit(figures) {
         warnings.push(format!(
             "the load generator was the limit: its {threads} threads kept {loader_cores:.2} cores \

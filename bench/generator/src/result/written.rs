@@ -73,7 +73,8 @@ fn devices_of(pid: u32) -> impl Iterator<Item = u64> {
 }
 
 fn written_to(device: u64) -> Option<u64> {
-    let (major, minor) = (rustix::fs::major(device), rustix::fs::minor(device));
+    let major = rustix::fs::major(device);
+    let minor = rustix::fs::minor(device);
     let statistics =
         std::fs::read_to_string(format!("/sys/dev/block/{major}:{minor}/stat")).ok()?;
     Some(statistics.split_whitespace().nth(6)?.parse::<u64>().ok()? * SECTOR_BYTES)

@@ -46,7 +46,8 @@ impl ApiServer {
     /// Starts a Mainstay for each member, or as many kube-apiservers on as many members of etcd, and
     /// imposes the conditions once all are ready.
     pub(crate) fn start_on(testbed: &Testbed, peer: &Peer, label: &str) -> Result<Self, String> {
-        let (started, members) = (Instant::now(), testbed.members);
+        let started = Instant::now();
+        let members = testbed.members;
         let (mut store, fronts, kubeconfig, ports) = match (peer.kind, &peer.store) {
             (PeerKind::Mainstay, _) => {
                 let store = Fleet::launch(testbed, peer, label, members, true)?;
@@ -69,7 +70,8 @@ impl ApiServer {
             let log = fronts.first().map_or_else(|| store.log_end(), |(front, ..)| front.log_end());
             format!("{}: {error}; the end of its log:\n{log}", peer.name)
         })?;
-        let (peer, ready_after) = (peer.clone(), started.elapsed());
+        let peer = peer.clone();
+        let ready_after = started.elapsed();
         if let Some(webhook) = &testbed.webhook {
             let installed = production::install(webhook, &target, &endpoints);
             installed.map_err(|error| format!("{}: --production: {error}", peer.name))?;
@@ -188,7 +190,8 @@ fn start_kube_apiservers(
     store: &Fleet,
 ) -> Result<(Fronts, PathBuf), String> {
     let members = (0..store.size()).filter_map(|member| store.server(member));
-    let (mut fronts, mut identities) = (Vec::new(), PathBuf::new());
+    let mut fronts = Vec::new();
+    let mut identities = PathBuf::new();
     for (member, etcd) in members.enumerate() {
         let directory = testbed.directory(&format!("{label}-api{member}"))?;
         let [port, _] = free_ports()?;

@@ -48,7 +48,8 @@ struct Address {
 
 impl Address {
     fn new(testbed: &Testbed) -> Result<Self, String> {
-        let (ports, is_direct) = (free_ports()?, testbed.conditions.round_trip.is_zero());
+        let ports = free_ports()?;
+        let is_direct = testbed.conditions.round_trip.is_zero();
         let advertised_port = if is_direct { ports[1] } else { free_ports()?[0] };
         Ok(Self { ports, advertised_port, proxy: None })
     }
@@ -239,7 +240,8 @@ impl Fleet {
         directory: ScratchDirectory,
         state: &str,
     ) -> Result<Server, String> {
-        let (name, cluster) = (format!("m{member}"), self.initial_cluster());
+        let name = format!("m{member}");
+        let cluster = self.initial_cluster();
         let Address { ports, advertised_port, ref mut proxy } = self.addresses[member];
         if advertised_port != ports[1] && proxy.is_none() {
             let round_trip = self.delays.delay(self.testbed.conditions.round_trip);
@@ -247,9 +249,10 @@ impl Fleet {
         }
         let config = MemberConfig { name: &name, ports, cluster: &cluster, state };
         let data = directory.path().join(DATA);
-        let mut flags = match self.is_single_node {
-            true => self.peer.flags(&data, ports),
-            false => self.peer.proxied_member_flags(&data, &config, advertised_port),
+        let mut flags = if self.is_single_node {
+            self.peer.flags(&data, ports)
+        } else {
+            self.peer.proxied_member_flags(&data, &config, advertised_port)
         };
         if let Some(port) = self.secure_ports.get(member) {
             let serve = ["serve", "--bind-address=127.0.0.1", &format!("--secure-port={port}")];

@@ -43,7 +43,7 @@ impl MachineInfo {
             memory_bytes: memory(&read("/proc/meminfo")),
             kernel: format!("Linux {}", read("/proc/sys/kernel/osrelease").trim()),
             filesystem: mount_of(&read("/proc/self/mounts"), &directory).unwrap_or_default(),
-            tool_version: mainstay_version::VERSION.to_owned(),
+            tool_version: env!("CARGO_PKG_VERSION").to_owned(),
             command: without_passwords(words).map(quoted).collect::<Vec<_>>().join(" "),
         }
     }
@@ -66,8 +66,10 @@ fn mount_of(mounts: &str, path: &Path) -> Option<String> {
         .lines()
         .filter_map(|line| {
             let mut fields = line.split(' ');
-            let (device, at) = (fields.next()?, fields.next()?);
-            let (kind, options) = (fields.next()?, fields.next()?);
+            let device = fields.next()?;
+            let at = fields.next()?;
+            let kind = fields.next()?;
+            let options = fields.next()?;
             path.starts_with(at).then_some((at.len(), kind, device, options))
         })
         .max_by_key(|(length, ..)| *length)?;

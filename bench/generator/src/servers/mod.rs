@@ -6,6 +6,7 @@ pub mod api_server;
 pub mod fleet;
 pub mod machine;
 pub mod peer;
+pub mod release;
 pub mod server;
 pub mod settle;
 pub mod subject;

@@ -69,7 +69,8 @@ impl Peer {
         if name.trim().is_empty() {
             return Err(bad());
         }
-        let (name, arguments) = (name.trim().to_owned(), words.collect());
+        let name = name.trim().to_owned();
+        let arguments = words.collect();
         Ok(Self { name, kind, path, arguments, store: None })
     }
 

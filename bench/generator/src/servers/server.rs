@@ -64,7 +64,8 @@ impl ScratchDirectory {
     /// The end of the log of the servers that ran here.
     pub(super) fn log(&self) -> String {
         let read = || -> std::io::Result<String> {
-            let (mut file, mut bytes) = (File::open(self.path.join("log"))?, Vec::new());
+            let mut file = File::open(self.path.join("log"))?;
+            let mut bytes = Vec::new();
             let skipped = file.metadata()?.len().saturating_sub(limits::SAVED_LOG_BYTES);
             file.seek(SeekFrom::Start(skipped))?;
             file.take(limits::SAVED_LOG_BYTES).read_to_end(&mut bytes)?;
@@ -337,7 +338,8 @@ mod tests {
 
     #[test]
     fn a_slow_start_gets_few_probes_and_is_timed_to_a_percent() {
-        let (mut elapsed, mut probes) = (Duration::ZERO, 0);
+        let mut elapsed = Duration::ZERO;
+        let mut probes = 0;
         while elapsed < Duration::from_secs(10) {
             elapsed += probe_pause(elapsed);
             probes += 1;

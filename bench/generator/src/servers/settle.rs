@@ -23,7 +23,8 @@ async fn await_idle(
 ) -> Result<Option<String>, String> {
     let mut cores = 0.0;
     for _ in 0..limits::SETTLE_PERIODS_MAX {
-        let (before, started) = (cpu_time()?, Instant::now());
+        let before = cpu_time()?;
+        let started = Instant::now();
         tokio::time::sleep(period).await;
         cores = cpu_time()?.saturating_sub(before).div_duration_f64(started.elapsed());
         if cores < idle_cores || interrupt::requested() {

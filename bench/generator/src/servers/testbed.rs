@@ -48,7 +48,8 @@ impl Testbed {
 
     /// Imposes nothing, and has no floor.
     pub fn plain(parent: &Path, members: usize) -> Self {
-        let (conditions, record) = (Conditions::default(), Arc::default());
+        let conditions = Conditions::default();
+        let record = Arc::default();
         Self { parent: parent.to_owned(), members, conditions, user: None, webhook: None, record }
     }
 
@@ -136,7 +137,9 @@ pub fn probed_directory(
 fn outdated_store(name: &str, version: &str) -> Option<String> {
     let mut numbers = version.strip_prefix("etcd Version: ")?.split(['.', '-', '+']);
     let mut next = || numbers.next()?.parse::<u32>().ok();
-    let (major, minor, patch) = (next()?, next()?, next()?);
+    let major = next()?;
+    let minor = next()?;
+    let patch = next()?;
     let effect = match (major, minor, patch) {
         (4.., ..) | (3, 6.., _) => return None,
         // These have the progress notifications that kube-apiserver needs.

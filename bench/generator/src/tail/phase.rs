@@ -63,7 +63,8 @@ pub type Work = Result<String, CallError>;
 fn puts(prefix: &str, keys: Range<u64>, value_bytes: usize, random: &mut Random) -> Vec<u8> {
     let mut transaction = Vec::new();
     for key in keys {
-        let (mut put, mut value) = (Vec::new(), vec![0; value_bytes]);
+        let mut put = Vec::new();
+        let mut value = vec![0; value_bytes];
         value.as_chunks_mut().0.fill_with(|| random.bits().to_le_bytes());
         put_bytes(&mut put, 1, format!("{prefix}{key:08}").as_bytes());
         put_bytes(&mut put, 2, &value);
@@ -74,11 +75,12 @@ fn puts(prefix: &str, keys: Range<u64>, value_bytes: usize, random: &mut Random)
 
 /// Writes each key twice, so that a compaction has as much to remove as to keep.
 pub(super) async fn fill(members: &Members, keys: u64) -> Result<(), CallError> {
-    let (firsts, mut random) = ((0..keys).step_by(FILL_KEYS_PER_TXN as usize), Random::new(1));
+    let firsts = (0..keys).step_by(FILL_KEYS_PER_TXN as usize);
+    let mut random = Random::new(1);
     let writes = firsts.clone().chain(firsts).map(|first| {
         let keys = first..keys.min(first + FILL_KEYS_PER_TXN);
-        let (request, client) =
-            (puts(FILL_PREFIX, keys, FILL_VALUE_BYTES, &mut random), members[0].clone());
+        let request = puts(FILL_PREFIX, keys, FILL_VALUE_BYTES, &mut random);
+        let client = members[0].clone();
         async move { client.call(TXN, &request).await.map(drop) }
     });
     concurrently(WRITES_IN_FLIGHT, writes).await.map(drop)
@@ -88,7 +90,8 @@ pub(super) async fn fill(members: &Members, keys: u64) -> Result<(), CallError> 
 pub(super) async fn lists(members: &Members, keys: u64, end: Instant) -> Work {
     let mut count = 0;
     while Instant::now() < end {
-        let (mut pages, mut listed) = (Pages::of_prefix(FILL_PREFIX, limits::LIST_PAGE), 0);
+        let mut pages = Pages::of_prefix(FILL_PREFIX, limits::LIST_PAGE);
+        let mut listed = 0;
         while let Some(page) = pages.next(&members[count % members.len()]).await? {
             listed += page.len() as u64;
         }
@@ -102,7 +105,8 @@ pub(super) async fn lists(members: &Members, keys: u64, end: Instant) -> Work {
 
 /// Downloads one backup after another, and discards them.
 pub(super) async fn backups(members: &Members, end: Instant) -> Work {
-    let (mut count, mut bytes) = (0, 0);
+    let mut count = 0;
+    let mut bytes = 0;
     while Instant::now() < end {
         let download = async {
             let channel = members[count % members.len()].channel().await?;
@@ -123,8 +127,8 @@ pub(super) async fn bulk_writes(members: &Members, end: Instant) -> Work {
     let start = Instant::now();
     let slots = (0..u32::MAX).map(|slot| (slot, start + BULK_PERIOD * slot));
     let writes = slots.take_while(|(_, due)| Instant::now().max(*due) < end).map(|(slot, due)| {
-        let (client, key) =
-            (members[slot as usize % members.len()].clone(), u64::from(slot) % BULK_KEYS);
+        let client = members[slot as usize % members.len()].clone();
+        let key = u64::from(slot) % BULK_KEYS;
         async move {
             tokio::time::sleep_until(due.into()).await;
             let request =

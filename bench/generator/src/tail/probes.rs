@@ -85,7 +85,8 @@ impl Probes {
         while !self.is_stopped() {
             std::thread::sleep(COST_PERIOD);
             let mut meter = self.meter();
-            let (before, resident) = (meter.costs.cpu(), meter.costs.sample());
+            let before = meter.costs.cpu();
+            let resident = meter.costs.sample();
             let since = std::mem::replace(&mut meter.sampled_at, Instant::now());
             self.trace.observe(since, |slice| {
                 slice.cpu += meter.costs.cpu().saturating_sub(before);

@@ -87,7 +87,8 @@ impl Span {
         if let Some([last, rest]) = self.slices.get_mut(whole - 1..) {
             last.latencies_us.add(&rest.latencies_us).expect("the histogram grows");
             last.failed += rest.failed;
-            let (own, rest) = (&mut last.sample, rest.sample);
+            let own = &mut last.sample;
+            let rest = rest.sample;
             for (own, rest) in [
                 (&mut own.max_us, rest.max_us),
                 (&mut own.disk_probe_us, rest.disk_probe_us),
@@ -132,7 +133,8 @@ impl Trace {
 
     /// Begins a span now. What is due before the first one is not recorded.
     pub fn mark(&self) -> Instant {
-        let (mut spans, start) = (self.locked(), Instant::now());
+        let mut spans = self.locked();
+        let start = Instant::now();
         spans.push(Span {
             start,
             slice_length: self.slice_length,
@@ -196,8 +198,10 @@ mod tests {
 
     #[test]
     fn a_request_belongs_to_the_phase_in_which_it_was_due() {
-        let (trace, endpoint) = (Trace::new(Duration::ZERO), Endpoint::parse("a:1").unwrap());
-        let (ms, first) = (Duration::from_millis, trace.mark());
+        let trace = Trace::new(Duration::ZERO);
+        let endpoint = Endpoint::parse("a:1").unwrap();
+        let ms = Duration::from_millis;
+        let first = trace.mark();
         std::thread::sleep(ms(1));
         let second = trace.mark();
         for (due, outcome) in [

@@ -39,6 +39,13 @@ impl Holding {
         Holding { total: self.total.clone(), bytes: bytes.into() }
     }
 
+    /// This holding with further bytes, which a measurement has not seen.
+    #[must_use]
+    pub fn and(self, bytes: usize) -> Holding {
+        self.set(self.bytes.load(Relaxed) + bytes);
+        self
+    }
+
     pub fn set(&self, bytes: usize) {
         self.total.fetch_add(bytes.wrapping_sub(self.bytes.swap(bytes, Relaxed)), Relaxed);
     }
@@ -48,6 +55,11 @@ impl Drop for Holding {
     fn drop(&mut self) {
         self.set(0);
     }
+}
+
+/// The bytes of one owner.
+pub fn held_bytes(owner: &str) -> usize {
+    TOTALS.locked(|all| all.get(owner).map_or(0, |total| total.load(Relaxed)))
 }
 
 /// The bytes of each owner.

@@ -123,7 +123,8 @@ impl<V> Cache<V> {
     /// Applies a change of the allowance. Every lookup does so; a large cache calls it also while idle.
     #[inline]
     pub fn follow_limit(&mut self) {
-        let (limit, entries) = (self.allowance.limit_bytes() as u64, self.map.len());
+        let limit = self.allowance.limit_bytes() as u64;
+        let entries = self.map.len();
         if limit != self.map.capacity() {
             self.map.set_capacity(limit);
             self.report(entries);

@@ -13,7 +13,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::sync::{Arc, Weak};
 
-pub use holding::{Holding, holdings};
+pub use holding::{Holding, held_bytes, holdings};
 pub use map::Cache;
 pub use slot::{Slot, SlotCache};
 
@@ -63,8 +63,8 @@ pub struct Allowance {
 impl Allowance {
     /// Caches of one `name`, such as those of several cores, are reported together.
     pub fn new(name: &'static str, size: Size) -> Arc<Allowance> {
-        let (limit_bytes, (bytes, hits, misses, evictions)) =
-            (size.limit_bytes().into(), Default::default());
+        let limit_bytes = size.limit_bytes().into();
+        let (bytes, hits, misses, evictions) = Default::default();
         let new = Arc::new(Allowance { name, size, limit_bytes, bytes, hits, misses, evictions });
         ALLOWANCES.locked(|all| {
             all.retain(|one| one.strong_count() > 0);

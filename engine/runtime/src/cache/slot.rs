@@ -89,7 +89,8 @@ impl Slot {
         cache: &'static ServerLocal<SlotCache>,
     ) -> Option<Arc<T>> {
         let filling = self.filling.lock();
-        let (known, key) = (filling.entry.upgrade(), filling.key());
+        let known = filling.entry.upgrade();
+        let key = filling.key();
         drop(filling);
         // The lookup only records the use, so a core need not wait for it.
         cache.with(|cache| {
@@ -106,7 +107,7 @@ impl Slot {
         cache: &'static ServerLocal<SlotCache>,
         make: impl FnOnce() -> T,
     ) -> Arc<T> {
-        let may_wait = Section::LIMITED.with_slice() == Section::LIMITED;
+        let may_wait = Section::LIMITED.with_inline_budget() == Section::LIMITED;
         let _making =
             may_wait.then(|| self.making.lock().unwrap_or_else(std::sync::PoisonError::into_inner));
         self.is_filled()

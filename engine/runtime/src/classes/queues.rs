@@ -62,9 +62,10 @@ impl Queues {
     pub(crate) fn try_begin(&mut self, class: Class, is_new: bool, now_us: u64) -> bool {
         self.end_slice(now_us);
         let queue = &self.queues[class as usize];
-        let may_begin = match is_new {
-            true => queue.credit_us > 0 && !queue.is_contended,
-            false => queue.credit_us > -((RESUME_DEBT_US * self.slowdown) as i64),
+        let may_begin = if is_new {
+            queue.credit_us > 0 && !queue.is_contended
+        } else {
+            queue.credit_us > -((RESUME_DEBT_US * self.slowdown) as i64)
         };
         if class == Class::Urgent {
             self.short_periods = if is_new && may_begin { SHORT_PERIODS } else { 0 };
@@ -79,7 +80,8 @@ impl Queues {
         let took_us = now_us.saturating_sub(begun_us);
         self.charge(class, took_us);
         if let Some(Position { group, user, .. }) = position {
-            let (queue, took_us) = (&mut self.queues[class as usize], took_us.min(CLASS_DEBT_US));
+            let queue = &mut self.queues[class as usize];
+            let took_us = took_us.min(CLASS_DEBT_US);
             queue.waiting.charge(group, user, took_us);
             queue.slice_ns = (7 * queue.slice_ns + 1000 * took_us) / 8;
         }
@@ -193,7 +195,8 @@ impl Queues {
         let mut woken = Vec::new();
         for queue in self.queues.iter_mut().filter(|queue| queue.is_contended) {
             queue.waiting.prune();
-            (queue.is_contended, queue.first_woken) = (queue.waiting.len() > 0, None);
+            queue.is_contended = queue.waiting.len() > 0;
+            queue.first_woken = None;
             for _ in 0..(1000 * queue.credit_us.max(0) as u64).div_ceil(queue.slice_ns + 1) {
                 let Some((arrival, waker)) = queue.waiting.pop() else { break };
                 queue.first_woken.get_or_insert(arrival);

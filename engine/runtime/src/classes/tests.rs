@@ -22,7 +22,9 @@ struct Load {
 
 /// The percent of a simulated core that each load gets, beside other work in every round.
 fn percents<const N: usize>(loads: [Load; N], unclassified_us: u64) -> [u64; N] {
-    let (mut queues, mut now_us, mut spent_us) = (Queues::new(1, 0), 0, [0; N]);
+    let mut queues = Queues::new(1, 0);
+    let mut now_us = 0;
+    let mut spent_us = [0; N];
     let mut clients = Vec::new();
     for (number, load) in loads.iter().enumerate() {
         let users = load.users.clone().cycle().take(load.clients);
@@ -111,7 +113,8 @@ fn no_other_user_waits_behind_a_backlog() {
 
 #[test]
 fn begun_requests_precede_new_ones_within_a_bounded_debt() {
-    let (mut queues, class) = (Queues::new(1, 0), Class::Ordinary);
+    let mut queues = Queues::new(1, 0);
+    let class = Class::Ordinary;
     queues.enqueue(class, LEVEL, 1, true);
     assert!(!queues.try_begin(class, true, 0));
     let refused_us = (0..).step_by(100).find(|now_us| !queues.try_begin(class, false, *now_us));

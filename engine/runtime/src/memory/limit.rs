@@ -42,7 +42,8 @@ fn limit_files(mount: &str, groups: &str) -> Option<Vec<PathBuf>> {
     let has_memory = |list: &str| list.split(',').any(|name| name == "memory");
     let (place, file_system) = mount.split_once(" - ")?;
     let mut place = place.split(' ').skip(3);
-    let (root, mount_point) = (place.next()?, Path::new(place.next()?));
+    let root = place.next()?;
+    let mount_point = Path::new(place.next()?);
     let (is_v2, names) = match file_system.split(' ').collect::<Vec<_>>()[..] {
         ["cgroup2", ..] => (true, &["memory.max", "memory.high"][..]),
         ["cgroup", _, options] if has_memory(options) => (false, &["memory.limit_in_bytes"][..]),

@@ -69,7 +69,8 @@ impl<T> Share<T> {
     pub(super) fn take(&self, waker: &Waker) -> Option<(T, Counted)> {
         let mut cores = self.balancer.lock();
         let own = &mut cores[self.core];
-        let (next, _replaced) = (own.queue.pop_front(), own.waker.replace(waker.clone()));
+        let next = own.queue.pop_front();
+        let _replaced = own.waker.replace(waker.clone());
         // Dropping a waker may run other code.
         drop(cores);
         next
@@ -123,14 +124,16 @@ mod tests {
         let balancer = Balancer::new(3);
         let first = balancer.join(0);
         let own: Vec<_> = (0..9).filter_map(|connection| first.assign(connection)).collect();
-        let (second, third) = (taken(&balancer.join(1)), taken(&balancer.join(2)));
+        let second = taken(&balancer.join(1));
+        let third = taken(&balancer.join(2));
         assert_eq!([own.len(), second.len(), third.len()], [3, 3, 3]);
     }
 
     #[test]
     fn a_core_whose_connections_ended_gets_the_next() {
         let balancer = Balancer::new(2);
-        let (first, second) = (balancer.join(0), balancer.join(1));
+        let first = balancer.join(0);
+        let second = balancer.join(1);
         let _own: Vec<_> = (0..4).filter_map(|connection| first.assign(connection)).collect();
         drop(taken(&second));
         assert!(first.assign(4).is_none() && first.assign(5).is_none());
@@ -140,7 +143,8 @@ mod tests {
     #[test]
     fn a_stalled_or_closed_core_is_left_out() {
         let balancer = Balancer::new(3);
-        let (first, stalled) = (balancer.join(0), balancer.join(1));
+        let first = balancer.join(0);
+        let stalled = balancer.join(1);
         drop(balancer.join(2));
         let count = 4 * HANDED_OVER_CONNECTIONS;
         let own: Vec<_> = (0..count).filter_map(|connection| first.assign(connection)).collect();

@@ -78,9 +78,10 @@ impl Sockets {
             Ok(bytes) => _ = side.consume(bytes),
             Err(errno) => side.failed(errno),
         }
-        match side.is_exhausted {
-            true => self.await_ready(state, number, Direction::Write),
-            false => self.restage(state, number),
+        if side.is_exhausted {
+            self.await_ready(state, number, Direction::Write)
+        } else {
+            self.restage(state, number)
         }
     }
 

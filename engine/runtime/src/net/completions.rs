@@ -126,7 +126,8 @@ impl State {
         if is_dropped {
             ring.buffers.release(side.consume(side.bytes.len()));
         }
-        let (waker, is_behind) = (side.waker.take(), side.charged_bytes > UNREAD_BYTES);
+        let waker = side.waker.take();
+        let is_behind = side.charged_bytes > UNREAD_BYTES;
         if is_behind {
             self.cancel(ring, Operation::Input, number);
         }
@@ -152,11 +153,13 @@ impl Sockets {
     pub(super) fn exchange(&self, ring: &Ring, timeout: Option<Duration>) {
         // Unwinding would free bytes that are being sent.
         let _guard = AbortOnPanic::begin();
-        let (waits, events) = (timeout != Some(Duration::ZERO), ring.events());
+        let waits = timeout != Some(Duration::ZERO);
+        let events = ring.events();
         let mut sends = self.push_sends(ring, waits);
-        match waits {
-            true => ring.wait(sends + 1, timeout),
-            false => ring.poll(),
+        if waits {
+            ring.wait(sends + 1, timeout)
+        } else {
+            ring.poll()
         }
         // No waker runs while the kernel reads a socket's bytes.
         let mut woken = self.woken.take();
@@ -168,9 +171,10 @@ impl Sockets {
             }
             if sends > 0 {
                 let now_us = monotonic_us();
-                match now_us < *spins_until_us.get_or_insert(now_us + SEND_SPIN_US) {
-                    true => ring.poll(),
-                    false => ring.wait(1, None),
+                if now_us < *spins_until_us.get_or_insert(now_us + SEND_SPIN_US) {
+                    ring.poll()
+                } else {
+                    ring.wait(1, None)
                 }
             } else if ring.has_deferred_work() && ring.events() - events < SOCKETS_AT_ONCE as u64 {
                 // The kernel completes only about 20 operations per call.
@@ -194,8 +198,10 @@ impl Sockets {
     /// Returns the number of sends. If the core `waits` for one completion more than that, a send
     /// that falls short must end the wait: it fails a linked no-op, which only then completes.
     fn push_sends(&self, ring: &Ring, waits: bool) -> usize {
-        let (mut all, mut staged) = (self.all.borrow_mut(), self.staged.borrow_mut());
-        let (count, mut sends) = (staged.len().min(SENDS_AT_ONCE), 0);
+        let mut all = self.all.borrow_mut();
+        let mut staged = self.staged.borrow_mut();
+        let count = staged.len().min(SENDS_AT_ONCE);
+        let mut sends = 0;
         for number in staged.drain(..count) {
             let Some(state) = all.get_mut(number) else { continue };
             let socket = types::Fd(state.socket.as_raw_fd());
@@ -205,10 +211,8 @@ impl Sockets {
             let send = send.build().user_data(Token::Send(number).into());
             let alarm = opcode::Nop::new().build().flags(squeue::Flags::SKIP_SUCCESS);
             let alarm = alarm.user_data(Token::Ignored.into());
-            let entries = match waits {
-                true => &[send.flags(squeue::Flags::IO_LINK), alarm][..],
-                false => &[send],
-            };
+            let entries =
+                if waits { &[send.flags(squeue::Flags::IO_LINK), alarm][..] } else { &[send] };
             // SAFETY: `exchange` runs no task and no waker until the send has completed, and nothing
             // else changes a socket's staged bytes or closes it.
             unsafe { ring.push(entries) };

@@ -172,7 +172,8 @@ impl Stream {
             )
         };
         let mut failure = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
-        let (mut untried, mut attempts) = (addresses.iter().copied(), FuturesUnordered::new());
+        let mut untried = addresses.iter().copied();
+        let mut attempts = FuturesUnordered::new();
         loop {
             attempts.extend(untried.next().map(attempt));
             match timer::timeout(limits::NEXT_ADDRESS_DELAY, attempts.next()).await {

@@ -133,7 +133,8 @@ fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
         // A listener on `::` usually accepts IPv4 connections too.
         ip.is_unspecified() && (ip.is_ipv6() || of.is_ipv4())
     };
-    let (left, right) = (one.ip().to_canonical(), other.ip().to_canonical());
+    let left = one.ip().to_canonical();
+    let right = other.ip().to_canonical();
     one.port() == other.port() && (left == right || all(left, right) || all(right, left))
 }
 

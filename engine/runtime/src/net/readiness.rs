@@ -224,7 +224,8 @@ impl Sockets {
         let waited = epoll::wait(&self.epoll, &mut room, timeout.as_ref());
         let (events, _) = waited.map_err(|error| ignore_interruption(&error.into())).ok()?;
         self.epoll_events.set(self.epoll_events.get() + events.len() as u64);
-        let (mut readers, mut woken) = (Vec::new(), self.woken.take());
+        let mut readers = Vec::new();
+        let mut woken = self.woken.take();
         let mut all = self.all.borrow_mut();
         for &epoll::Event { flags, data, .. } in &*events {
             let number = data.u64() as usize;
@@ -277,7 +278,8 @@ impl Watched {
 
     fn new(socket: Socket, route: Route, is_unix: bool) -> io::Result<Watched> {
         socket.set_nonblocking(true)?;
-        let (socket, sockets) = (Rc::new(socket), poller::sockets());
+        let socket = Rc::new(socket);
+        let sockets = poller::sockets();
         let number = sockets.all.borrow_mut().insert(State {
             socket: socket.clone(),
             sides: Default::default(),

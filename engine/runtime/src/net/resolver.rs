@@ -40,7 +40,8 @@ impl Resolver {
     async fn look_up(self: &Arc<Self>, host: &str) -> io::Result<Vec<SocketAddr>> {
         let (sender, receiver) = oneshot::channel();
         if self.add_waiter(host, sender)? {
-            let (resolver, host) = (Arc::clone(self), host.to_owned());
+            let resolver = Arc::clone(self);
+            let host = host.to_owned();
             self.pool.submit(Box::new(move || resolver.resolve_for_waiters(&host)));
         }
         let resolved = receiver.await.expect("every waiter gets a result");

@@ -41,7 +41,8 @@ fn a_full_socket_is_written_to_again() {
     on_each_backend(|| async {
         let (mut ours, theirs) = pair().await;
         let mut theirs = Stream::new(theirs.into(), false).unwrap();
-        let (sent, mut received) = (b"0123456".repeat(4 << 20), Vec::new());
+        let sent = b"0123456".repeat(4 << 20);
+        let mut received = Vec::new();
         let sending = async { ours.write_all(&sent).await.and(ours.close().await) };
         let (written, read) = join(sending, theirs.read_to_end(&mut received)).await;
         assert!(written.is_ok() && read.is_ok() && received == sent);
@@ -147,10 +148,11 @@ fn writes_of_all_sizes_arrive_in_order() {
         let copy = async |first: usize| {
             let (mut ours, theirs) = batching_pair().await;
             ours.socket.socket().set_send_buffer_size(100_000).unwrap();
-            let (mut theirs, mut received) =
-                (Stream::new(theirs.into(), false).unwrap(), Vec::new());
+            let mut theirs = Stream::new(theirs.into(), false).unwrap();
+            let mut received = Vec::new();
             let sending = async {
-                let (mut rest, mut sizes) = (&sent[..], SIZES.iter().cycle().skip(first));
+                let mut rest = &sent[..];
+                let mut sizes = SIZES.iter().cycle().skip(first);
                 while let Some(size) = sizes.next().filter(|_| !rest.is_empty()) {
                     rest = &rest[ours.write(&rest[..rest.len().min(*size)]).await.unwrap()..];
                 }
@@ -175,8 +177,8 @@ fn what_a_full_socket_left_is_sent_when_it_has_room_and_before_its_end() {
             }
             ours.socket.sockets.end_staging();
             assert!((1..=BATCHED_BYTES).contains(&held(&ours, Direction::Write)));
-            let (mut theirs, mut received) =
-                (Stream::new(theirs.into(), false).unwrap(), vec![0; count]);
+            let mut theirs = Stream::new(theirs.into(), false).unwrap();
+            let mut received = vec![0; count];
             let closing = async {
                 if closes {
                     ours.close().await.unwrap();
@@ -190,7 +192,8 @@ fn what_a_full_socket_left_is_sent_when_it_has_room_and_before_its_end() {
 #[test]
 fn what_is_staged_leaves_with_a_stream_that_is_dropped_and_never_on_the_next_one() {
     on_each_backend(|| async {
-        let ((mut ours, mut theirs), (spare, mut others)) = (accepted_pair(), pair().await);
+        let (mut ours, mut theirs) = accepted_pair();
+        let (spare, mut others) = pair().await;
         ours.batching().begin();
         assert!(stage(&mut ours, b"last words") && held(&ours, Direction::Write) > 0);
         let number = ours.socket.number;
@@ -395,7 +398,8 @@ fn a_writer_whose_peer_has_closed_its_half_sleeps_until_there_is_room() {
     on_each_backend(|| async {
         let (mut ours, theirs) = pair().await;
         theirs.shutdown(Shutdown::Write).unwrap();
-        let (bytes, before) = (vec![0; 64 << 20], crate::tasks::wake_ups());
+        let bytes = vec![0; 64 << 20];
+        let before = crate::tasks::wake_ups();
         assert!(timer::timeout(5 * SETTLE_TIME, ours.write_all(&bytes)).await.is_none());
         assert!(crate::tasks::wake_ups() - before < 50);
     });
@@ -424,10 +428,11 @@ fn a_core_with_a_ring_accepts_and_serves_without_epoll() {
             }
             assert_eq!(unserved, []);
         }
-        let (sockets, accepts) =
-            (crate::poller::sockets(), crate::poller::sockets().epoll_events.get());
+        let sockets = crate::poller::sockets();
+        let accepts = crate::poller::sockets().epoll_events.get();
         let (mut ours, theirs) = pair().await;
-        let (mut theirs, mut received) = (Stream::new(theirs.into(), false).unwrap(), Vec::new());
+        let mut theirs = Stream::new(theirs.into(), false).unwrap();
+        let mut received = Vec::new();
         let sending = async { ours.write_all(&vec![0; 16 << 20]).await.and(ours.close().await) };
         assert_eq!(join(sending, theirs.read_to_end(&mut received)).await.1.unwrap(), 16 << 20);
         if let Some(ring) = &sockets.ring {
@@ -453,7 +458,8 @@ fn a_dropped_listener_refuses_at_once() {
 fn the_connections_of_a_held_core_are_left_to_its_spare_listener() {
     on_each_backend(|| async {
         let (listener, address) = waiting_listener();
-        let (spare, _first) = (listener.spare().unwrap(), TcpStream::connect(address).unwrap());
+        let spare = listener.spare().unwrap();
+        let _first = TcpStream::connect(address).unwrap();
         std::thread::sleep(SETTLE_TIME);
         while spare.accept().is_none() {
             std::thread::yield_now();
@@ -477,7 +483,9 @@ fn a_polling_core_makes_no_system_call_under_steady_load() {
         let mut client = Stream::new(client.into(), false).unwrap();
         client.batching().begin();
         let calls = || ring.system_calls.get() + sockets.epoll_events.get();
-        let (mut steady, mut steady_calls, mut was_quick) = (0, 0, false);
+        let mut steady = 0;
+        let mut steady_calls = 0;
+        let mut was_quick = false;
         let started = std::time::Instant::now();
         while steady < REQUESTS {
             if started.elapsed() > TIMEOUT / 2 {
@@ -486,14 +494,17 @@ fn a_polling_core_makes_no_system_call_under_steady_load() {
                 );
                 break;
             }
-            let (begun_us, before, mut message) = (timer::monotonic_us(), calls(), [7; 100]);
+            let begun_us = timer::monotonic_us();
+            let before = calls();
+            let mut message = [7; 100];
             client.write_all(&message).await.unwrap();
             server.read_exact(&mut message).await.unwrap();
             server.write_all(&message).await.unwrap();
             client.read_exact(&mut message).await.unwrap();
             let is_quick = timer::monotonic_us() - begun_us < completions::SEND_SPIN_US;
             if std::mem::replace(&mut was_quick, is_quick) && is_quick {
-                (steady, steady_calls) = (steady + 1, steady_calls + calls() - before);
+                steady += 1;
+                steady_calls = steady_calls + calls() - before;
             }
         }
         assert!(steady_calls < REQUESTS / 20, "{steady_calls} calls for {REQUESTS} requests");

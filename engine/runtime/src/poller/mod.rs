@@ -25,6 +25,7 @@ use super::standby::Monitor;
 use super::tasks::{self, Inbox, yield_now};
 use super::timer::monotonic_us;
 use super::{busy_time, timer_queue, watchdog};
+use crate::test_switches::Switch;
 
 /// How often a core with runnable tasks polls its sockets. This bounds the delay that a long job
 /// adds to other requests, as long as the job yields.
@@ -110,7 +111,8 @@ impl Poller {
                 continue;
             }
             while is_idle() {
-                let (idle_us, due_us) = (now_us, timer_queue::next_due_us());
+                let idle_us = now_us;
+                let due_us = timer_queue::next_due_us();
                 let has_slices = self.classes.borrow().has_waiting();
                 if has_slices {
                     self.poll_sockets(now_us);
@@ -188,8 +190,7 @@ impl Poller {
 
 /// Under an instruction counter, periods of the usual length would hold one request each, and no batches.
 fn slowdown() -> u64 {
-    let factor = std::env::var("MAINSTAY_TEST_SLOWDOWN").ok().and_then(|text| text.parse().ok());
-    factor.unwrap_or(1).clamp(1, 1000)
+    Switch::Slowdown.number().unwrap_or(1).clamp(1, 1000) as u64
 }
 
 fn current() -> Rc<Poller> {
@@ -246,7 +247,8 @@ pub async fn gather(limit_us: u64, progress: impl Fn() -> i64) {
     let mut now_us = monotonic_us();
     let until_us = now_us + limit_us;
     while now_us < until_us {
-        let (poller, wake_ups) = (current(), tasks::wake_ups());
+        let poller = current();
+        let wake_ups = tasks::wake_ups();
         poller.poll_sockets(now_us);
         poller.inbox.deliver();
         if tasks::wake_ups() == wake_ups {

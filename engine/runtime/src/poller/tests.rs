@@ -72,7 +72,8 @@ fn timers_and_threads_are_served_while_a_task_is_always_runnable() {
 fn idle_core_sleeps_until_its_next_timer() {
     on_each_backend(|| async {
         for duration_us in [50, 1500, 30_000] {
-            let (started_us, wake_ups) = (monotonic_us(), tasks::wake_ups());
+            let started_us = monotonic_us();
+            let wake_ups = tasks::wake_ups();
             sleep(Duration::from_micros(duration_us)).await;
             assert!(monotonic_us() - started_us >= duration_us);
             assert!(tasks::wake_ups() - wake_ups < 5);

@@ -77,7 +77,8 @@ impl ProvidedBuffers {
     }
 
     fn provide(&self, buffer: u16) {
-        let (list, tail) = (self.memory.as_ptr().cast::<BufRingEntry>(), self.tail.get());
+        let list = self.memory.as_ptr().cast::<BufRingEntry>();
+        let tail = self.tail.get();
         // SAFETY: the list has `count` entries. Each buffer is in it at most once, so the kernel has
         // taken this entry's former buffer, and does not read it until the tail has moved.
         let entry = unsafe { &mut *list.add(usize::from(tail & (self.count - 1))) };
@@ -98,10 +99,7 @@ impl ProvidedBuffers {
         // it is provided again.
         keep(unsafe { std::slice::from_raw_parts(self.start_of(buffer), length) });
         self.unread_bytes.set(self.unread_bytes.get() + length);
-        match self.has_room() {
-            true => self.provide(buffer),
-            false => self.withheld.borrow_mut().push(buffer),
-        }
+        if self.has_room() { self.provide(buffer) } else { self.withheld.borrow_mut().push(buffer) }
     }
 
     /// Ends the charge for bytes that were read or dropped.

@@ -222,7 +222,8 @@ impl Ring {
     fn collect(&self) {
         let mut ended = [None; 3];
         for entry in self.uring.borrow_mut().completion() {
-            let (token, result) = (Token::from(entry.user_data()), entry.result());
+            let token = Token::from(entry.user_data());
+            let result = entry.result();
             let is_last = !cqueue::more(entry.flags());
             self.events.set(self.events.get() + u64::from(!matches!(token, Token::Send(_))));
             if let (Token::Watch(source), true) = (token, is_last) {

@@ -28,7 +28,8 @@ fn nested_and_unfinished_stages_add_up() {
 #[test]
 fn a_write_waits_for_what_the_oldest_entry_waits_for() {
     on_a_new_server(|| {
-        let (clock, timings) = (commit::Clock::of_server(), Timings::begin(100));
+        let clock = commit::Clock::of_server();
+        let timings = Timings::begin(100);
         clock.switch(Stage::Disk, 50, 50);
         timings.enter(Stage::Commit, 100);
         // Core 0 notices the end of the flush 40 µs late.

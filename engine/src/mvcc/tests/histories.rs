@@ -115,7 +115,8 @@ impl Pair {
         let expected = self.model.range(&range, revision);
         let context = format!("seed {} {range:?} at {revision}", self.seed);
         let max = 1 + self.random.below(10);
-        let (mut records, mut after) = (Vec::new(), None);
+        let mut records = Vec::new();
+        let mut after = None;
         loop {
             let mut chunk = self.mvcc.range_chunk(&range, revision, after.as_deref(), max);
             let lookups = chunk.unresolved.iter().map(|(_, lookup)| lookup);
@@ -131,7 +132,8 @@ impl Pair {
             }
         }
         assert_eq!(records, expected, "{context}");
-        let (mut count, mut from) = (0, None);
+        let mut count = 0;
+        let mut from = None;
         loop {
             let mut chunk = self.mvcc.count_chunk(&range, revision, from.as_deref(), max);
             let found: Vec<_> = chunk.unresolved.iter().map(|key| self.look_up(key)).collect();
@@ -205,7 +207,8 @@ impl Pair {
         restored.settle(self.committed);
         restored.compact(self.mvcc.compacted_revision());
         restored.evict(self.committed);
-        let (max, mut after) = (1 + self.random.below(20), None);
+        let max = 1 + self.random.below(20);
+        let mut after = None;
         loop {
             let chunk = self.mvcc.settled_chunk(after.as_deref(), self.committed, max);
             for Settled { record, previous } in chunk.entries {
@@ -364,12 +367,13 @@ fn random_operation(
 }
 
 fn random_range_request(random: &mut Random, keys: usize, revision: Revision) -> RangeRequest {
-    let mut bound = |percent| match random.chance(percent) {
-        true => (revision - random.below(20) as i64).max(0),
-        false => 0,
+    let mut bound = |percent| {
+        if random.chance(percent) { (revision - random.below(20) as i64).max(0) } else { 0 }
     };
-    let (min_mod_revision, max_mod_revision) = (bound(10), bound(10));
-    let (min_create_revision, max_create_revision) = (bound(10), bound(10));
+    let min_mod_revision = bound(10);
+    let max_mod_revision = bound(10);
+    let min_create_revision = bound(10);
+    let max_create_revision = bound(10);
     let at = bound(20);
     let targets = [
         SortTarget::Key,

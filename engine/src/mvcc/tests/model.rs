@@ -124,11 +124,11 @@ impl Run<'_> {
             Operation::Past(historical) => panic!("the store's own: {historical:?}"),
             Operation::Put(put) => {
                 let before = self.state.get(&put.key[..]).cloned();
-                if before.is_none() && (put.ignore_value || put.ignore_lease) {
-                    return Err(StoreError::KeyNotFound);
-                }
                 if !put.ignore_lease && put.lease % 2 != 0 {
                     return Err(StoreError::LeaseNotFound(put.lease));
+                }
+                if before.is_none() && (put.ignore_value || put.ignore_lease) {
+                    return Err(StoreError::KeyNotFound);
                 }
                 let kept = before.as_ref();
                 let record = Record::new(
@@ -159,7 +159,8 @@ impl Run<'_> {
     }
 
     fn range(&self, request: &RangeRequest) -> Result<RangeResponse, StoreError> {
-        let (requested, current) = (request.revision, self.revision);
+        let requested = request.revision;
+        let current = self.revision;
         if requested > current {
             return Err(StoreError::FutureRevision { requested, current });
         }

@@ -34,7 +34,8 @@ impl Fixture {
             taken += 1;
             next
         };
-        let (committed, compacted) = (self.committed, self.mvcc.compacted_revision());
+        let committed = self.committed;
+        let compacted = self.mvcc.compacted_revision();
         let transaction = with_historical(transaction, committed, compacted, |request| {
             range_of_mvcc(&self.mvcc, &request.range, request.revision, nothing_evicted)
         });
@@ -54,7 +55,8 @@ impl Fixture {
 
     fn refuse(&mut self, success: Vec<Operation>) -> StoreError {
         let transaction = Transaction { success, ..Transaction::default() };
-        let (revision, usage) = (self.revision, self.mvcc.usage());
+        let revision = self.revision;
+        let usage = self.mvcc.usage();
         let evaluation = self.evaluate(&transaction);
         assert_eq!((self.revision, self.mvcc.usage()), (revision, usage), "nothing may change");
         evaluation.result.expect_err("the operations are refused")
@@ -291,6 +293,10 @@ fn what_is_refused_changes_nothing() {
         (put_with_lease("x", 1), StoreError::LeaseNotFound(1)),
         (ignore_value("x"), StoreError::KeyNotFound),
         (ignore_lease("x"), StoreError::KeyNotFound),
+        (
+            Operation::Put(Put { ignore_value: true, lease: 1, ..a_put("x", "") }),
+            StoreError::LeaseNotFound(1),
+        ),
         (range_at("a", 2), compacted),
         (range_at("a", 6), future),
         (Operation::Transaction(nested), StoreError::LeaseNotFound(3)),

@@ -21,8 +21,8 @@ fn add_historical_ranges<'a>(transaction: &'a Transaction, ranges: &mut Vec<&'a 
     }
 }
 
-/// Replaces the [`historical_ranges`] by their outcomes, which come in the same order.
-pub(crate) fn fill_in_historical(
+/// Replaces the ranges at older revisions by their outcomes, which come in the same order.
+pub fn fill_in_historical(
     transaction: &mut Transaction,
     outcomes: &mut dyn Iterator<Item = Result<RangeResponse, StoreError>>,
 ) {

@@ -39,7 +39,8 @@ fn request(transaction: Transaction) -> PeerMessage {
 }
 
 fn put(key: &'static str, value: &[u8]) -> Transaction {
-    let (key, value) = (key.into(), Bytes::copy_from_slice(value));
+    let key = key.into();
+    let value = Bytes::copy_from_slice(value);
     Transaction::of(Operation::Put(Put {
         key,
         value,
@@ -54,7 +55,8 @@ struct Connection(Outbox, Reader);
 
 impl Connection {
     fn new() -> Connection {
-        let (mut outbox, mut reader) = (Outbox::default(), Reader::default());
+        let mut outbox = Outbox::default();
+        let mut reader = Reader::default();
         outbox.connect(NEWEST_VERSION);
         outbox.set_heard(true);
         reader.agree(NEWEST_VERSION);
@@ -65,7 +67,8 @@ impl Connection {
     fn carry(&mut self, messages: &[PeerMessage]) -> usize {
         let Connection(outbox, reader) = self;
         messages.iter().for_each(|message| drop(outbox.push(message)));
-        let (mut bytes, mut received) = (0, Vec::new());
+        let mut bytes = 0;
+        let mut received = Vec::new();
         while !outbox.is_empty() {
             let mut batch = Vec::new();
             outbox.fill(&mut batch);
@@ -114,8 +117,8 @@ fn no_length_depends_on_whether_a_secret_was_guessed() {
         |value| request(put(SECRET, value)),
         |value| request(Transaction::of(Operation::Transaction(put(SECRET, value)))),
         |value| {
-            let (range, target) =
-                (KeyRange::Single(SECRET.into()), CompareTarget::Value(value.to_vec().into()));
+            let range = KeyRange::Single(SECRET.into());
+            let target = CompareTarget::Value(value.to_vec().into());
             let compares = vec![Compare { range, comparison: Comparison::Equal, target }];
             request(Transaction { compares, ..put(POD, b"") })
         },

@@ -22,9 +22,12 @@ struct Link {
 
 impl Link {
     fn new(bytes_per_ms: usize, round_trip_ms: u64) -> Link {
-        let ((dialer, acceptor, _), mut outbox) = (opened(), Outbox::default());
+        let (dialer, acceptor, _) = opened();
+        let mut outbox = Outbox::default();
         outbox.connect(NEWEST_VERSION);
-        let (flow, buffered, returning) = (Flow::new(0), VecDeque::new(), VecDeque::new());
+        let flow = Flow::new(0);
+        let buffered = VecDeque::new();
+        let returning = VecDeque::new();
         Link {
             outbox,
             flow,
@@ -57,7 +60,8 @@ impl Link {
     /// Returns whether a message has arrived, or `None` if the connection has failed.
     fn step(&mut self) -> Option<bool> {
         self.now_ms += 1;
-        let (now_us, roster) = (self.now_ms * 1000, Roster::default());
+        let now_us = self.now_ms * 1000;
+        let roster = Roster::default();
         while let Some((_, pongs)) = self.returning.pop_front_if(|(at, _)| *at <= self.now_ms) {
             give(&mut self.dialer, &pongs);
             while let Ok(Some(Event::Pong(number))) = self.dialer.next_event(&roster) {

@@ -60,7 +60,8 @@ pub(super) fn row(error: &StoreError, contents: &mut Contents) -> ErrorRow {
 }
 
 pub(super) fn error(row: &ArchivedErrorRow, reading: &mut ContentReader) -> Decoded<StoreError> {
-    let (first, second) = (row.first.to_native(), row.second.to_native());
+    let first = row.first.to_native();
+    let second = row.second.to_native();
     let text = reading.take_text(row.text)?;
     let member = first as u64;
     Ok(match row.code.to_native() {

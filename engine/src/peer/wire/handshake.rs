@@ -101,7 +101,9 @@ pub fn decode_hello(received: &Received) -> Result<Hello, WireError> {
         let newest_version = u16::from_le_bytes(take(&mut bytes)?);
         let _flags: [u8; 4] = take(&mut bytes)?;
         let mut number = || take(&mut bytes).map(u64::from_le_bytes);
-        let (cluster_id, member_id, to) = (number()?, number()?, number()?);
+        let cluster_id = number()?;
+        let member_id = number()?;
+        let to = number()?;
         let incarnation = number()?;
         let name = take_text(&mut bytes, limits::NAME_BYTES)?;
         let count = usize::from(u16::from_le_bytes(take(&mut bytes)?));
@@ -150,7 +152,8 @@ pub fn decode_ping(received: &Received) -> Result<u64, WireError> {
 }
 
 fn error<T>(received: &Received, read: impl FnOnce() -> Decoded<T>) -> Result<T, WireError> {
-    let (kind, length) = (received.kind, received.payload.len());
+    let kind = received.kind;
+    let length = received.payload.len();
     read().map_err(|what| WireError { kind, length, what })
 }
 

@@ -16,6 +16,7 @@ mod members;
 mod raft;
 mod range;
 mod records;
+mod report;
 mod request;
 mod response;
 #[cfg(test)]
@@ -74,7 +75,9 @@ impl Encoded {
         let length = u32::try_from(archive.len()).expect("archives reach no farther than 2 GiB");
         prefix[..4].copy_from_slice(&length.to_le_bytes());
         let length = PREFIX_BYTES + archive.len() + contents.bytes();
-        let (sent, section, offset) = (0, 0, 0);
+        let sent = 0;
+        let section = 0;
+        let offset = 0;
         Encoded {
             kind,
             version,
@@ -151,7 +154,8 @@ impl Encoded {
             room -= count;
             self.offset += count;
             if self.offset == section.len() {
-                (self.section, self.offset) = (self.section + 1, 0);
+                self.section += 1;
+                self.offset = 0;
             }
         }
         at
@@ -189,6 +193,10 @@ pub fn encode(message: &PeerMessage, version: u16) -> Option<Encoded> {
             let row = request::row(*number, request, &mut contents);
             (Kind::Request, archive(&row))
         }
+        PeerMessage::Report { number, report } => {
+            let row = request::row(*number, &report::to_request(*report), &mut contents);
+            (Kind::Request, archive(&row))
+        }
         PeerMessage::Answer { number, outcome, index } => {
             let row = response::row(*number, outcome, *index, &mut contents);
             (Kind::Answer, archive(&row))
@@ -202,7 +210,8 @@ pub fn encode(message: &PeerMessage, version: u16) -> Option<Encoded> {
 
 /// Decodes a message. Its contents share the buffer that it was received in.
 pub fn decode(received: &Received) -> Result<PeerMessage, WireError> {
-    let (kind, length) = (received.kind, received.payload.len());
+    let kind = received.kind;
+    let length = received.payload.len();
     let message = match kind {
         Kind::Raft | Kind::Append | Kind::Snapshot => decode_as(&received.payload, raft::message),
         Kind::Request => decode_as(&received.payload, request::message),

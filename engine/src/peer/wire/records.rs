@@ -35,11 +35,14 @@ pub(super) fn rows(records: &[Record], contents: &mut Contents) -> Vec<RecordRow
 }
 
 pub(super) fn record(row: &ArchivedRecordRow, reading: &mut ContentReader) -> Decoded<Record> {
-    let (key, value) = (row.key.to_native(), row.value.to_native());
+    let key = row.key.to_native();
+    let value = row.value.to_native();
     let length = key.checked_add(value).ok_or("a record is too long")?;
     let joined = reading.take(length)?;
-    let (create, modified) = (row.create_revision.to_native(), row.mod_revision.to_native());
-    let (version, lease) = (row.version.to_native(), row.lease.to_native());
+    let create = row.create_revision.to_native();
+    let modified = row.mod_revision.to_native();
+    let version = row.version.to_native();
+    let lease = row.lease.to_native();
     match version {
         0 if create == 0 && lease == 0 && value == 0 && modified > 0 => {
             Ok(Record::tombstone(&joined, modified))

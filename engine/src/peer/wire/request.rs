@@ -129,5 +129,9 @@ pub(super) fn message(
         ArchivedRequestRow::MoveLeader { to } => Request::MoveLeader { to: to.to_native() },
         ArchivedRequestRow::ClusterStatus => Request::ClusterStatus,
     };
-    Ok(PeerMessage::Request { number: row.number.to_native(), request })
+    let number = row.number.to_native();
+    Ok(match super::report::of_request(&request) {
+        Some(report) => PeerMessage::Report { number, report },
+        None => PeerMessage::Request { number, request },
+    })
 }

@@ -102,7 +102,8 @@ pub(super) fn message(
         ArchivedOutcomeRow::Refused(row) => Err(error::error(row, reading)?),
         outcome => Ok(decode_response(outcome, reading)?),
     };
-    let (number, index) = (row.number.to_native(), row.index.to_native());
+    let number = row.number.to_native();
+    let index = row.index.to_native();
     Ok(PeerMessage::Answer { number, outcome, index })
 }
 

@@ -186,7 +186,8 @@ fn requests() -> Vec<Request> {
         Request::ClusterStatus,
     ];
     for expected in [None, Some(None), Some(Some("before".into()))] {
-        let (name, content) = ("name".into(), "content".into());
+        let name = "name".into();
+        let content = "content".into();
         requests.push(Request::PutDocument { name, content, expected });
     }
     requests.extend(ranges().into_iter().map(Request::Range));
@@ -380,7 +381,8 @@ fn mutated_messages_fail_or_round_trip() {
         random ^= random << 17;
         (random >> 11) as usize % end
     };
-    let (mut refused, mut understood) = (0, 0);
+    let mut refused = 0;
+    let mut understood = 0;
     for message in messages() {
         let good = received(&message);
         if good.payload.len() > 20_000 {

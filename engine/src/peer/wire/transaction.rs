@@ -364,6 +364,7 @@ fn take_response(
         };
         responses.push(response);
     }
-    let (succeeded, revision) = (row.succeeded, row.revision.to_native());
+    let succeeded = row.succeeded;
+    let revision = row.revision.to_native();
     Ok(TransactionResponse { succeeded, responses, revision })
 }

@@ -1,17 +1,16 @@
 //! A former leader that stops asks the other members whether they still wait for it. A closed connection would
 //! leave the outcome of their requests unknown.
 //!
-//! The question is a request for a document with a reserved name. Any response but [`WAITS`] means no, also
+//! Any response but [`WAITS`] means no, also
 //! that of a broken connection.
 
 use std::collections::BTreeMap;
 
 use crate::error::StoreError;
-use crate::message::{Request, Response};
-use crate::peer::{PeerMessage, request_number};
+use crate::message::Response;
+use crate::peer::{PeerMessage, Report, request_number};
 use crate::replica::{Output, Replica, StoreController};
 
-const QUESTION: &[u8] = b"leader/departs";
 const WAITS: StoreError = StoreError::TooManyRequests;
 
 #[derive(Debug, Default)]
@@ -25,7 +24,8 @@ pub(super) struct Departure {
 impl StoreController {
     /// This member has lost the leadership.
     pub(super) fn note_followers(&mut self) {
-        let (activity, election_ms) = (&self.cluster.peer_activity, self.cluster.rules.election_ms);
+        let activity = &self.cluster.peer_activity;
+        let election_ms = self.cluster.rules.election_ms;
         let peers = activity.active_within(election_ms).into_iter().map(|id| (id, None)).collect();
         self.cluster.departure = Departure { until_ms: activity.now_ms + election_ms, peers };
     }
@@ -39,9 +39,7 @@ impl StoreController {
     ) -> bool {
         let peers = &mut self.cluster.departure.peers;
         match *message {
-            PeerMessage::Request { number, request: Request::Document { ref name } }
-                if name == QUESTION =>
-            {
+            PeerMessage::Report { number, report: Report::Departure } => {
                 let outcome = if self.cluster.forwarding.depends_on(from) {
                     Err(WAITS)
                 } else {
@@ -78,13 +76,7 @@ impl Replica {
         {
             let number =
                 *asked.insert(request_number::of_report(cluster.disk_reports.count_report()));
-            out.peer.push((
-                *peer,
-                PeerMessage::Request {
-                    number,
-                    request: Request::Document { name: QUESTION.into() },
-                },
-            ));
+            out.peer.push((*peer, PeerMessage::Report { number, report: Report::Departure }));
         }
         cluster.departure.peers.is_empty()
     }

@@ -2,9 +2,13 @@
 //!
 //! | oldest pending write | reaction |
 //! |---|---|
-//! | one election timeout | it transfers leadership, if the followers are ahead of its disk or wait for it |
+//! | one election timeout | the member reports the stall to its peers. A leader transfers leadership, if the others may do better |
 //! | two election timeouts | the member reports that it is not ready |
 //! | three election timeouts | a leader whose transfer has failed, or who has committed nothing, steps down |
+//!
+//! A leader cannot tell a voter that is down from one whose link to it is cut. That voter may form a
+//! quorum with the leader's followers, who refuse to elect anyone while they hear from the leader. So
+//! a voter that does not respond counts as one whose disk works.
 
 use std::collections::VecDeque;
 
@@ -57,22 +61,39 @@ impl StoreController {
         self.cluster.disk.wait_ms()
     }
 
-    /// Whether the others are a quorum that is ahead of this leader's disk, or has all that it was sent.
-    fn followers_are_faster(&self) -> bool {
+    /// Whether the others are ahead of this leader's disk, or may be a quorum that waits for it.
+    fn others_may_be_faster(&self) -> bool {
         let node = self.sequencer.node();
-        let active = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
         let peers = node.peers();
-        let is_idle = |peer: &Peer| peer.state == PeerState::Replicate && peer.in_flight == 0;
+        let is_writing =
+            |peer: &Peer| peer.responds && peer.state == PeerState::Replicate && peer.in_flight > 0;
+        let is_slow = |id| self.has_stalled_disk(id) || peers.get(&id).is_some_and(is_writing);
         node.commit() > self.sequencer.tail().durable_index()
-            || node.is_quorum(|id| active.contains(&id) && peers.get(&id).is_some_and(is_idle))
+            || node.is_quorum(|id| id != node.id() && !is_slow(id))
+    }
+
+    /// Whether this leader commits nothing because it needs a follower's stalled disk, and the others may not.
+    fn is_held_up_by_a_follower(&self) -> bool {
+        let node = self.sequencer.node();
+        self.cluster.progress.is_stuck && {
+            let peers = node.peers();
+            let responds = |id| peers.get(&id).is_some_and(|peer| peer.responds);
+            !node.is_quorum(|id| id == node.id() || (responds(id) && !self.has_stalled_disk(id)))
+                && node.is_quorum(|id| id != node.id() && !self.has_stalled_disk(id))
+                && node.membership().voters.iter().any(|id| self.has_stalled_disk(*id))
+        }
     }
 
     pub(crate) fn monitor_disk(&mut self, now_ms: u64, shared: &Shared) {
         self.cluster.disk.observe(now_ms, self.sequencer.pending_writes());
-        let (wait_ms, election_ms) = (self.disk_wait_ms(), self.cluster.rules.election_ms);
+        let wait_ms = self.disk_wait_ms();
+        let election_ms = self.cluster.rules.election_ms;
         shared.set_disk_is_stalled(wait_ms >= 2 * election_ms);
         if !self.is_clustered() {
             return;
+        }
+        if self.sequencer.node().role() == Role::Leader && self.is_held_up_by_a_follower() {
+            return self.yield_leadership();
         }
         if !self.leads() {
             // It has been elected and serves nothing yet. Its followers may reach a voter that it cannot.
@@ -81,7 +102,7 @@ impl StoreController {
             }
             return;
         }
-        let is_overtaken = wait_ms >= election_ms && self.followers_are_faster();
+        let is_overtaken = wait_ms >= election_ms && self.others_may_be_faster();
         if wait_ms >= 3 * election_ms && is_overtaken {
             // A transfer needs a follower with the whole log, which may be unreadable here.
             return self.yield_leadership();

@@ -1,37 +1,24 @@
-//! A member whose disk is full tells the others, and learns from the leader how far it may compact.
+//! A member whose disk is full or stalled tells the others. If it is full, it learns from the leader how
+//! far it may compact.
 //!
-//! Neither can go through the log, for which that member may have no room. A report is a request for a
-//! document with a reserved name.
+//! Neither can go through the log, for which that member may have no room.
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
 use mainstay_raft::{Entry, Role};
 
 use crate::limits::{DISK_REPORT_LIFETIME_MS, DISK_REPORT_MS, FULL_PEER_WAIT_MS};
 use crate::log::frame::frame_bytes;
-use crate::message::{Request, Response};
-use crate::peer::{PeerMessage, request_number};
+use crate::message::Response;
+use crate::peer::{DiskState, PeerMessage, Report, request_number};
 use crate::record::Revision;
 use crate::replica::{Output, StoreController};
 use crate::shared::Shared;
 
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-enum Disk {
-    #[default]
-    Free,
-    Full,
-    /// The member drops the leader's entries.
-    Exhausted,
-}
-
-const NAMES: [(Disk, &[u8]); 3] =
-    [(Disk::Free, b"disk/free"), (Disk::Full, b"disk/full"), (Disk::Exhausted, b"disk/exhausted")];
-
 #[derive(Debug, Clone, Copy)]
-struct Report {
+struct Received {
     /// With the revision that the member was told.
-    state: (Disk, Revision),
+    state: (DiskState, Revision),
     unchanged_since_ms: u64,
     received_ms: u64,
 }
@@ -39,8 +26,8 @@ struct Report {
 #[derive(Debug, Default)]
 pub(crate) struct DiskReports {
     /// Of the peers whose disks are not free.
-    received: BTreeMap<u64, Report>,
-    sent: Disk,
+    received: BTreeMap<u64, Received>,
+    sent: DiskState,
     sent_ms: u64,
     sent_count: u64,
     /// The last entries of a leader did not fit.
@@ -51,6 +38,11 @@ impl DiskReports {
     pub(super) fn count_report(&mut self) -> u64 {
         self.sent_count += 1;
         self.sent_count
+    }
+
+    fn full_peers(&self) -> impl Iterator<Item = u64> {
+        let full = self.received.iter().filter(|(_, report)| report.state.0 != DiskState::Stalled);
+        full.map(|(id, _)| *id)
     }
 }
 
@@ -75,47 +67,54 @@ impl StoreController {
     }
 
     pub(super) fn has_full_disk(&self, peer: u64) -> bool {
-        self.cluster.disk_reports.received.contains_key(&peer)
+        self.cluster.disk_reports.full_peers().any(|id| id == peer)
+    }
+
+    pub(super) fn has_stalled_disk(&self, peer: u64) -> bool {
+        let report = self.cluster.disk_reports.received.get(&peer);
+        report.is_some_and(|report| report.state.0 == DiskState::Stalled)
     }
 
     pub(super) fn has_full_peer(&self) -> bool {
-        !self.cluster.disk_reports.received.is_empty()
+        self.cluster.disk_reports.full_peers().next().is_some()
     }
 
     /// Whether compacting has not given a peer room for the log, so that only a snapshot may fit.
     pub(crate) fn stays_without_room(&self, peer: u64) -> bool {
         self.cluster.disk_reports.received.get(&peer).is_some_and(|report| {
-            report.state.0 == Disk::Exhausted
+            report.state.0 == DiskState::Exhausted
                 && report.received_ms - report.unchanged_since_ms >= FULL_PEER_WAIT_MS
         })
     }
 
     /// Sends this member's report if it is due, and publishes those of the others.
     pub(super) fn report_disk(&mut self, now_ms: u64, shared: &Shared, out: &mut Output) {
-        let (reports, node) = (&mut self.cluster.disk_reports, self.sequencer.node());
+        let is_stalled = self.disk_wait_ms() >= self.cluster.rules.election_ms;
+        let reports = &mut self.cluster.disk_reports;
+        let node = self.sequencer.node();
         reports.drops_entries &= shared.disk_is_full() && node.role() != Role::Leader;
         let disk = match (shared.disk_is_full(), reports.drops_entries) {
-            (false, _) => Disk::Free,
-            (true, false) => Disk::Full,
-            (true, true) => Disk::Exhausted,
+            (false, _) if is_stalled => DiskState::Stalled,
+            (false, _) => DiskState::Free,
+            (true, false) => DiskState::Full,
+            (true, true) => DiskState::Exhausted,
         };
         if disk != reports.sent
-            || (disk != Disk::Free && now_ms >= reports.sent_ms + DISK_REPORT_MS)
+            || (disk != DiskState::Free && now_ms >= reports.sent_ms + DISK_REPORT_MS)
         {
-            (reports.sent, reports.sent_ms) = (disk, now_ms);
+            reports.sent = disk;
+            reports.sent_ms = now_ms;
             // A member that is joining knows only its leader.
             let mut peers = node.membership().members();
             peers.extend(Some(node.leader()).filter(|id| *id != 0 && !peers.contains(id)));
             for peer in peers.into_iter().filter(|id| *id != node.id()) {
                 let number = request_number::of_report(reports.count_report());
-                let request =
-                    Request::Document { name: Bytes::from_static(NAMES[disk as usize].1) };
-                out.peer.push((peer, PeerMessage::Request { number, request }));
+                out.peer.push((peer, PeerMessage::Report { number, report: Report::Disk(disk) }));
             }
         }
 
         reports.received.retain(|_, report| now_ms < report.received_ms + DISK_REPORT_LIFETIME_MS);
-        let full: Vec<u64> = reports.received.keys().copied().collect();
+        let full: Vec<u64> = reports.full_peers().collect();
         let quorum_is_full = node.role() == Role::Leader
             && full.iter().any(|id| node.membership().is_voter(*id))
             && {
@@ -137,15 +136,14 @@ impl StoreController {
         out: &mut Output,
     ) -> bool {
         match *message {
-            PeerMessage::Request { number, request: Request::Document { ref name } } => {
-                let Some(&(disk, _)) = NAMES.iter().find(|one| one.1 == name) else { return false };
+            PeerMessage::Report { number, report: Report::Disk(disk) } => {
                 let state = (disk, self.compaction_for(from, disk, shared));
                 let received = &mut self.cluster.disk_reports.received;
                 let same = received.remove(&from).filter(|last| last.state == state);
-                if disk != Disk::Free {
+                if disk != DiskState::Free {
                     let unchanged_since_ms = same.map_or(now_ms, |last| last.unchanged_since_ms);
                     received
-                        .insert(from, Report { state, unchanged_since_ms, received_ms: now_ms });
+                        .insert(from, Received { state, unchanged_since_ms, received_ms: now_ms });
                 }
                 out.peer.push((
                     from,
@@ -170,16 +168,18 @@ impl StoreController {
     }
 
     /// The revision up to which a peer is to discard its history; 0 for none.
-    fn compaction_for(&self, peer: u64, disk: Disk, shared: &Shared) -> Revision {
+    fn compaction_for(&self, peer: u64, disk: DiskState, shared: &Shared) -> Revision {
         let node = self.sequencer.node();
         match disk {
             _ if node.role() != Role::Leader => 0,
-            Disk::Free => 0,
+            DiskState::Free | DiskState::Stalled => 0,
             // Without this voter not even a compaction commits. The leader keeps its own history.
-            Disk::Exhausted if shared.obstacle().is_some() && node.membership().is_voter(peer) => {
+            DiskState::Exhausted
+                if shared.obstacle().is_some() && node.membership().is_voter(peer) =>
+            {
                 self.sequencer.tail().last_revision()
             }
-            Disk::Full | Disk::Exhausted => shared.compacted_revision(),
+            DiskState::Full | DiskState::Exhausted => shared.compacted_revision(),
         }
     }
 }

@@ -41,14 +41,16 @@ impl StoreController {
         condition: &ReleaseCondition,
     ) -> Option<PeerReleaseCondition> {
         let Ok(Response::Transact(response)) = outcome else { return None };
-        let (peer, term) = (self.cluster.forwarding.sender_of(request_id)?, self.leading_term()?);
+        let peer = self.cluster.forwarding.sender_of(request_id)?;
+        let term = self.leading_term()?;
         let applies = self.allows_follower_commit()
             && self.sequencer.node().forms_quorum_with(peer)
             && condition.epoch() == self.cluster.epoch
             && condition.visible_at <= response.revision;
-        applies.then_some(match condition.needs_read_index() {
-            true => PeerReleaseCondition::Confirmed { term },
-            false => PeerReleaseCondition::Committed { term },
+        applies.then_some(if condition.needs_read_index() {
+            PeerReleaseCondition::Confirmed { term }
+        } else {
+            PeerReleaseCondition::Committed { term }
         })
     }
 }

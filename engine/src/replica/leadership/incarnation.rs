@@ -4,38 +4,17 @@
 //! two disks from counting as one voter. The generation orders them, so that the leader can ignore late
 //! messages of an earlier disk. The cluster assigns it: the leader reports the incarnation that it lists to
 //! a member with a lower one, which then takes the next generation.
-//!
-//! The report is a request for a document with a reserved name.
 
-use mainstay_raft::ExpectedDisk;
-
-use crate::message::{Request, Response};
-use crate::peer::{PeerMessage, request_number};
+use crate::message::Response;
+use crate::peer::{PeerMessage, Report, request_number};
 use crate::replica::{Output, StoreController};
 
 /// Earlier releases took the clock in seconds, which fits in these bits and so is generation 0.
 const RANDOM_BITS: u32 = 44;
 
-/// The incarnation and the acknowledged index follow it.
-const REPORT_PREFIX: &[u8] = b"disk/expected/";
-
 /// An incarnation of the generation after that of `known`.
 pub(crate) fn incarnation_after(known: u64, random: u64) -> u64 {
     ((known >> RANDOM_BITS) + 1) << RANDOM_BITS | (random % (1 << RANDOM_BITS))
-}
-
-fn encode(ExpectedDisk { incarnation, acknowledged }: ExpectedDisk) -> Request {
-    let name = [REPORT_PREFIX, &incarnation.to_le_bytes(), &acknowledged.to_le_bytes()].concat();
-    Request::Document { name: name.into() }
-}
-
-fn decode(request: &Request) -> Option<ExpectedDisk> {
-    let Request::Document { name } = request else { return None };
-    let (&[incarnation, acknowledged], []) = name.strip_prefix(REPORT_PREFIX)?.as_chunks() else {
-        return None;
-    };
-    let [incarnation, acknowledged] = [incarnation, acknowledged].map(u64::from_le_bytes);
-    Some(ExpectedDisk { incarnation, acknowledged })
 }
 
 impl StoreController {
@@ -51,13 +30,12 @@ impl StoreController {
                 if let Some(expected) = self.sequencer.node().expected_disk(message) {
                     let number =
                         request_number::of_report(self.cluster.disk_reports.count_report());
-                    out.peer
-                        .push((from, PeerMessage::Request { number, request: encode(expected) }));
+                    let report = Report::ExpectedDisk(expected);
+                    out.peer.push((from, PeerMessage::Report { number, report }));
                 }
                 false
             }
-            PeerMessage::Request { number, ref request } => {
-                let Some(expected) = decode(request) else { return false };
+            PeerMessage::Report { number, report: Report::ExpectedDisk(expected) } => {
                 self.sequencer.node_mut().check_disk(from, expected);
                 out.peer.push((
                     from,
@@ -65,7 +43,7 @@ impl StoreController {
                 ));
                 true
             }
-            PeerMessage::Answer { .. } => false,
+            _ => false,
         }
     }
 }

@@ -42,7 +42,8 @@ impl StoreController {
         self.revoking = 0;
         self.ordered_documents.clear();
         self.leases.restart(now_ms, 0);
-        (self.expiring, self.checkpoint_slices) = (false, 0);
+        self.expiring = false;
+        self.checkpoint_slices = 0;
         self.cluster.phase = Phase::SteppingDown { missing: self.cores };
         self.cluster.epoch += 1;
         self.cluster.epoch
@@ -144,12 +145,12 @@ impl StoreController {
     ) {
         let condition = ReleaseCondition {
             visible_at: 0,
-            reign: self.cluster.epoch,
+            epoch: self.cluster.epoch,
             confirm: self.is_clustered(),
         };
         outbox.send(
             requester.core,
-            Message::Forwarded { token: requester.local_id(), outcome, due: condition },
+            Message::Forwarded { request_id: requester.local_id(), outcome, due: condition },
         );
     }
 }

@@ -50,7 +50,7 @@ impl Replica {
             self.refuse(requester, StoreError::LeaderChanged, out);
         }
         self.ending_leases.clear();
-        self.ending_freezes.clear();
+        self.holds.clear();
         self.waiting_gathers.clear();
         self.collecting.clear();
         self.note_usage();
@@ -65,7 +65,7 @@ impl Replica {
         if !self.shard.is_ending()
             && let Some(epoch) = self.stepping_down.take()
         {
-            self.send(0, Message::SteppedDown { reign: epoch }, out);
+            self.send(0, Message::SteppedDown { epoch }, out);
         }
     }
 

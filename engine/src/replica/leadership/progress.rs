@@ -33,7 +33,8 @@ impl ProgressMonitor {
                 (part.snapshot.index, part.offset.saturating_add(part.data.len() as u64));
         }
         if message.term > self.term && matches!(message.body, Body::Append { .. }) {
-            (self.term, self.known_commit) = (message.term, 0);
+            self.term = message.term;
+            self.known_commit = 0;
         }
         let commit = match &message.body {
             _ if message.term < self.term => return,
@@ -48,8 +49,10 @@ impl ProgressMonitor {
 
 impl StoreController {
     pub(super) fn monitor_progress(&mut self, shared: &Shared) {
-        let (node, applied) = (self.sequencer.node(), self.sequencer.tail().applied_index());
-        let (monitor, clock_ms) = (&mut self.cluster.progress, self.cluster.disk.clock_ms);
+        let node = self.sequencer.node();
+        let applied = self.sequencer.tail().applied_index();
+        let monitor = &mut self.cluster.progress;
+        let clock_ms = self.cluster.disk.clock_ms;
         let leads = node.role() == Role::Leader;
         let due = if leads { node.last_index() } else { monitor.known_commit.max(node.commit()) };
         let (snapshot_index, snapshot_bytes) = monitor.snapshot;
@@ -61,7 +64,8 @@ impl StoreController {
         let is_rejoining = node.has_lost_entries()
             || node.membership().incarnation(node.id()) != node.incarnation();
         if applied > monitor.applied || (!is_rejoining && (applied >= due || node.leader() == 0)) {
-            (monitor.applied, monitor.progress_ms) = (applied, clock_ms);
+            monitor.applied = applied;
+            monitor.progress_ms = clock_ms;
         }
         let stuck_timeouts =
             (clock_ms - monitor.progress_ms) / self.cluster.rules.election_ms.max(1);

@@ -226,9 +226,11 @@ impl StoreController {
         self.cluster.disk = DiskMonitor::default();
         let node = self.sequencer.node_mut();
         node.applied(node.commit());
-        let (term, commit) = (node.term(), node.commit());
+        let term = node.term();
+        let commit = node.commit();
         self.cluster.phase = Phase::Leading { term };
-        (self.cluster.commit, self.cluster.persisted_commit) = (commit, commit);
+        self.cluster.commit = commit;
+        self.cluster.persisted_commit = commit;
         self.cluster.raft_pending = true;
     }
 
@@ -295,7 +297,8 @@ impl StoreController {
 
     /// Whether Raft is leader and the whole log, including its term's first entry, is applied.
     fn may_take_lead(&self) -> bool {
-        let (node, tail) = (self.sequencer.node(), self.sequencer.tail());
+        let node = self.sequencer.node();
+        let tail = self.sequencer.tail();
         let applied = tail.applied_index();
         node.role() == Role::Leader
             && self.cluster.applying.is_empty()
@@ -307,7 +310,9 @@ impl StoreController {
     /// input.
     fn advance(&mut self, shared: &Shared, outbox: &mut Outbox<'_>) -> bool {
         let applied = self.sequencer.tail().applied_index();
-        if self.cluster.reading.applied(applied, outbox)
+        // A read index may precede the jump, and a watch that began then would miss it.
+        if self.due_jump(shared.committed_revision()).is_none()
+            && self.cluster.reading.applied(applied, outbox)
             && !std::mem::replace(&mut self.cluster.has_confirmed_read, true)
         {
             // The member has caught up, which it should still know after a crash.
@@ -317,7 +322,8 @@ impl StoreController {
         self.cluster.forwarding.applied(shared.newest_commit(), outbox);
         let node = self.sequencer.node_mut();
         self.cluster.raft_pending |= self.cluster.reading.retry(node, outbox);
-        let (leader, own_id) = (node.leader(), node.id());
+        let leader = node.leader();
+        let own_id = node.id();
         if self.cluster.forwarding.set_leader(leader, own_id, outbox) {
             self.abandon_former_leaders(outbox);
         }
@@ -484,6 +490,13 @@ impl Replica {
                     reply(requester, Ok(Response::Members(controller.members())), &mut outbox);
                 }
             }
+            // One that needs no action at this member.
+            PeerMessage::Report { number, .. } => {
+                out.peer.push((
+                    from,
+                    PeerMessage::Answer { number, outcome: Ok(Response::Done), index: 0 },
+                ));
+            }
             PeerMessage::Request { number, request } => {
                 if let Some(request_id) = controller.take_remote(from, number, out) {
                     self.open.insert(request_id, &request, request_number::auth_version(number));
@@ -575,21 +588,36 @@ impl Replica {
     fn change_phase(&mut self, now_ms: u64, out: &mut Output) -> bool {
         let controller = self.controller.as_mut().expect("core 0 leads");
         let node = controller.sequencer.node();
-        let (leads, term) = (node.role() == Role::Leader, node.term());
+        let leads = node.role() == Role::Leader;
+        let term = node.term();
         match controller.cluster.phase {
             Phase::Leading { term: led }
                 if (!leads || term != led) && controller.cluster.applying.is_empty() =>
             {
                 let epoch = controller.step_down(now_ms, &mut Outbox { own: &mut self.own, out });
                 (0..self.placement.cores())
-                    .for_each(|core| self.send(core, Message::StepDown { reign: epoch }, out));
+                    .for_each(|core| self.send(core, Message::StepDown { epoch }, out));
                 true
             }
+            // A member has told of lost revisions. Only a leader that has yet to order anything can jump.
+            Phase::Leading { .. }
+                if leads && controller.due_jump(self.shared.committed_revision()).is_some() =>
+            {
+                controller.sequencer.node_mut().give_up_leading();
+                controller.cluster.raft_pending = true;
+                controller.sequencer.node().role() != Role::Leader
+            }
             Phase::Following if controller.may_take_lead() => {
+                controller.revision_jump = controller.revision_jump.at(now_ms);
+                if let Some(revision) = controller.due_jump(self.shared.committed_revision()) {
+                    let is_proposed = controller.sequencer.propose_jump(revision);
+                    controller.cluster.raft_pending |= is_proposed;
+                    return is_proposed;
+                }
                 let epoch = controller.take_lead(now_ms, &self.shared);
                 out.pump |= controller.has_work();
                 (0..self.placement.cores())
-                    .for_each(|core| self.send(core, Message::TakeLead { reign: epoch }, out));
+                    .for_each(|core| self.send(core, Message::TakeLead { epoch }, out));
                 true
             }
             _ => false,

@@ -26,9 +26,10 @@ impl StoreController {
     fn can_reach_quorum(&self) -> bool {
         let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
         let node = self.sequencer.node();
-        match node.leader() == node.id() {
-            true => node.is_quorum(|id| id == node.id() || lately.contains(&id)),
-            false => lately.contains(&node.leader()),
+        if node.leader() == node.id() {
+            node.is_quorum(|id| id == node.id() || lately.contains(&id))
+        } else {
+            lately.contains(&node.leader())
         }
     }
 

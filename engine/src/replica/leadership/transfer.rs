@@ -78,13 +78,14 @@ impl StoreController {
         }
     }
 
-    /// The most up-to-date active voter, if possible among those with space.
+    /// The most up-to-date active voter, if possible among those whose disks work.
     pub(super) fn successor(&self) -> Option<u64> {
         let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
         let node = self.sequencer.node();
         let peers = node.peers().into_iter().filter(|(id, _)| lately.contains(id));
         let voters = peers.filter(|(id, _)| node.membership().is_voter(*id));
-        Some(voters.max_by_key(|(id, peer)| (!self.has_full_disk(*id), peer.matched))?.0)
+        let disk_works = |id| !self.has_full_disk(id) && !self.has_stalled_disk(id);
+        Some(voters.max_by_key(|(id, peer)| (disk_works(*id), peer.matched))?.0)
     }
 
     /// Begins a transfer to the best successor. Returns whether there is one.
@@ -124,7 +125,8 @@ impl StoreController {
         match (self.next_stage(&transfer, shared), transfer.requester) {
             (Ok(Some(stage)), _) => {
                 if stage != transfer.stage {
-                    (transfer.stage, transfer.deadline_ms) = (stage, self.deadline_of(stage));
+                    transfer.stage = stage;
+                    transfer.deadline_ms = self.deadline_of(stage);
                     self.cluster.raft_pending = true;
                 }
                 self.cluster.transfer = Some(transfer);
@@ -145,8 +147,9 @@ impl StoreController {
         transfer: &Transfer,
         shared: &Shared,
     ) -> Result<Option<Stage>, StoreError> {
-        let (node, activity, to) =
-            (self.sequencer.node(), &self.cluster.peer_activity, transfer.to);
+        let node = self.sequencer.node();
+        let activity = &self.cluster.peer_activity;
+        let to = transfer.to;
         let is_late = activity.now_ms >= transfer.deadline_ms;
         let has = |index| {
             activity.active_within(self.cluster.rules.election_ms).contains(&to)

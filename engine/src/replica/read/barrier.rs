@@ -148,7 +148,7 @@ impl Replica {
             }
             BarrierWaiter::Members { request_id } => {
                 let request = Request::Members { linearizable: false };
-                self.send(0, Message::Forward { token: request_id, request }, out);
+                self.send(0, Message::Forward { request_id, request }, out);
             }
             BarrierWaiter::Nothing { request_id } => {
                 self.respond(request_id, Ok(Response::Done), out)

@@ -64,7 +64,8 @@ impl Counts {
         if self.0.len() == REMEMBERED_COUNTS {
             self.0.pop_front();
         }
-        let (first, end) = (last.key().into(), end.map(Box::from));
+        let first = last.key().into();
+        let end = end.map(Box::from);
         self.0.push_back(Rest { revision, first, end, count: count - before.len() });
     }
 }

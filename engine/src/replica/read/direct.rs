@@ -1,6 +1,6 @@
 //! Reads of a shard that change nothing, so that any core can perform them under a read lock.
 //!
-//! A replica lends its runnable reads to the runtime, which locks one shard at a time for a slice, and
+//! A replica lends its runnable reads to the driver, which locks one shard at a time for a slice, and
 //! none for the merge. Only a shard that is busy gets a message.
 
 use std::collections::VecDeque;
@@ -66,7 +66,8 @@ impl DirectRead {
         step: ReadStep,
         owner_of: impl Fn(usize) -> Option<R>,
     ) -> Result<usize, StoreError> {
-        let (range, revision) = (&self.read.request.range, self.read.revision);
+        let range = &self.read.request.range;
+        let revision = self.read.revision;
         let (keys, next) = if let ReadStep::Slice { shard, after, max_keys } = &step
             && let Some(owner) = owner_of(*shard)
         {
@@ -117,7 +118,8 @@ impl Replica {
     }
 
     fn take_read(&mut self, number: u64) -> Option<DirectRead> {
-        let (read, counts) = (self.reads.remove(&number)?, take(&mut self.counts));
+        let read = self.reads.remove(&number)?;
+        let counts = take(&mut self.counts);
         let progress = Ok(Progress::Runnable);
         Some(DirectRead { number, read, counts, indirect: Vec::new(), progress })
     }
@@ -157,15 +159,15 @@ impl Replica {
         }
         let response = match message {
             Message::ReadSlice {
-                token: request_id,
+                request_id,
                 slice: Slice { range, revision, after, max_keys },
             } => {
                 let result = self.read_slice(&range, revision, after.as_deref(), max_keys);
-                Message::SliceRead { token: request_id, result }
+                Message::SliceRead { request_id, result }
             }
-            Message::Count { token: request_id, range, revision, resume_from } => {
+            Message::Count { request_id, range, revision, resume_from } => {
                 let result = self.count_slice(&range, revision, resume_from.as_deref());
-                Message::Counted { token: request_id, result }
+                Message::Counted { request_id, result }
             }
             other => unreachable!("not a shard read: {other:?}"),
         };

@@ -1,4 +1,4 @@
-//! Reads that are lent to the runtime, on four cores.
+//! Reads that are lent to the driver, on four cores.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -31,7 +31,8 @@ fn cores_with_keys() -> Vec<Replica> {
                 0,
             )
         });
-        let (shared, hub) = (Arc::clone(&shared), WatchHub::new(2, 0));
+        let shared = Arc::clone(&shared);
+        let hub = WatchHub::new(2, 0);
         let mut replica = Replica::new(core, CORES, shared, Shard::default(), hub, controller, 0);
         replica.lend_reads();
         replica
@@ -46,11 +47,13 @@ fn cores_with_keys() -> Vec<Replica> {
 
 /// Returns the response, the number of turns that it took, and the cores that got messages.
 fn read(limit: usize, busy: Option<usize>) -> (RangeResponse, usize, Vec<usize>) {
-    let (mut cores, mut out) = (cores_with_keys(), Output::default());
+    let mut cores = cores_with_keys();
+    let mut out = Output::default();
     let request = RangeRequest { limit, ..RangeRequest::new(KeyRange::prefix(b"/pods/")) };
     cores[READER].request(7, Request::Range(request), 0, &mut out);
     assert!(cores[READER].take_read_of(8).is_none());
-    let (mut turns, mut queried) = (0, Vec::new());
+    let mut turns = 0;
+    let mut queried = Vec::new();
     while let Some(mut read) = cores[READER].take_next_read() {
         turns += 1;
         read.run(&mut 1024, |core| (Some(core) != busy).then(|| &cores[core]));
@@ -93,7 +96,8 @@ fn a_long_read_pauses() {
 
 #[test]
 fn a_list_locks_only_the_shards_that_have_had_keys_in_its_directory() {
-    let (mut cores, mut out) = (cores_with_keys(), Output::default());
+    let mut cores = cores_with_keys();
+    let mut out = Output::default();
     let quota = Record::new(b"/quotas/test/cpu", b"", 2, 2, 1, 0);
     let owner = cores[0].placement.owner_of(quota.key());
     cores[owner].shard.install(quota);
@@ -102,7 +106,8 @@ fn a_list_locks_only_the_shards_that_have_had_keys_in_its_directory() {
             let range = KeyRange::prefix(prefix.as_bytes());
             let request = RangeRequest { count_only, ..RangeRequest::new(range) };
             cores[READER].request(7, Request::Range(request), 0, &mut out);
-            let (mut read, locked) = (cores[READER].take_read_of(7).unwrap(), RefCell::new(vec![]));
+            let mut read = cores[READER].take_read_of(7).unwrap();
+            let locked = RefCell::new(vec![]);
             read.run(&mut 1024, |core| {
                 locked.borrow_mut().push(core);
                 Some(&cores[core])
@@ -117,7 +122,8 @@ fn a_list_locks_only_the_shards_that_have_had_keys_in_its_directory() {
 #[test]
 fn concurrent_reads_share_the_room_for_their_records() {
     const READS: usize = 200;
-    let (mut cores, mut out) = (cores_with_keys(), Output::default());
+    let mut cores = cores_with_keys();
+    let mut out = Output::default();
     cores[READER].shared.set_memory_room_bytes(0);
     for id in 0..READS {
         let request = RangeRequest::new(KeyRange::prefix(b"/pods/"));

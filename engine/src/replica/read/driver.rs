@@ -222,14 +222,16 @@ impl Replica {
         }
         for step in steps {
             let read = &self.reads[&number];
-            let (range, revision) = (read.request.range.clone(), read.revision);
+            let range = read.request.range.clone();
+            let revision = read.revision;
             match step {
                 ReadStep::Slice { shard, after, max_keys } => {
                     let slice = Slice { range, revision, after, max_keys };
-                    self.send(shard, Message::ReadSlice { token: number, slice }, out);
+                    self.send(shard, Message::ReadSlice { request_id: number, slice }, out);
                 }
                 ReadStep::Count { shard, resume_from } => {
-                    let message = Message::Count { token: number, range, revision, resume_from };
+                    let message =
+                        Message::Count { request_id: number, range, revision, resume_from };
                     self.send(shard, message, out);
                 }
                 ReadStep::Lookup { lookups, .. }

@@ -36,7 +36,8 @@ impl HistoricalReads {
         waiting: VecDeque<RangeRequest>,
         local: Option<LocalView>,
     ) -> HistoricalReads {
-        let (outcomes, found_bytes) = (Vec::new(), 0);
+        let outcomes = Vec::new();
+        let found_bytes = 0;
         HistoricalReads {
             transaction,
             waiting,
@@ -81,7 +82,8 @@ impl Replica {
                 return;
             }
             let Some(request) = historical.waiting.pop_front() else { break };
-            (historical.reading, historical.beginning) = (true, true);
+            historical.reading = true;
+            historical.beginning = true;
             self.range((request_id, 1), request, true, out);
             if let Some(historical) = self.historical.get_mut(&request_id) {
                 historical.beginning = false;

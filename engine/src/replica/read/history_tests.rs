@@ -183,7 +183,9 @@ fn a_core_that_steps_down_during_a_lookup_evaluates_nothing() {
     let (_, lookups) =
         single.request(reading(vec![put(99), Operation::Range(range_at(4))], Vec::new()));
     // Another core than core 0, after it has stepped down.
-    (single.replica.core, single.replica.controller, single.replica.epoch) = (1, None, 2);
+    single.replica.core = 1;
+    single.replica.controller = None;
+    single.replica.epoch = 2;
     let mut out = Output::default();
     single.replica.history_found(one_lookup(lookups, 4), Ok(vec![None]), 0, &mut out);
     let last = out.messages.last();

@@ -235,7 +235,8 @@ impl Gathering {
             // keys in the largest steps.
             let doubled = share << part.slices.min(SLICE_KEYS.ilog2());
             part.max_keys = if part.is_sparse { SLICE_KEYS } else { doubled.min(SLICE_KEYS) };
-            (part.requested, part.slices) = (true, part.slices.saturating_add(1));
+            part.requested = true;
+            part.slices = part.slices.saturating_add(1);
             steps.push(ReadStep::Slice {
                 shard,
                 after: part.after.take(),
@@ -275,9 +276,10 @@ impl Gathering {
         while self.merged.len() < needed && self.last_of_slice.is_none() {
             let part = &mut parts[tournament.winner()];
             let Some(record) = part.buffer.next() else { return };
-            match part.needs_slice() {
-                true => self.last_of_slice = Some(record.clone()),
-                false => tournament.replay(record.key(), |index| parts[index].next_key()),
+            if part.needs_slice() {
+                self.last_of_slice = Some(record.clone())
+            } else {
+                tournament.replay(record.key(), |index| parts[index].next_key())
             }
             match &mut self.sum {
                 Some(Sum::Hash(hash)) => hash.add(&record),
@@ -319,7 +321,8 @@ impl Gathering {
     }
 
     fn wait_for(&mut self, incomplete: Incomplete) -> ReadStep {
-        let (target, lookups) = (incomplete.target(), incomplete.lookups());
+        let target = incomplete.target();
+        let lookups = incomplete.lookups();
         self.incomplete.push(incomplete);
         ReadStep::Lookup { target, lookups }
     }

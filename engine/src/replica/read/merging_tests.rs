@@ -46,7 +46,8 @@ impl Shards {
 
     fn set_on(&mut self, owner: usize, key: &[u8], lives: bool) {
         self.revision += 1;
-        let (shard, revision) = (&mut self.shards[owner], self.revision);
+        let shard = &mut self.shards[owner];
+        let revision = self.revision;
         let created = shard.newest(key).map(Record::create_revision);
         if lives {
             shard.install(Record::new(key, b"", created.unwrap_or(revision), revision, 1, 0));
@@ -66,7 +67,9 @@ impl Shards {
         request.limit = limit;
         let shards = Placement::on_all(self.shards.len()).owner_bits();
         let mut read = Gathering::new((1, 1), request, revision, revision, shards);
-        let (mut counts, mut steps, mut cost) = (Counts::default(), Vec::new(), Cost::default());
+        let mut counts = Counts::default();
+        let mut steps = Vec::new();
+        let mut cost = Cost::default();
         loop {
             if let Some(response) = read.advance(&mut counts, &mut steps) {
                 return (response, cost);
@@ -80,7 +83,8 @@ impl Shards {
                     read.slice_read(shard, chunk)
                 }
                 ReadStep::Count { shard, resume_from } => {
-                    let (mvcc, from) = (&self.shards[shard], resume_from.as_deref());
+                    let mvcc = &self.shards[shard];
+                    let from = resume_from.as_deref();
                     read.slice_counted(shard, mvcc.count_chunk(range, revision, from, SLICE_STEPS))
                 }
                 ReadStep::Lookup { .. } => unreachable!("nothing is evicted"),
@@ -96,7 +100,8 @@ impl Shards {
             let range = KeyRange::From(key(500 * page));
             let (response, cost) = self.read((&range, limit), self.revision, |_| 0);
             assert_eq!(response.records.len(), limit);
-            (sum.slices, sum.records) = (sum.slices + cost.slices, sum.records + cost.records);
+            sum.slices += cost.slices;
+            sum.records += cost.records;
         }
         sum
     }
@@ -105,7 +110,8 @@ impl Shards {
 #[test]
 fn a_page_reads_about_as_many_records_from_16_shards_as_from_one() {
     let [one, many] = [1, 16].map(|shards| Shards::with_keys(shards, 12_000));
-    let (alone, together) = (one.cost_of_pages(500), many.cost_of_pages(500));
+    let alone = one.cost_of_pages(500);
+    let together = many.cost_of_pages(500);
     assert_eq!((alone.slices, alone.records), (20, 20 * 501));
     assert!(together.records * 10 <= alone.records * 13, "{together:?}");
     assert!(together.slices <= 20 * 16 * 13 / 10, "{together:?}");

@@ -70,9 +70,10 @@ fn play<'a>(one: Entry, other: Entry, key_of: impl Fn(usize) -> Option<&'a [u8]>
     if one.code() == other.code()
         && let (Some(own), Some(theirs)) = (key_of(one.sequence()), key_of(other.sequence()))
     {
-        return match own <= theirs {
-            true => [one, Entry::new(other.sequence(), Some(theirs), own)],
-            false => [other, Entry::new(one.sequence(), Some(own), theirs)],
+        return if own <= theirs {
+            [one, Entry::new(other.sequence(), Some(theirs), own)]
+        } else {
+            [other, Entry::new(one.sequence(), Some(own), theirs)]
         };
     }
     // The loser differs from the winner where it differs from their base.
@@ -99,8 +100,8 @@ impl Tournament {
         if let Some(sequence) = node.checked_sub(self.nodes.len()) {
             return Entry::uncoded(sequence, key_of(sequence));
         }
-        let (left, right) =
-            (self.play_below(2 * node, key_of), self.play_below(2 * node + 1, key_of));
+        let left = self.play_below(2 * node, key_of);
+        let right = self.play_below(2 * node + 1, key_of);
         let [winner, loser] = play(left, right, key_of);
         self.nodes[node] = loser;
         winner
@@ -147,7 +148,8 @@ mod tests {
             reads.set(reads.get() + 1);
             sequence.front().map(Vec::as_slice)
         }
-        let (mut merged, reads) = (Vec::new(), Cell::new(0));
+        let mut merged = Vec::new();
+        let reads = Cell::new(0);
         let mut tournament = Tournament::new(sequences.len(), |at| first(&sequences[at], &reads));
         while let Some(key) = sequences[tournament.winner()].pop_front() {
             tournament.replay(&key, |at| first(&sequences[at], &reads));

@@ -88,7 +88,8 @@ impl Applying {
     /// A batch that was evaluated here is committed.
     pub(crate) fn begin_own(&mut self, own: Own) {
         self.next_number += 1;
-        let (number, content) = (self.next_number, Content::Own(own));
+        let number = self.next_number;
+        let content = Content::Own(own);
         self.jobs.push_back(Job { number, content, is_barrier: false });
     }
 
@@ -177,7 +178,9 @@ impl Foreign {
 
     /// Sends the next changes to the cores that own any of them.
     fn send_share(&mut self, job: u64, shared: &Shared, outbox: &mut Outbox<'_>) {
-        let (placement, first, most) = (shared.placement(), self.sent, SLICE_RECORDS.get());
+        let placement = shared.placement();
+        let first = self.sent;
+        let most = SLICE_RECORDS.get();
         let mut counts = vec![0; placement.cores()];
         for (hash, _) in self.batch.changed_keys(first) {
             let count = &mut counts[placement.owner_of_hash(hash)];
@@ -198,7 +201,8 @@ impl Foreign {
     /// Puts the installed changes and the controls in the order of the entry. It reads no record.
     fn assemble(&mut self, placement: Placement) -> Batch {
         let Foreign { batch, installed, summary, .. } = self;
-        let (revision_before, revision_after) = (batch.revision_before(), batch.revision_after());
+        let revision_before = batch.revision_before();
+        let revision_after = batch.revision_after();
         let effects = batch.change_count().min((revision_after - revision_before) as usize);
         let mut items = Vec::with_capacity(effects + batch.placed_controls().len());
         let mut controls = batch.placed_controls().iter().peekable();

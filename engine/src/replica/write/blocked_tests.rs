@@ -45,7 +45,8 @@ impl Follower {
 
     /// Runs a step of core 0, and all that follows from it there.
     fn drive(&mut self, step: impl FnOnce(&mut Replica, &mut Output)) {
-        let (replica, mut out) = (&mut self.cores[0], Output::default());
+        let replica = &mut self.cores[0];
+        let mut out = Output::default();
         step(replica, &mut out);
         while std::mem::take(&mut out.resume) || !out.writes.is_empty() {
             match std::mem::take(&mut out.writes).last() {
@@ -68,7 +69,8 @@ impl Follower {
     /// Receives a committed entry with a key of core `owner`.
     fn append(&mut self, index: u64, owner: usize) {
         let is_owned = |key: &u8| self.shared.placement().owner_of(&[*key]) == owner;
-        let (key, revision) = ((0..=u8::MAX).find(is_owned).unwrap(), index as Revision + 1);
+        let key = (0..=u8::MAX).find(is_owned).unwrap();
+        let revision = index as Revision + 1;
         let record = Record::new(&[key], &vec![0; VALUE_BYTES], 2, revision, revision - 1, 0);
         let changes = vec![Change { record, previous: None }];
         let items = vec![Item::Effect(Effect { revision, changes })];
@@ -79,10 +81,12 @@ impl Follower {
             revision_after: revision,
             items,
         };
-        let (before, after) = ((revision - 1).to_le_bytes(), revision.to_le_bytes());
+        let before = (revision - 1).to_le_bytes();
+        let after = revision.to_le_bytes();
         let data = [&encode(&batch).payload[..], &before, &after].concat().into();
         let entries = vec![Entry { index, term: 1, kind: EntryKind::Normal, data }];
-        let (prev_index, prev_term) = (index - 1, u64::from(index > 1));
+        let prev_index = index - 1;
+        let prev_term = u64::from(index > 1);
         self.receive(Body::Append { prev_index, prev_term, entries, commit: index });
     }
 
@@ -121,7 +125,8 @@ fn entries_that_wait_for_their_owner_are_bounded() {
 
 #[test]
 fn nothing_is_applied_while_too_many_commits_are_unread() {
-    let (mut follower, bytes) = (Follower::new(), 2 * PEER_WINDOW_BYTES);
+    let mut follower = Follower::new();
+    let bytes = 2 * PEER_WINDOW_BYTES;
     follower.shared.add_unread(bytes);
     follower.fall_behind_and_catch_up(0, |follower| {
         follower.shared.remove_unread(bytes);

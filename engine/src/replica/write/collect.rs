@@ -49,9 +49,11 @@ impl Collecting {
             self.after = chunk.resume_after;
         } else if let Some(&lease) = leases.get(at_lease) {
             let keys = shard.attachments().keys_after(lease, after, max_keys);
-            let (mut last, mut looked_at) = (None, 0);
+            let mut last = None;
+            let mut looked_at = 0;
             for key in keys {
-                (last, looked_at) = (Some(key), looked_at + 1);
+                last = Some(key);
+                looked_at += 1;
                 let newest = shard.mvcc().newest(key);
                 let newest = newest.filter(|record| shard.lives(record, Revision::MAX));
                 self.gathered.attached[at_lease].extend(newest.cloned());

@@ -79,7 +79,7 @@ impl StoreController {
 
     /// Must follow [`Shared::document_changed`], so that whoever sees the version also reads its document.
     pub(crate) fn publish_auth_version(&self, shared: &Shared) {
-        shared.admission().set_auth_version(AuthVersion::of(self.documents.get(AUTH_DOCUMENT)));
+        shared.leader_gate().set_auth_version(AuthVersion::of(self.documents.get(AUTH_DOCUMENT)));
     }
 
     /// Completes a control that was ordered here and is committed.

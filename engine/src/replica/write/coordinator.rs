@@ -4,21 +4,25 @@
 //! evaluated here, or on another thread if it is large, takes its revision, and is installed on all
 //! shards before its effect goes to the sequencer. Requests for the same keys queue at the shards,
 //! unless both only read there. All shards receive jobs in the same order, so they cannot deadlock.
+//!
+//! A job that revokes leases proceeds in steps: as many leases as this core has time for in one turn,
+//! or the bulk deletion of one large lease's keys.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::offloaded::{OffloadedEvaluation, OffloadedResult};
+use super::lease_keys::Attached;
+use super::offloaded::{Done, OffloadedDeletion, OffloadedEvaluation, OffloadedResult, Task};
 use crate::effect::{Change, Deletion, Effect};
 use crate::error::StoreError;
 use crate::lease::LeaseTable;
 use crate::limits;
-use crate::message::{Gather, Gathered, Message, Outcome, RangeDeletion, Response};
+use crate::message::{Gather, Gathered, Message, Outcome, Response};
 use crate::mvcc::{self, Evaluation};
 use crate::placement::Placement;
-use crate::record::{LeaseId, Record, Revision};
+use crate::record::{LeaseId, Revision};
 use crate::replica::owner::Owner;
 use crate::replica::thresholds::Threshold;
 use crate::replica::{GlobalRequestId, Outbox, owner, response_room};
@@ -79,6 +83,25 @@ pub(crate) enum Finished {
     },
 }
 
+impl Finished {
+    /// The revocation follows every revision assigned so far, including the deletion of a key that is no
+    /// longer attached, so that no key outlives its lease.
+    fn revoked(lease: LeaseId, requester: Option<GlobalRequestId>, shared: &Shared) -> Finished {
+        Finished::Revoked { lease, requester, after: shared.taken_revision() }
+    }
+
+    fn lease_keys(
+        requester: GlobalRequestId,
+        lease: LeaseId,
+        keys: Result<Vec<Bytes>, StoreError>,
+    ) -> Finished {
+        match keys {
+            Ok(keys) => Finished::LeaseKeys { requester, lease, keys },
+            Err(error) => Finished::Response { requester, outcome: Err(error), visible_at: 0 },
+        }
+    }
+}
+
 /// A job's output once all shards have installed it.
 #[derive(Debug, Default)]
 pub(crate) struct Results {
@@ -97,6 +120,8 @@ struct Job {
     /// Shards that have not gathered, or not installed.
     missing: usize,
     gathered: Vec<(usize, Gathered)>,
+    /// The keys of each lease that is still to be revoked.
+    attached: VecDeque<Attached>,
     /// The output, held while the shards install.
     results: Results,
 }
@@ -109,6 +134,8 @@ pub(crate) struct Coordinator {
     /// Revocations run one job at a time, each until it is committed.
     waiting_revocations: VecDeque<Work>,
     revoking: bool,
+    /// The job of revocations whose next step waits for a work slice.
+    paused: Option<u64>,
     jobs: BTreeMap<u64, Job>,
     next_id: u64,
     /// Evaluations for another thread, one at a time.
@@ -133,6 +160,7 @@ impl Coordinator {
             waiting_scans: VecDeque::new(),
             waiting_revocations: VecDeque::new(),
             revoking: false,
+            paused: None,
             jobs: BTreeMap::new(),
             next_id: 1,
             offloaded: VecDeque::new(),
@@ -202,9 +230,16 @@ impl Coordinator {
         for (shard, gather) in gathers {
             outbox.send(shard, Message::Gather(gather));
         }
-        let (gathered, results) = (Vec::new(), Results::default());
-        self.jobs
-            .insert(id, Job { is_scan: work.is_scan(), work, shards, missing, gathered, results });
+        let job = Job {
+            is_scan: work.is_scan(),
+            work,
+            shards,
+            missing,
+            gathered: Vec::new(),
+            attached: VecDeque::new(),
+            results: Results::default(),
+        };
+        self.jobs.insert(id, job);
     }
 
     /// The gather request for each shard.
@@ -268,7 +303,7 @@ impl Coordinator {
         if current.missing > 0 {
             return;
         }
-        let gathered = std::mem::take(&mut current.gathered);
+        let mut gathered = std::mem::take(&mut current.gathered);
         let results = &mut current.results;
         match &mut current.work {
             Work::Transact { requester, transaction } => {
@@ -288,14 +323,8 @@ impl Coordinator {
                 };
                 if needs_offloading && quota.is_none() && fits() {
                     let transaction = std::mem::take(transaction);
-                    self.offloaded.push_back(OffloadedEvaluation {
-                        job,
-                        transaction,
-                        view,
-                        committed,
-                        room_bytes: shared.memory_room_bytes(),
-                    });
-                    return self.start_offloaded(outbox);
+                    let task = Task::Transact { transaction, view, committed };
+                    return self.offload(job, task, shared, outbox);
                 }
                 // Whether an offloaded transaction grows the data would take too long to find out.
                 let view = (!needs_offloading).then(|| view.ready()).filter(|view| {
@@ -320,29 +349,64 @@ impl Coordinator {
                         Evaluation { result: Err(error), changes: Vec::new(), visible_at: 0 }
                     }
                 };
-                let (requester, outcome) = (*requester, result.map(Response::Transact));
+                let requester = *requester;
+                let outcome = result.map(Response::Transact);
                 results.finished.push(Finished::Response { requester, outcome, visible_at });
                 if !changes.is_empty() {
                     results.effects.push(Effect { revision: visible_at, changes });
                 }
             }
             Work::Revoke { leases } => {
-                for (position, (lease, requester)) in leases.iter().enumerate() {
-                    results.effects.extend(deletions(&gathered, position, shared));
-                    // Order it after every revision assigned so far, including the deletion of a
-                    // key that is no longer attached, so that no key outlives its lease.
-                    let after = shared.taken_revision();
-                    let revoked = Finished::Revoked { lease: *lease, requester: *requester, after };
-                    results.finished.push(revoked);
-                }
+                let attached = (0..leases.len()).map(|at| Attached::take(&mut gathered, at));
+                current.attached = attached.collect();
+                return self.revoke_next(job, shared, outbox);
             }
             Work::LeaseKeys { requester, lease } => {
-                results.finished.push(lease_keys(*requester, *lease, &gathered, shared));
+                let attached = Attached::take(&mut gathered, 0);
+                if attached.fit(RECORDS_HERE.get()).is_none() {
+                    return self.offload(job, Task::LeaseKeys(attached), shared, outbox);
+                }
+                let keys = attached.into_keys(|bytes| shared.reserve_memory(bytes));
                 // Nothing was held and nothing changes.
-                return;
+                return results.finished.push(Finished::lease_keys(*requester, *lease, keys));
             }
         }
         self.install(job, outbox);
+    }
+
+    /// Takes the next step of a job that revokes leases.
+    fn revoke_next(&mut self, job: u64, shared: &Shared, outbox: &mut Outbox<'_>) {
+        let Some(Job { work: Work::Revoke { leases }, attached, results, .. }) =
+            self.jobs.get_mut(&job)
+        else {
+            unreachable!("a job stays until its last lease is revoked")
+        };
+        let mut room = RECORDS_HERE.get();
+        for &(lease, requester) in leases.iter() {
+            let Some(left) = attached[0].fit(room) else { break };
+            let keys = attached.pop_front().filter(|keys| !keys.is_empty());
+            results.effects.extend(keys.map(|keys| keys.into_effect(shared.take_revision())));
+            results.finished.push(Finished::revoked(lease, requester, shared));
+            room = left;
+        }
+        if !results.finished.is_empty() {
+            return self.install(job, outbox);
+        }
+        let task = Task::Revoke { lease: leases[0].0, attached: std::mem::take(&mut attached[0]) };
+        self.offload(job, task, shared, outbox);
+    }
+
+    /// Continues a job that has used up its turn.
+    pub(crate) fn work_slice(&mut self, shared: &Shared, outbox: &mut Outbox<'_>) {
+        if let Some(job) = self.paused.take() {
+            self.revoke_next(job, shared, outbox);
+        }
+    }
+
+    fn offload(&mut self, job: u64, task: Task, shared: &Shared, outbox: &mut Outbox<'_>) {
+        let room_bytes = shared.memory_room_bytes();
+        self.offloaded.push_back(OffloadedEvaluation { job, task, room_bytes });
+        self.start_offloaded(outbox);
     }
 
     fn start_offloaded(&mut self, outbox: &mut Outbox<'_>) {
@@ -354,43 +418,61 @@ impl Coordinator {
         }
     }
 
-    /// Another thread has evaluated a large transaction: it takes its revision now.
+    /// Another thread has evaluated a large request: it takes its revision now.
     pub(crate) fn evaluated(
         &mut self,
-        done: OffloadedResult,
+        OffloadedResult { job, done }: OffloadedResult,
         shared: &Shared,
         outbox: &mut Outbox<'_>,
     ) {
         self.is_offload_running = false;
-        let job = done.job;
-        let Some(current) = self.jobs.get_mut(&job) else { return self.start_offloaded(outbox) };
-        let Work::Transact { requester, .. } = &current.work else {
-            unreachable!("only transactions are heavy")
-        };
-        let settled = done.assign_revision(|| shared.take_revision());
-        let (outcome, visible_at) = (settled.result.map(Response::Transact), settled.visible_at);
-        let requester = *requester;
-        current.results.finished.push(Finished::Response { requester, outcome, visible_at });
-        if !settled.changes.is_empty() {
-            let (revision, changes) = (visible_at, settled.changes);
-            current.results.effects.push(Effect { revision, changes });
-        }
-        match settled.deletion {
-            None => self.install(job, outbox),
-            Some(deletion) => {
-                let range_deletion =
-                    RangeDeletion { revision: visible_at, ranges: deletion.ranges };
-                current.missing = current.shards.len();
-                for &shard in &current.shards {
-                    outbox
-                        .send(shard, Message::End { job, ended: Box::new(range_deletion.clone()) });
-                }
-                let deleted = Arc::new(deletion.deleted);
-                let deletion = (Deletion { revision: visible_at, deleted }, deletion.payload);
-                current.results.deletion = Some(deletion);
-            }
-        }
         self.start_offloaded(outbox);
+        let Some(Job { work, attached, results, .. }) = self.jobs.get_mut(&job) else { return };
+        match (done, work) {
+            (Done::Transact(evaluated), &mut Work::Transact { requester, .. }) => {
+                let settled = evaluated.assign_revision(|| shared.take_revision());
+                let outcome = settled.result.map(Response::Transact);
+                let visible_at = settled.visible_at;
+                results.finished.push(Finished::Response { requester, outcome, visible_at });
+                if !settled.changes.is_empty() {
+                    results.effects.push(Effect { revision: visible_at, changes: settled.changes });
+                }
+                match settled.deletion {
+                    None => self.install(job, outbox),
+                    Some(deletion) => self.install_deletion(job, visible_at, deletion, outbox),
+                }
+            }
+            (Done::Revoke(deletion, rest), Work::Revoke { leases }) => {
+                let revision = shared.take_revision();
+                if rest.is_empty() {
+                    attached.pop_front();
+                    results.finished.push(Finished::revoked(leases[0].0, leases[0].1, shared));
+                } else {
+                    attached[0] = rest;
+                }
+                self.install_deletion(job, revision, deletion, outbox);
+            }
+            (Done::LeaseKeys(keys), &mut Work::LeaseKeys { requester, lease }) => {
+                results.finished.push(Finished::lease_keys(requester, lease, keys));
+            }
+            _ => unreachable!("a task is of its job's kind"),
+        }
+    }
+
+    fn install_deletion(
+        &mut self,
+        job: u64,
+        revision: Revision,
+        OffloadedDeletion { deleted, keys, payload }: OffloadedDeletion,
+        outbox: &mut Outbox<'_>,
+    ) {
+        let current = self.jobs.get_mut(&job).expect("installs what was gathered");
+        current.missing = current.shards.len();
+        for &shard in &current.shards {
+            outbox.send(shard, Message::End { job, revision, keys: Box::new(keys.clone()) });
+        }
+        current.results.deletion =
+            Some((Deletion { revision, deleted: Arc::new(deleted) }, payload));
     }
 
     /// Sends each shard its changes, possibly none, which unfreezes its keys.
@@ -415,13 +497,23 @@ impl Coordinator {
         }
     }
 
-    /// Takes a job's results once every shard has done its part.
+    /// Takes the results of a job, or of its present step, once every shard has done its part.
     pub(crate) fn finish(&mut self, job: u64, outbox: &mut Outbox<'_>) -> Option<Results> {
-        let current = self.jobs.get(&job)?;
-        if current.missing > 0 || current.results.finished.is_empty() {
+        let current = self.jobs.get_mut(&job)?;
+        let Results { finished, deletion, .. } = &current.results;
+        if current.missing > 0 || (finished.is_empty() && deletion.is_none()) {
             return None;
         }
-        let results = self.jobs.remove(&job)?.results;
+        let results = std::mem::take(&mut current.results);
+        if let Work::Revoke { leases } = &mut current.work
+            && results.finished.len() < leases.len()
+        {
+            leases.drain(..results.finished.len());
+            self.paused = Some(job);
+            outbox.out.work = true;
+            return Some(results);
+        }
+        self.jobs.remove(&job);
         self.start(outbox);
         Some(results)
     }
@@ -440,60 +532,16 @@ impl Coordinator {
         let requesters = requesters.collect();
         self.offloaded.clear();
         self.revoking = false;
+        self.paused = None;
         requesters
     }
 
-    /// All revocations of the job before are committed: the next may begin.
+    /// All revocations so far are committed. If their job has no more, the next may begin.
     pub(crate) fn revoked(&mut self, outbox: &mut Outbox<'_>) {
-        assert!(std::mem::replace(&mut self.revoking, false));
+        assert!(self.revoking);
+        self.revoking = self.jobs.values().any(|job| matches!(job.work, Work::Revoke { .. }));
         self.start(outbox);
     }
-}
-
-fn attached(gathered: &[(usize, Gathered)], position: usize) -> impl Iterator<Item = &Record> {
-    gathered.iter().flat_map(move |(_, gathered)| &gathered.attached[position])
-}
-
-/// The keys of a lease in order, if there is room for them and for their response.
-fn lease_keys(
-    requester: GlobalRequestId,
-    lease: LeaseId,
-    gathered: &[(usize, Gathered)],
-    shared: &Shared,
-) -> Finished {
-    let size = |record: &Record| size_of::<Bytes>() + 2 * record.key().len();
-    let bytes: usize = attached(gathered, 0).map(size).sum();
-    if bytes > limits::LOOKUP_BYTES && !shared.reserve_memory(bytes) {
-        let outcome = Err(response_room::no_room_for_keys(attached(gathered, 0).count()));
-        return Finished::Response { requester, outcome, visible_at: 0 };
-    }
-    let mut keys: Vec<Bytes> =
-        attached(gathered, 0).map(|record| Bytes::copy_from_slice(record.key())).collect();
-    keys.sort_unstable();
-    Finished::LeaseKeys { requester, lease, keys }
-}
-
-/// The deletion of a lease's keys in key order: one effect, or several if the keys are too large
-/// for one.
-fn deletions(gathered: &[(usize, Gathered)], position: usize, shared: &Shared) -> Vec<Effect> {
-    let _long = mainstay_runtime::standby::enter_long_pass();
-    let mut records: Vec<&Record> = attached(gathered, position).collect();
-    records.sort_unstable_by(|left, right| left.key().cmp(right.key()));
-    let mut effects: Vec<Effect> = Vec::new();
-    let mut bytes = limits::DELETE_KEY_BYTES;
-    for record in records {
-        bytes += record.key().len() + limits::DELETE_OVERHEAD_BYTES;
-        if bytes > limits::DELETE_KEY_BYTES {
-            bytes = record.key().len() + limits::DELETE_OVERHEAD_BYTES;
-            effects.push(Effect { revision: shared.take_revision(), changes: Vec::new() });
-        }
-        let effect = effects.last_mut().expect("the first record begins one");
-        effect.changes.push(Change {
-            record: record.deleted_at(effect.revision),
-            previous: Some(record.clone()),
-        });
-    }
-    effects
 }
 
 /// Merges the gathered records into the view that a transaction is evaluated against.

@@ -207,9 +207,10 @@ impl Forwarding {
         let condition = PeerReleaseCondition::decode(index);
         let is_unconfirmed = matches!(condition, PeerReleaseCondition::Confirmed { term } if quorum_term != Some(term));
         if (undone && !moves) || again || is_unconfirmed {
-            match [0, leader].contains(&self.leader) {
-                true => self.again.push(forwarded),
-                false => self.waiting.push_back(forwarded),
+            if [0, leader].contains(&self.leader) {
+                self.again.push(forwarded)
+            } else {
+                self.waiting.push_back(forwarded)
             }
         } else if is_about_leases(&forwarded.request) {
             // Nothing about leases is read from this member's state, so a renewal need not wait for it.
@@ -296,9 +297,10 @@ mod tests {
 
     #[test]
     fn removing_a_leader_that_exits_before_responding_succeeds() {
-        let (mut own, mut out) = (VecDeque::new(), Output::default());
+        let mut own = VecDeque::new();
+        let mut out = Output::default();
         let mut forwarding = Forwarding::default();
-        let requester = GlobalRequestId { core: 1, token: 7 };
+        let requester = GlobalRequestId { core: 1, local_id: 7 };
         let mut outbox = Outbox { own: &mut own, out: &mut out };
         let request = Request::ChangeMember(MemberChange::Remove { id: 2 });
         forwarding.take(requester, request, None, 1_000, &mut outbox);
@@ -315,13 +317,14 @@ mod tests {
 
     #[test]
     fn a_members_own_removal_stays_pending_when_the_leader_disconnects() {
-        let (mut own, mut out) = (VecDeque::new(), Output::default());
+        let mut own = VecDeque::new();
+        let mut out = Output::default();
         let mut forwarding = Forwarding::default();
         let mut outbox = Outbox { own: &mut own, out: &mut out };
         for (request_id, id) in [(1, 1), (2, 1), (3, 1), (4, 3)] {
             let request = Request::ChangeMember(MemberChange::Remove { id });
             forwarding.take(
-                GlobalRequestId { core: 1, token: request_id },
+                GlobalRequestId { core: 1, local_id: request_id },
                 request,
                 None,
                 1_000,
@@ -344,13 +347,14 @@ mod tests {
     #[test]
     fn a_response_that_this_member_cannot_confirm_is_requested_again() {
         for (quorum_term, is_confirmed) in [(Some(2), true), (Some(3), false), (None, false)] {
-            let (mut own, mut out) = (VecDeque::new(), Output::default());
+            let mut own = VecDeque::new();
+            let mut out = Output::default();
             let mut outbox = Outbox { own: &mut own, out: &mut out };
             let mut forwarding = Forwarding::default();
             forwarding.applied(LogPosition { index: 5, term: 2, revision: 5 }, &mut outbox);
             let request = Request::Transact(Default::default());
             forwarding.take(
-                GlobalRequestId { core: 1, token: 7 },
+                GlobalRequestId { core: 1, local_id: 7 },
                 request,
                 None,
                 1_000,
@@ -368,9 +372,10 @@ mod tests {
     #[test]
     fn a_response_to_an_earlier_process_is_ignored() {
         let forward = |seed: u64| {
-            let (mut own, mut out) = (VecDeque::new(), Output::default());
+            let mut own = VecDeque::new();
+            let mut out = Output::default();
             let mut forwarding = Forwarding::numbered_from(seed);
-            let requester = GlobalRequestId { core: 1, token: 7 };
+            let requester = GlobalRequestId { core: 1, local_id: 7 };
             let mut outbox = Outbox { own: &mut own, out: &mut out };
             forwarding.take(requester, Request::Leases, None, 1_000, &mut outbox);
             forwarding.send(2, false, &mut outbox);
@@ -379,8 +384,10 @@ mod tests {
             };
             (forwarding, number)
         };
-        let ((_, before), (mut forwarding, _)) = (forward(1 << 40), forward(1 << 50));
-        let (mut own, mut out) = (VecDeque::new(), Output::default());
+        let (_, before) = forward(1 << 40);
+        let (mut forwarding, _) = forward(1 << 50);
+        let mut own = VecDeque::new();
+        let mut out = Output::default();
         let mut outbox = Outbox { own: &mut own, out: &mut out };
         let released = forwarding.on_response(
             (2, 1),

@@ -12,7 +12,7 @@
 //! | any other | evaluated here, as follows | |
 //!
 //! The leader first reads the transaction's ranges at past revisions (`read::historical`). Then it
-//! [admits](super::admission) the request, or lets it wait on core 0. [`routing`] chooses who evaluates it:
+//! [admits](super::leader_gate) the request, or lets it wait on core 0. [`routing`] chooses who evaluates it:
 //!
 //! | Keys | Evaluated by | Module |
 //! |---|---|---|
@@ -31,6 +31,7 @@ pub(super) mod collect;
 pub(super) mod committing;
 pub(super) mod coordinator;
 pub(super) mod forwarding;
+mod lease_keys;
 pub(super) mod offloaded;
 pub(super) mod responses;
 mod routing;

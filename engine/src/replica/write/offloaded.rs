@@ -1,18 +1,23 @@
-//! Transactions over so many keys that they are evaluated on another thread.
+//! Requests over so many keys that they are evaluated on another thread.
 //!
 //! Their keys are frozen and collected first, so the evaluation is a pure function and may take
-//! long. It runs before the transaction has a revision, so that later writes need not wait for it;
+//! long. It runs before the request has a revision, so that later writes need not wait for it;
 //! the revision is filled in afterwards.
 
+use bytes::Bytes;
+
+use super::lease_keys::Attached;
 use crate::effect::{Change, Deleted};
 use crate::error::StoreError;
+use crate::limits;
 use crate::log::encode::deletion_payload;
 use crate::mvcc::{self, Evaluation};
-use crate::record::{PLACEHOLDER_REVISION, Record, Revision};
+use crate::record::{LeaseId, PLACEHOLDER_REVISION, Record, Revision};
 use crate::replica::response_room;
 use crate::replica::thresholds::Threshold;
 use crate::request::{KeyRange, Operation, OperationResponse, Transaction, TransactionResponse};
 use crate::sequencer::Payload;
+use crate::shard::DeletedKeys;
 
 /// Deletions of more keys than this are installed and logged as a
 /// [`Deletion`](crate::effect::Deletion).
@@ -22,17 +27,36 @@ const MANY_KEYS: Threshold = Threshold { normal: 1024, small: 1 };
 #[derive(Debug)]
 pub struct OffloadedEvaluation {
     pub(crate) job: u64,
-    pub(crate) transaction: Transaction,
-    pub(crate) view: mvcc::Gathered,
-    pub(crate) committed: Revision,
+    pub(super) task: Task,
     /// What is left of the memory budget.
     pub(crate) room_bytes: usize,
+}
+
+#[derive(Debug)]
+pub(super) enum Task {
+    Transact { transaction: Transaction, view: mvcc::Gathered, committed: Revision },
+    Revoke { lease: LeaseId, attached: Attached },
+    LeaseKeys(Attached),
 }
 
 /// The result of an [`OffloadedEvaluation`].
 #[derive(Debug)]
 pub struct OffloadedResult {
     pub(crate) job: u64,
+    pub(super) done: Done,
+}
+
+#[derive(Debug)]
+pub(super) enum Done {
+    Transact(Evaluated),
+    /// With the keys that did not fit in its entry.
+    Revoke(OffloadedDeletion, Attached),
+    LeaseKeys(Result<Vec<Bytes>, StoreError>),
+}
+
+/// A transaction that lacks only its revision.
+#[derive(Debug)]
+pub(super) struct Evaluated {
     result: Result<TransactionResponse, StoreError>,
     /// Used if it changes nothing.
     visible_at: Revision,
@@ -44,9 +68,16 @@ pub struct OffloadedResult {
 #[derive(Debug)]
 pub(crate) struct OffloadedDeletion {
     pub(crate) deleted: Deleted,
-    /// All live keys in these ranges are deleted.
-    pub(crate) ranges: Vec<KeyRange>,
+    /// The same keys, as the shards find them.
+    pub(crate) keys: DeletedKeys,
     pub(crate) payload: Payload,
+}
+
+impl OffloadedDeletion {
+    pub(super) fn new(deleted: Deleted, keys: DeletedKeys) -> OffloadedDeletion {
+        let payload = Payload { data: deletion_payload(deleted.records()).into(), staged: None };
+        OffloadedDeletion { deleted, keys, payload }
+    }
 }
 
 /// What an offloaded transaction does, with its revision.
@@ -60,7 +91,41 @@ pub(crate) struct Settled {
 impl OffloadedEvaluation {
     /// Evaluates. May take seconds for millions of keys.
     pub fn run(self) -> OffloadedResult {
-        let OffloadedEvaluation { job, transaction, view, committed, room_bytes } = self;
+        let OffloadedEvaluation { job, task, room_bytes } = self;
+        let done = match task {
+            Task::Transact { transaction, view, committed } => {
+                Done::Transact(Evaluated::of(transaction, view, committed, room_bytes))
+            }
+            Task::Revoke { lease, attached } => {
+                let (deletion, rest) = attached.into_deletion(lease, limits::DELETE_KEY_BYTES);
+                Done::Revoke(deletion, rest)
+            }
+            Task::LeaseKeys(attached) => {
+                Done::LeaseKeys(attached.into_keys(|bytes| bytes <= room_bytes))
+            }
+        };
+        OffloadedResult { job, done }
+    }
+}
+
+impl OffloadedResult {
+    /// The log payload, if it is large enough to be written ahead.
+    pub(crate) fn payload(&mut self) -> Option<&mut Payload> {
+        match &mut self.done {
+            Done::Transact(Evaluated { deletion: Some(deletion), .. })
+            | Done::Revoke(deletion, _) => Some(&mut deletion.payload),
+            Done::Transact(_) | Done::LeaseKeys(_) => None,
+        }
+    }
+}
+
+impl Evaluated {
+    fn of(
+        transaction: Transaction,
+        view: mvcc::Gathered,
+        committed: Revision,
+        room_bytes: usize,
+    ) -> Evaluated {
         let view = view.ready();
         let evaluate = || mvcc::evaluate(&view, committed, || PLACEHOLDER_REVISION, &transaction);
         let refused = |error| Evaluation { result: Err(error), changes: Vec::new(), visible_at: 0 };
@@ -68,7 +133,7 @@ impl OffloadedEvaluation {
             response_room::check_kept_values(&transaction, &view, |bytes| bytes <= room_bytes / 2)
                 .and_then(|()| response_room::limited(room_bytes, &transaction, evaluate))
                 .unwrap_or_else(refused);
-        let mut done = OffloadedResult { job, result, visible_at, changes, deletion: None };
+        let mut done = Evaluated { result, visible_at, changes, deletion: None };
         let is_deletion =
             |change: &Change| change.record.is_tombstone() && change.previous.is_some();
         if let Ok(response) = &done.result
@@ -79,26 +144,16 @@ impl OffloadedEvaluation {
             drop(view);
             let previous =
                 std::mem::take(&mut done.changes).into_iter().filter_map(|change| change.previous);
-            let deleted = Deleted::new(previous.collect());
-            let data = deletion_payload(deleted.records()).into();
-            let payload = Payload { data, staged: None };
-            let mut ranges = Vec::new();
-            deleted_ranges(&transaction, response, &mut ranges);
-            done.deletion = Some(OffloadedDeletion { deleted, ranges, payload });
+            let mut keys = DeletedKeys { ranges: Vec::new(), lease: None };
+            deleted_ranges(&transaction, response, &mut keys.ranges);
+            done.deletion = Some(OffloadedDeletion::new(Deleted::new(previous.collect()), keys));
         }
         done
-    }
-}
-
-impl OffloadedResult {
-    /// The log payload, if it is large enough to be written ahead.
-    pub(crate) fn payload(&mut self) -> Option<&mut Payload> {
-        self.deletion.as_mut().map(|deletion| &mut deletion.payload)
     }
 
     /// Takes a revision if there is a change, and fills it in.
     pub(crate) fn assign_revision(self, take: impl FnOnce() -> Revision) -> Settled {
-        let OffloadedResult { mut result, mut visible_at, mut changes, deletion, .. } = self;
+        let Evaluated { mut result, mut visible_at, mut changes, deletion } = self;
         if !changes.is_empty() || deletion.is_some() {
             visible_at = take();
             for change in &mut changes {
@@ -157,7 +212,8 @@ fn assign_to_record(record: &mut Record, revision: Revision) {
     } else {
         let created = record.create_revision();
         let created = if created == PLACEHOLDER_REVISION { revision } else { created };
-        let (version, lease) = (record.version(), record.lease());
+        let version = record.version();
+        let lease = record.lease();
         Record::new(record.key(), record.value(), created, revision, version, lease)
     };
 }

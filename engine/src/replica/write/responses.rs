@@ -103,10 +103,10 @@ impl Replica {
         if let Some(effect) = effect {
             self.note_usage();
             self.shared.add_uncommitted(effect.bytes());
-            self.send(0, Message::Effect { effect, reign: self.epoch }, out);
+            self.send(0, Message::Effect { effect, epoch: self.epoch }, out);
         }
         let condition =
-            ReleaseCondition { visible_at, reign: self.epoch, confirm: needs_read_index };
+            ReleaseCondition { visible_at, epoch: self.epoch, confirm: needs_read_index };
         self.reply(requester, result.map(Response::Transact), condition, out);
     }
 
@@ -121,7 +121,7 @@ impl Replica {
             self.respond_when_committed(requester.local_id(), outcome, condition, out);
         } else {
             let message =
-                Message::Evaluated { token: requester.local_id(), outcome, due: condition };
+                Message::Evaluated { request_id: requester.local_id(), outcome, due: condition };
             self.send(requester.core, message, out);
         }
     }
@@ -134,7 +134,7 @@ impl Replica {
         condition: ReleaseCondition,
         out: &mut Output,
     ) {
-        let ReleaseCondition { visible_at, reign: epoch, confirm: needs_read_index } = condition;
+        let ReleaseCondition { visible_at, epoch, confirm: needs_read_index } = condition;
         if epoch != self.epoch && (visible_at > 0 || needs_read_index) {
             // What it depends on may have been rolled back.
             return self.respond(request_id, Err(StoreError::LeaderChanged), out);
@@ -149,9 +149,10 @@ impl Replica {
         if visible_at > self.shared.committed_revision() {
             let is_before = |other: &PendingResponse| other.visible_at <= visible_at;
             // Nearly all come in order.
-            let position = match self.pending_responses.back().is_none_or(is_before) {
-                true => self.pending_responses.len(),
-                false => self.pending_responses.partition_point(is_before),
+            let position = if self.pending_responses.back().is_none_or(is_before) {
+                self.pending_responses.len()
+            } else {
+                self.pending_responses.partition_point(is_before)
             };
             self.pending_responses.insert(
                 position,

@@ -49,8 +49,10 @@ impl Replica {
         if epoch > self.epoch {
             self.take_lead(epoch);
         }
-        let returned = (requester.local_id() & RETURNED != 0)
-            .then(|| GlobalRequestId { core: self.core, token: requester.local_id() & !RETURNED });
+        let returned = (requester.local_id() & RETURNED != 0).then(|| GlobalRequestId {
+            core: self.core,
+            local_id: requester.local_id() & !RETURNED,
+        });
         match returned {
             _ if epoch != self.epoch => {
                 self.refuse(returned.unwrap_or(requester), StoreError::LeaderChanged, out);
@@ -77,7 +79,8 @@ impl Replica {
             return self.leave_to_coordinator(requester, transaction, out);
         }
         let is_own = |range: &KeyRange| owner::is_on(self.core, range, self.placement);
-        let (visible, take) = (|| shared.visible_revision(), &mut || shared.take_revision());
+        let visible = || shared.visible_revision();
+        let take = &mut || shared.take_revision();
         match self.shard.evaluate_with_copies(transaction, is_own, visible, take) {
             Ok(outcome) => self.finish(requester, outcome, out),
             Err(transaction) => self.leave_to_coordinator(requester, transaction, out),
@@ -95,7 +98,7 @@ impl Replica {
             return self.forward(requester.local_id(), Request::Transact(transaction), out);
         }
         let request_id = requester.local_id() | RETURNED;
-        let message = Message::Evaluate { token: request_id, transaction, reign: self.epoch };
+        let message = Message::Evaluate { request_id, transaction, epoch: self.epoch };
         self.send(requester.core, message, out);
     }
 }

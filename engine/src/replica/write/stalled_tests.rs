@@ -202,7 +202,8 @@ fn over_the_quota_only_what_frees_is_let_through() {
         assert!(store.replica.shared().no_space());
         store.request(Request::LeaseGrant { id: 7, ttl: 60, random: 1 });
         assert_matches!(store.responses.pop(), Some(Err(StoreError::NoSpace)));
-        let (name, content) = ("alarm".into(), Bytes::new());
+        let name = "alarm".into();
+        let content = Bytes::new();
         store.request(Request::PutDocument { name, content, expected: None });
         let mixed = vec![everything(), put("a", 0, 1)];
         let mixed = Transaction { success: mixed, ..Transaction::default() };
@@ -216,6 +217,39 @@ fn over_the_quota_only_what_frees_is_let_through() {
         store.request(Request::Transact(Transaction::of(put(&format!("{number}"), 0, 300))));
     }
     assert!(!store.replica.shared().no_space(), "no quota, no limit");
+}
+
+#[test]
+fn no_turn_deletes_many_keys_of_revoked_leases() {
+    // Tests have thresholds of a few keys.
+    const KEYS: [usize; 9] = [1, 2, 2, 2, 2, 2, 2, 200, 2];
+    let mut store = Stalled::new();
+    for (lease, keys) in (1..).zip(KEYS) {
+        store.request(Request::LeaseGrant { id: lease, ttl: 600, random: 1 });
+        store.complete_writes(0);
+        for key in 0..keys {
+            let put = put(&format!("{key}/{lease}"), lease, 1);
+            store.request(Request::Transact(Transaction::of(put)));
+            store.complete_writes(0);
+        }
+    }
+    store.request(Request::Transact(Transaction::of(put("5/kept", 0, 1))));
+    store.complete_writes(0);
+    assert!(store.responses.drain(..).all(|outcome| outcome.is_ok()));
+    (1..=KEYS.len() as i64).for_each(|id| store.request(Request::LeaseRevoke { id }));
+    let live = |store: &Stalled| store.replica.shard.mvcc().usage().live_keys;
+    for _ in 0..400 {
+        let before = live(&store);
+        let mut out = Output::default();
+        store.replica.work_slice(0, &mut out);
+        for offloaded in std::mem::take(&mut out.heavy) {
+            store.replica.evaluated(offloaded.run(), 0, &mut out);
+        }
+        store.complete_writes(0);
+        assert!(before - live(&store) < 8, "{} keys in one turn", before - live(&store));
+    }
+    assert_eq!(store.responses.iter().filter(|outcome| outcome.is_ok()).count(), KEYS.len());
+    assert_eq!((live(&store), store.controller().lease_count()), (1, 0));
 }
 
 #[test]

@@ -73,7 +73,8 @@ impl UnappliedResponses {
         if reached.term > self.applied.0 {
             self.previous_term = self.applied;
         }
-        (self.applied_index, self.applied) = (reached.index, (reached.term, reached.revision));
+        self.applied_index = reached.index;
+        self.applied = (reached.term, reached.revision);
         self.release(outbox);
     }
 
@@ -119,14 +120,15 @@ mod tests {
     /// Whether a write at revision 10 of term 2 is acknowledged, if its response arrives at this
     /// place among the applied positions. `None` while it waits.
     fn acknowledged(applied: &[Position], arrival: usize) -> Option<bool> {
-        let (mut own, mut out) = (VecDeque::new(), Output::default());
+        let mut own = VecDeque::new();
+        let mut out = Output::default();
         let outbox = &mut Outbox { own: &mut own, out: &mut out };
         let mut responses = UnappliedResponses::default();
         let reached = |&(term, revision): &Position| LogPosition { index: 1, term, revision };
         applied[..arrival].iter().for_each(|at| responses.applied(reached(at), outbox));
         let written = TransactionResponse { succeeded: true, responses: Vec::new(), revision: 10 };
-        let (requester, outcome) =
-            (GlobalRequestId { core: 0, token: 1 }, Ok(Response::Transact(written)));
+        let requester = GlobalRequestId { core: 0, local_id: 1 };
+        let outcome = Ok(Response::Transact(written));
         let response = UnappliedResponse { requester, outcome, deadline_ms: 1 };
         responses.insert(1, PeerReleaseCondition::Committed { term: 2 }, response, outbox);
         applied[arrival..].iter().for_each(|at| responses.applied(reached(at), outbox));

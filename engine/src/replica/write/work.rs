@@ -30,11 +30,11 @@ const DROP_RECORDS: usize = 1024;
 const EVICTIONS_AT_ONCE: usize = 512;
 
 impl Replica {
-    /// A large transaction was evaluated.
+    /// A large request was evaluated.
     pub(crate) fn evaluated(&mut self, done: OffloadedResult, now_ms: u64, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 coordinates");
         let mut outbox = Outbox { own: &mut self.own, out };
-        controller.evaluated(done, &self.shared, &mut outbox);
+        controller.evaluated(done, now_ms, &self.shared, &mut outbox);
         self.resume(now_ms, out);
     }
 
@@ -70,8 +70,8 @@ impl Replica {
     fn end_slice(&mut self, out: &mut Output) {
         let completed = self.shard.end_slice(END_KEYS.get());
         self.note_usage();
-        if let Some(request_id) = completed {
-            self.release(request_id, out);
+        if let Some(freeze_id) = completed {
+            self.end_hold(freeze_id, out);
             self.finish_stepping_down(out);
             // The deleted keys may be older than a compaction.
             out.compact = true;
@@ -92,7 +92,7 @@ impl Replica {
         if gather.leases.is_empty() {
             return self.shard.freeze(request_id, gather.ranges.clone(), gather.attaching.clone());
         }
-        self.ending_freezes.insert(request_id, gather.leases.len());
+        self.holds.insert(request_id, gather.leases.len());
         self.ending_leases.extend(gather.leases.iter().map(|&lease| (lease, request_id)));
         self.shard.freeze_leases(request_id, &gather.leases)
     }
@@ -135,18 +135,25 @@ impl Replica {
     }
 
     pub(crate) fn lease_ended(&mut self, lease: LeaseId, out: &mut Output) {
-        let Some(request_id) = self.ending_leases.remove(&lease) else { return };
-        let open = self.ending_freezes.get_mut(&request_id).expect("it holds this lease back");
+        if let Some(freeze_id) = self.ending_leases.remove(&lease) {
+            self.end_hold(freeze_id, out);
+        }
+    }
+
+    /// Releases a freeze if nothing else keeps it. A loss of leadership has released all.
+    fn end_hold(&mut self, freeze_id: shard::FreezeId, out: &mut Output) {
+        let Some(open) = self.holds.get_mut(&freeze_id) else { return };
         *open -= 1;
         if *open == 0 {
-            self.ending_freezes.remove(&request_id);
-            self.release(request_id, out);
+            self.holds.remove(&freeze_id);
+            self.release(freeze_id, out);
         }
     }
 
     /// Whether a transaction may look at more keys than this core has time for in one turn.
     pub(crate) fn is_large(&self, transaction: &Transaction) -> bool {
-        let (mut large, mut intervals) = (false, 0);
+        let mut large = false;
+        let mut intervals = 0;
         owner::visit_ranges(transaction, &mut |range| {
             intervals += usize::from(!matches!(range, KeyRange::Single(_)));
             large = large

@@ -32,7 +32,8 @@ impl History {
         let count = 1 + random.below(3);
         let keys = [3, 40, 400][random.below(3)];
         let shards = (0..count).map(|_| Shard::default()).collect();
-        let (batches, records) = (Vec::new(), Vec::new());
+        let batches = Vec::new();
+        let records = Vec::new();
         History { random, keys, shards, batches, records, revision: 1, compacted: 0 }
     }
 
@@ -60,7 +61,8 @@ impl History {
     /// A transaction; it may change a key again and again.
     fn effect(&mut self) -> Effect {
         self.revision += 1;
-        let (revision, mut changes) = (self.revision, Vec::new());
+        let revision = self.revision;
+        let mut changes = Vec::new();
         for _ in 0..1 + self.random.below(4) {
             let key = self.key();
             let deletes = self.newest(&key).is_some() && self.random.below(3) == 0;
@@ -107,7 +109,8 @@ impl History {
                 items.push(Item::Effect(self.effect()));
             }
         }
-        let (index, revision_after) = (self.batches.len() as u64 + 1, self.revision);
+        let index = self.batches.len() as u64 + 1;
+        let revision_after = self.revision;
         self.batches.push(Batch { index, term: 1, revision_before, revision_after, items });
         for shard in &mut self.shards {
             shard.settle(revision_after);
@@ -183,7 +186,8 @@ fn compare(history: &History, got: &Shard, expected: &Shard, context: &str) {
         }
     }
     for lease in LEASES {
-        let (got, expected) = (got.attachments(), expected.attachments());
+        let got = got.attachments();
+        let expected = expected.attachments();
         assert_eq!(got.is_known(lease), expected.is_known(lease), "{context}");
         let keys = |of: &Attachments| -> Vec<Vec<u8>> {
             of.keys_after(lease, None, usize::MAX).map(<[u8]>::to_vec).collect()
@@ -231,7 +235,8 @@ fn what_is_restored_is_what_was_evaluated() {
         let length = history.random.below(120);
         let begins = history.random.below(length + 1);
         let ends = begins + history.random.below(length - begins + 1).min(20);
-        let (mut known, mut compacted) = (Vec::new(), 0);
+        let mut known = Vec::new();
+        let mut compacted = 0;
         let mut snapshot = (0..history.shards.len()).map(|_| Shard::default()).collect();
         for number in 0..=length {
             if number == begins {
@@ -271,7 +276,8 @@ fn what_is_restored_is_what_was_evaluated() {
             history.records.retain(|record| record.mod_revision() <= committed);
         }
         history.compacted = history.compacted.max(committed - 2);
-        let (settled, compacted) = (history.revision, history.compacted);
+        let settled = history.revision;
+        let compacted = history.compacted;
         for shard in restored.iter_mut().chain(&mut history.shards) {
             shard.rollback(settled.max(committed));
             shard.settle(settled);

@@ -9,11 +9,14 @@
 use std::io;
 
 use mainstay_engine::Revision;
-use mainstay_engine::log::frame::{BLOCK_BYTES, FrameKind, HEADER_BYTES, frame_bytes};
+use mainstay_engine::driver::StartError;
+use mainstay_engine::limits::BIT_SEARCH_BYTES;
+use mainstay_engine::log::frame::{
+    BLOCK_BYTES, FrameKind, HEADER_BYTES, SECTOR_BYTES, frame_bytes,
+};
 use mainstay_engine::log::packed::Unpacked;
 use mainstay_engine::log::scan::{LogEnd, ScannedFrame, Scanner};
 use mainstay_engine::log::segment::{SegmentBytes, file_name, parse_file_name};
-use mainstay_engine::runtime::StartError;
 use mainstay_engine::snapshot::format;
 
 use crate::host::{DATA_DIRECTORY, Disk, Recovery};
@@ -67,7 +70,8 @@ fn scan(disk: &Disk) -> Option<(Vec<ScannedFrame>, LogEnd)> {
     let format = String::from_utf8(format).ok()?;
     let salt = u64::from_str_radix(format.lines().nth(1)?.strip_prefix("salt ")?, 16).ok()?;
     let segments = disk.names(".log").into_iter().map(|name| unpacked(disk, name)).collect();
-    let (mut scanner, mut frames) = (Scanner::new(salt, segments, None).ok()?, Vec::new());
+    let mut scanner = Scanner::new(salt, segments, None).ok()?;
+    let mut frames = Vec::new();
     while let Some(frame) = scanner.next_frame().ok()? {
         frames.push(frame);
     }
@@ -154,8 +158,9 @@ impl World {
         let disk = self.members[&id].disk.clone();
         let files = disk.files();
         let (name, length) = &files[self.random.below(files.len())];
-        let (frames, byte, bit) =
-            (frames(&disk), self.random.below(*length as usize), self.random.below(8));
+        let frames = frames(&disk);
+        let byte = self.random.below(*length as usize);
+        let bit = self.random.below(8);
         // The newest frames and `DURABLE` may be lost with the power, and then prove nothing.
         let proven = |up_to: u64| {
             frames
@@ -189,7 +194,8 @@ impl World {
 
     /// Zeroes a WAL from a frame that is recorded as durable. Returns false if none qualifies.
     pub(crate) fn lose_tail(&mut self, disk: &Disk) -> bool {
-        let (mut proven, recorded) = (proven(disk), recorded_position(disk));
+        let mut proven = proven(disk);
+        let recorded = recorded_position(disk);
         proven.retain(|frame| frame.header.position <= recorded);
         let Some(frame) = proven.iter().rev().nth(self.random.below(4)) else { return false };
         zero_tail(disk, frame.header.position);
@@ -223,7 +229,8 @@ impl World {
         let mut proven = proven(disk);
         proven.retain(|frame| !is_payload || frame.header.kind.is_entry());
         let frame = proven.get(self.random.below(proven.len()))?;
-        let (header, length) = (frame.header, HEADER_BYTES + frame.payload.len());
+        let header = frame.header;
+        let length = HEADER_BYTES + frame.payload.len();
         match if is_payload { 0 } else { self.random.below(3) } {
             0 => {
                 let first = if is_payload { HEADER_BYTES } else { 0 };
@@ -260,7 +267,25 @@ impl World {
     /// Damages a copy of the disk that a single node has just started from. Recovery must refuse
     /// it or find the same state, which includes entry `acknowledged`.
     pub(crate) fn check_trial(&mut self, id: u64, copy: &Disk, acknowledged: u64) {
-        match self.random.below(5) {
+        match self.random.below(6) {
+            5 => {
+                // Nothing proves that the last frame was durable, and still no torn write looks like this.
+                let Some(last) = frames(copy).pop() else { return };
+                let bit = self.random.below(8 * (HEADER_BYTES + last.payload.len()));
+                let looks_unwritten = with_frame(copy, &last, |bytes| {
+                    bytes[bit / 8] ^= 1 << (bit % 8);
+                    let sector = bytes.chunks(SECTOR_BYTES).nth(bit / 8 / SECTOR_BYTES);
+                    sector.is_some_and(|sector| sector.iter().all(|byte| *byte == 0))
+                });
+                if !looks_unwritten && last.payload.len() <= BIT_SEARCH_BYTES {
+                    let is_noticed = self.try_recovery(id, copy).is_err();
+                    assert!(
+                        is_noticed,
+                        "bit {bit} of the last frame, {:?}, is not noticed",
+                        last.header
+                    );
+                }
+            }
             0 | 1 => {
                 let Some(what) = self.corrupt_frame(copy, false) else { return };
                 let error = self.try_recovery(id, copy).err();
@@ -294,7 +319,8 @@ impl World {
     }
 
     fn try_recovery(&mut self, id: u64, disk: &Disk) -> Result<Recovery, StartError> {
-        let (process, cores) = (self.new_process(disk), self.random.between(1, 5));
+        let process = self.new_process(disk);
+        let cores = self.random.between(1, 5);
         let (cores, recovery) = self.recover(id, &process, cores)?;
         process.kill(cores);
         Ok(recovery)
@@ -325,7 +351,8 @@ impl World {
             Some(Plant::TruncationLost) => {
                 let frames = frames(disk);
                 let replaces = |pair: &&[ScannedFrame]| {
-                    let (before, start) = (pair[0].header, pair[1].header);
+                    let before = pair[0].header;
+                    let start = pair[1].header;
                     start.kind == FrameKind::SegmentStart && start.index < before.index
                 };
                 if let Some(pair) = frames.windows(2).rfind(replaces) {

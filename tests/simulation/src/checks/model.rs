@@ -47,6 +47,10 @@ pub(crate) struct Model {
     pub(crate) deletions: usize,
     /// Keys removed by bulk deletions.
     pub(crate) deleted_keys: usize,
+    /// A new history has begun, so the revision must jump before it changes otherwise.
+    pub(crate) is_jump_due: bool,
+    /// From and to which revision it has.
+    pub(crate) jumps: Vec<(Revision, Revision)>,
 }
 
 impl Model {
@@ -122,6 +126,9 @@ impl Model {
                 assert_eq!(orphan, None, "a key outlives its lease");
             }
             Control::Compact { revision } => {
+                if *revision > self.revision && std::mem::take(&mut self.is_jump_due) {
+                    self.jumps.push((std::mem::replace(&mut self.revision, *revision), *revision));
+                }
                 assert!(*revision <= self.revision, "compacted to the future");
                 self.compacted = self.compacted.max(*revision);
             }
@@ -132,6 +139,7 @@ impl Model {
     fn apply(&mut self, item: &Logged) {
         let Logged::Effect(revision, records) = item else { return };
         assert_eq!(*revision, self.revision + 1, "a revision is left out, or used again");
+        assert!(!self.is_jump_due, "revision {revision} of a new history precedes its jump");
         assert!(!records.is_empty(), "revision {revision} changes nothing");
         for record in records {
             assert_eq!(record.mod_revision(), *revision);
@@ -175,6 +183,11 @@ impl Model {
     /// What changed at a revision.
     pub(crate) fn effect(&self, revision: Revision) -> Option<&[Record]> {
         self.effects.get(&revision).map(Vec::as_slice)
+    }
+
+    /// The revisions after `revision` that changed something.
+    pub(crate) fn revisions_after(&self, revision: Revision) -> impl Iterator<Item = Revision> {
+        self.effects.range(revision + 1..).map(|(revision, _)| *revision)
     }
 
     pub(crate) fn effects(

@@ -6,13 +6,13 @@
 use std::collections::BTreeSet;
 
 use mainstay_engine::auth_version::AuthVersion;
+use mainstay_engine::driver::simulated::state_hash;
 use mainstay_engine::limits::LEASE_TTL_MIN;
 use mainstay_engine::message::{Outcome, Request, Response};
 use mainstay_engine::request::{
     HashKv, KeyRange, Operation, OperationResponse, RangeRequest, RangeResponse, Transaction,
     TransactionResponse,
 };
-use mainstay_engine::runtime::simulated::state_hash;
 use mainstay_engine::{LeaseId, Record, Revision, StoreError};
 
 use super::evaluate::{check, check_range};
@@ -60,7 +60,8 @@ impl World {
         if let Request::LeaseRevoke { id } = request {
             self.truth.revoke_sent(id, at_us);
         }
-        let (committed, logged) = (self.truth.model.revision, self.truth.log.len());
+        let committed = self.truth.model.revision;
+        let logged = self.truth.log.len();
         PendingRequest { request, requester, auth: None, at_us, committed, logged }
     }
 
@@ -142,7 +143,8 @@ impl World {
     }
 
     fn check_window(&self, member: u64, sent: &PendingRequest, revision: Revision) {
-        let (request, floor) = (&sent.request, self.floor(sent));
+        let request = &sent.request;
+        let floor = self.floor(sent);
         assert!(revision >= floor, "stale at {revision}, before {floor}: {request:?}");
         assert!(revision <= self.truth.model.revision, "not committed at {revision}: {request:?}");
         let applied = self.shared(member).expect("it is up").committed_revision();
@@ -210,7 +212,8 @@ impl World {
     }
 
     fn check_hash(&mut self, response: &HashKv) {
-        let (model, revision) = (&self.truth.model, response.revision);
+        let model = &self.truth.model;
+        let revision = response.revision;
         assert!(revision <= model.revision, "a hash of what is not committed");
         self.report.hashes += 1;
         let expected = state_hash(&model.range(&KeyRange::prefix(b""), revision));
@@ -220,7 +223,8 @@ impl World {
     /// The attached keys must be those of some revision between request and response.
     fn check_attached(&self, requested: &PendingRequest, id: LeaseId, keys: &[bytes::Bytes]) {
         for key in keys {
-            let mut revisions = requested.committed..=self.truth.model.revision;
+            let later = self.truth.model.revisions_after(requested.committed);
+            let mut revisions = std::iter::once(requested.committed).chain(later);
             let attached = revisions.any(|revision| {
                 self.truth.model.at(key, revision).is_some_and(|record| record.lease() == id)
             });
@@ -294,17 +298,19 @@ impl World {
 
     /// Checks that every revision since the last call has a request that may have caused it.
     pub(crate) fn check_explained(&mut self) {
-        let (model, ledger) = (&self.truth.model, &mut self.ledger);
+        let model = &self.truth.model;
+        let ledger = &mut self.ledger;
         // The end of a lease only deletes.
         let puts = |revision: &Revision| {
             !model.effect(*revision).unwrap_or_default().iter().all(Record::is_tombstone)
         };
-        let revisions = (ledger.accounted + 1..=model.revision).filter(puts);
+        let revisions = model.revisions_after(ledger.accounted).filter(puts);
         let unexplained: Vec<Revision> =
             revisions.filter(|revision| !ledger.explained.contains(revision)).collect();
         let is_explained = unexplained.len() <= ledger.unknown;
         assert!(is_explained, "no request explains the revisions {unexplained:?}");
-        (ledger.accounted, ledger.unknown) = (model.revision, 0);
+        ledger.accounted = model.revision;
+        ledger.unknown = 0;
     }
 }
 

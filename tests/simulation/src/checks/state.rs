@@ -29,7 +29,8 @@ impl World {
     }
 
     pub(super) fn check_recovery(&self, id: u64, recovery: &Recovery) {
-        let (applied, committed) = (recovery.applied, self.truth.model.index);
+        let applied = recovery.applied;
+        let committed = self.truth.model.index;
         if self.is_single_node() {
             let index = applied.index;
             assert!(index >= committed, "acknowledged up to {committed}, and there is {index}");
@@ -39,7 +40,8 @@ impl World {
         self.truth.check_state(id, recovery.records.clone(), revision);
         assert_eq!(recovery.leases, Vec::from_iter(rest.leases), "the leases after a start");
         assert_eq!(recovery.documents, rest.documents, "the documents after a start");
-        let (found, expected) = (recovery.compacted, rest.compacted);
+        let found = recovery.compacted;
+        let expected = rest.compacted;
         // A cluster member may have given up history for a snapshot, or for a later compaction.
         let most = if self.is_single_node() { expected } else { self.truth.compacted() };
         let is_allowed = (expected..=most).contains(&found);
@@ -49,7 +51,8 @@ impl World {
     /// Checks a member that has applied everything and is idle.
     pub(crate) fn check_running(&mut self, id: u64) {
         let (revision, rest) = self.truth.after(self.truth.model.index);
-        let (everything, mut records) = (KeyRange::prefix(b""), Vec::<Record>::new());
+        let everything = KeyRange::prefix(b"");
+        let mut records = Vec::<Record>::new();
         let cores = &self.machine(id).expect("it is up").cores;
         for (number, core) in cores.iter().flatten().enumerate() {
             core.inspect(|replica| {
@@ -64,7 +67,8 @@ impl World {
         };
         let documents = documents.into_iter().map(|document| (document.name, document.content));
         assert!(documents.eq(rest.documents), "the documents of member {id}");
-        let (mut leases, mut after) = (Vec::new(), None);
+        let mut leases = Vec::new();
+        let mut after = None;
         while let Slice::Leases(rows) = self.slice(id, Part::Leases { after })
             && let Some(last) = rows.last()
         {
@@ -88,7 +92,8 @@ impl World {
 
     /// Versions that no read at or above the floor can see must have left memory.
     pub(crate) fn check_memory(&mut self, id: u64) -> Result<(), String> {
-        let (mut versions, mut floor) = (0, Revision::MAX);
+        let mut versions = 0;
+        let mut floor = Revision::MAX;
         self.enter(id, |machine| {
             for core in machine.cores.iter().flatten() {
                 core.drive(|replica, _| {

@@ -157,9 +157,11 @@ impl Truth {
         let mut from = 0;
         for entry in entries {
             let to = from + entry.batch().expect("its checksums hold").items.len();
-            let (term, revision) = (entry.term, entry.revision_after);
+            let term = entry.term;
+            let revision = entry.revision_after;
             self.entries.insert(entry.index, Entry { term, revision, items: from..to });
-            (from, self.model.index) = (to, entry.index);
+            from = to;
+            self.model.index = entry.index;
         }
         assert_eq!(from, self.log.len(), "the items of a restored log");
     }
@@ -175,7 +177,8 @@ impl Truth {
     }
 
     fn compare(&mut self, member: u64, batch: &Batch) {
-        let (index, items) = (batch.index, logged(batch));
+        let index = batch.index;
+        let items = logged(batch);
         let entry = &self.entries[&index];
         assert_eq!(
             (entry.term, entry.revision),
@@ -204,7 +207,8 @@ impl Truth {
             }
             self.log.push(item);
         }
-        let (term, revision) = (batch.term, batch.revision_after);
+        let term = batch.term;
+        let revision = batch.revision_after;
         self.entries.insert(batch.index, Entry { term, revision, items: from..self.log.len() });
     }
 
@@ -327,7 +331,8 @@ impl Truth {
 
     /// The input of the watch checker.
     pub(crate) fn of_watches(&self) -> watch_history::Truth {
-        let (changes, compacted) = (self.changes().collect(), self.compacted());
+        let changes = self.changes().collect();
+        let compacted = self.compacted();
         watch_history::Truth { changes, start: Vec::new(), compacted }
     }
 

@@ -110,8 +110,8 @@ impl World {
         if self.swarm.is_recorded {
             return self.recorded_requests().draw();
         }
-        let (from, to) =
-            (self.clients.bulk, (self.clients.bulk + BULK_AT_ONCE).min(self.swarm.bulk));
+        let from = self.clients.bulk;
+        let to = (self.clients.bulk + BULK_AT_ONCE).min(self.swarm.bulk);
         if from < to && self.leader().is_some() {
             self.clients.bulk = to;
             return ClientRequest::Other(self.requests().bulk(from, to));
@@ -159,7 +159,9 @@ impl World {
     }
 
     fn record(&mut self, client: usize, request: Request) -> usize {
-        let (client, invoked, outcome) = (client as u64 + 1, self.now_us(), Outcome::Unknown);
+        let client = client as u64 + 1;
+        let invoked = self.now_us();
+        let outcome = Outcome::Unknown;
         self.history.operations.push(Operation { client, invoked, request, outcome });
         self.history.operations.len() - 1
     }
@@ -266,7 +268,8 @@ impl World {
                 continue;
             };
             self.clients.all[client].member = members[client / 2 % members.len()];
-            let (key, value) = (format!("last-{client}").into(), "v".into());
+            let key = format!("last-{client}").into();
+            let value = "v".into();
             let request = match client % 2 {
                 0 => Request::Transact(Transaction::of(Action::Put { key, value, lease: 0 })),
                 _ => Request::Read(Read::of(Keys::all())),

@@ -137,8 +137,9 @@ pub(crate) fn version(record: &Record) -> Version {
 
 /// A change as watchers see it.
 pub(crate) fn seen(record: &Record) -> Seen {
-    match record.is_tombstone() {
-        true => Seen::Deleted(Bytes::copy_from_slice(record.key())),
-        false => Seen::Put(version(record)),
+    if record.is_tombstone() {
+        Seen::Deleted(Bytes::copy_from_slice(record.key()))
+    } else {
+        Seen::Put(version(record))
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 
+use mainstay_engine::driver::disk::HistoryError;
 use mainstay_engine::request::{WatchBatch, WatchRequest};
-use mainstay_engine::runtime::disk::HistoryError;
 use mainstay_engine::{Record, Revision, StoreError};
 
 use super::translate;
@@ -53,9 +53,10 @@ impl Watcher {
 
 impl World {
     pub(crate) fn begin_watch(&mut self) {
-        let keys = match self.swarm.bulk > 0 && self.random.chance(20) {
-            true => Keys::Range { start: "bulk/".into(), end: Some("bulk0".into()) },
-            false => self.recorded_requests().keys(),
+        let keys = if self.swarm.bulk > 0 && self.random.chance(20) {
+            Keys::Range { start: "bulk/".into(), end: Some("bulk0".into()) }
+        } else {
+            self.recorded_requests().keys()
         };
         let next = if self.random.chance(30) { 0 } else { self.requests().old_revision().max(2) };
         let watch = Watch {
@@ -105,7 +106,8 @@ impl World {
         self.unsubscribe(number);
         let up: Vec<u64> = self.up().into_iter().filter(|id| !self.is_paused(*id)).collect();
         let Some(&member) = up.get(self.random.below(up.len())) else { return false };
-        let (now, is_single_node) = (self.truth.model.revision, self.is_single_node());
+        let now = self.truth.model.revision;
+        let is_single_node = self.is_single_node();
         let Watcher { watch, next, .. } = &mut self.watchers[number];
         // Only on a single node is it known what "from now on" means.
         let start_revision = if *next == 0 && !is_single_node { now + 1 } else { *next };
@@ -119,13 +121,15 @@ impl World {
         let core = self.random.below(self.cores(member).expect("it is up"));
         let life = self.life(member);
         let result = self.enter(member, |machine| {
-            let (watcher, awake) = (machine.core(core).watch(request)?, Awake(true.into()).into());
+            let watcher = machine.core(core).watch(request)?;
+            let awake = Awake(true.into()).into();
             machine.subscriptions.borrow_mut().insert(number, Subscription { watcher, awake });
             Ok(())
         });
         let watcher = &mut self.watchers[number];
         if watcher.next == 0 {
-            (watcher.next, watcher.watch.start_revision) = (now + 1, now + 1);
+            watcher.next = now + 1;
+            watcher.watch.start_revision = now + 1;
         }
         match result {
             Some(Err(error)) => self.fail_watch(number, member, &error),
@@ -143,9 +147,10 @@ impl World {
                 let mut subscriptions = machine.subscriptions.borrow_mut();
                 let Subscription { watcher, awake } = subscriptions.get_mut(&number)?;
                 let waker = Waker::from(Arc::clone(awake));
-                let message = match awake.0.swap(false, Ordering::Relaxed) {
-                    true => watcher.poll_next(&mut Context::from_waker(&waker), max_bytes),
-                    false => Poll::Pending,
+                let message = if awake.0.swap(false, Ordering::Relaxed) {
+                    watcher.poll_next(&mut Context::from_waker(&waker), max_bytes)
+                } else {
+                    Poll::Pending
                 };
                 awake.0.fetch_or(message.is_ready(), Ordering::Relaxed);
                 Some((message, watcher.synced_revision()))
@@ -216,7 +221,9 @@ impl World {
     }
 
     fn check_events(&self, watcher: &Watcher, batch: &WatchBatch) {
-        let (model, next, upto) = (&self.truth.model, watcher.next, batch.revision);
+        let model = &self.truth.model;
+        let next = watcher.next;
+        let upto = batch.revision;
         assert!(upto >= next - 1, "a watch went back to {upto} from {next}");
         assert!(upto <= model.revision, "a watch receives what is not committed");
         let expected: Vec<&Record> =
@@ -225,10 +232,12 @@ impl World {
         assert_eq!(found, expected, "what a watch from {next} to {upto} sees");
         for event in &batch.events {
             let before = event.record.mod_revision() - 1;
-            let (given, lived) = (event.previous.as_ref(), model.at(event.record.key(), before));
-            let is_right = match watcher.watch.previous {
-                true => given == lived || (given.is_none() && before < self.truth.compacted()),
-                false => given.is_none(),
+            let given = event.previous.as_ref();
+            let lived = model.at(event.record.key(), before);
+            let is_right = if watcher.watch.previous {
+                given == lived || (given.is_none() && before < self.truth.compacted())
+            } else {
+                given.is_none()
             };
             assert!(is_right, "{:?} with previous {given:?} and not {lived:?}", event.record);
         }
@@ -236,7 +245,8 @@ impl World {
 
     /// Checks and records a progress notification.
     fn take_progress(&mut self, number: usize, synced: Revision) {
-        let (model, watcher) = (&self.truth.model, &mut self.watchers[number]);
+        let model = &self.truth.model;
+        let watcher = &mut self.watchers[number];
         assert!(synced <= model.revision, "progress to what is not committed");
         let missed = model.effects(watcher.next..=synced).find(|record| watcher.wants(record));
         assert_eq!(missed, None, "progress to {synced}, and this was not delivered");

@@ -75,6 +75,8 @@ pub enum Drill {
     LoseRespondedEntry,
     /// A new leader needs its own disk, which has stalled, for its first commit.
     StallElectedLeader,
+    /// Stalls disks and cuts links at random, except within one quorum.
+    StallDisksAndCutLinks,
     /// Changes users and roles again and again under dense traffic.
     ChangeAuth,
     /// Moves the leadership again and again under dense traffic, which must fail no request.
@@ -179,15 +181,18 @@ pub fn run_drills(
             Swarm::of_cluster(&mut random, scenario.members, scenario.bug.map(Plant::from));
         swarm.plant = planted.map(Plant::from).or(swarm.plant);
         // The drills change the members, and make a history several times as long.
-        (swarm.spares, swarm.fault_weights.change_members) = (0, 0);
-        (swarm.think_us, swarm.burst) = (swarm.think_us.max(400_000), swarm.burst.min(8));
+        swarm.spares = 0;
+        swarm.fault_weights.change_members = 0;
+        swarm.think_us = swarm.think_us.max(400_000);
+        swarm.burst = swarm.burst.min(8);
         // As in production, Raft's cache holds the backlog of a stalled disk.
         swarm.cache_bytes += 1 << 20;
         if script.is_empty() {
             swarm.allow_lagging_wal();
         } else if script.contains(&Drill::StallLeaderDisk) {
             // Versions leave memory before the stalled disk has them, and clients read them.
-            (swarm.ring_bytes, swarm.old_reads) = (1, 60);
+            swarm.ring_bytes = 1;
+            swarm.old_reads = 60;
         }
         if !script.is_empty() {
             // Small segments, so that snapshots release them.
@@ -224,8 +229,8 @@ pub fn run_drills(
             })
         {
             // These write keys themselves, and no client's compaction is to help them.
-            (swarm.is_recorded, swarm.request_weights) =
-                (false, std::array::from_fn(|kind| usize::from(kind == 0)));
+            swarm.is_recorded = false;
+            swarm.request_weights = std::array::from_fn(|kind| usize::from(kind == 0));
             swarm.allow_lagging_wal();
         }
         let mut world = World::new(random, swarm, scenario.trace);

@@ -34,7 +34,8 @@ impl World {
     }
 
     pub(crate) fn lose_disk_twice(&mut self, leader: u64, followers: &[u64]) {
-        let (id, behind) = (followers[0], followers[1]);
+        let id = followers[0];
+        let behind = followers[1];
         self.crash(id);
         self.replace_disk(id);
         self.settle();
@@ -60,7 +61,8 @@ impl World {
         self.crash(id);
         let copy = copy.copy(&mut self.random);
         let member = self.member(id);
-        (member.disk, member.is_rolled_back) = (copy, true);
+        member.disk = copy;
+        member.is_rolled_back = true;
         self.start(id);
         let rejoined = self.within(20 * ELECTION_US, |world| {
             let membership = world.membership(world.leader()?);

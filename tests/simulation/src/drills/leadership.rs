@@ -36,8 +36,8 @@ impl World {
 
     pub(super) fn move_leader_under_load(&mut self, voters: &[u64]) {
         self.under_load(|world| {
-            let (from, to) =
-                (world.leader().expect("no fault is active"), world.random.pick(voters));
+            let from = world.leader().expect("no fault is active");
+            let to = world.random.pick(voters);
             if world.has(Plant::TransferWithoutDrain) && from != to {
                 let term = world.node(from, Node::term).expect("it is up");
                 let message = Message { from, to, term, incarnation: 0, body: Body::TimeoutNow };
@@ -78,7 +78,8 @@ impl World {
     /// Writes another key if `key` does not exist, and returns whether it did.
     fn put_if_absent(&mut self, member: u64, key: &str) -> bool {
         let range = KeyRange::Single(key.to_owned().into());
-        let (comparison, target) = (Comparison::Equal, CompareTarget::Version(0));
+        let comparison = Comparison::Equal;
+        let target = CompareTarget::Version(0);
         let compares = vec![Compare { range, comparison, target }];
         let put = Transaction::of(put_of(format!("guarded-{}", self.now_us()), 1));
         let request = Request::Transact(Transaction { compares, ..put });

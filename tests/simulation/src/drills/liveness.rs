@@ -16,6 +16,9 @@ use crate::world::{End, Ending, Requester, World};
 /// More writes than any small disk has room for.
 const WRITES_MAX: usize = 2_000;
 
+/// Time for two leaders in a row to give up, and for several elections that fail.
+const RECOVERY_US: u64 = 30 * ELECTION_US;
+
 pub(super) fn put_of(key: String, bytes: usize) -> Operation {
     Operation::Put(Put {
         key: key.into(),
@@ -52,7 +55,8 @@ impl World {
 
     /// History fills every disk, deletions take all that they may, and one compaction is the remedy.
     pub(super) fn fill_all_disks(&mut self, voters: &[u64]) {
-        let (leader, keys) = (self.any_leader(), 400);
+        let leader = self.any_leader();
+        let keys = 400;
         (0..keys).for_each(|key| drop(self.put(leader, format!("small/{key}"), 1)));
         voters.iter().for_each(|id| self.shrink_disk(*id));
         let is_full = (0..WRITES_MAX).any(|_| {
@@ -61,8 +65,8 @@ impl World {
         });
         assert!(is_full, "no write is refused");
         for key in 0..keys {
-            let (leader, range) =
-                (self.any_leader(), KeyRange::Single(format!("small/{key}").into()));
+            let leader = self.any_leader();
+            let range = KeyRange::Single(format!("small/{key}").into());
             self.operate(leader, Operation::DeleteRange(DeleteRange { range, previous: false }));
         }
         self.run_for(15 * ELECTION_US);
@@ -117,7 +121,8 @@ impl World {
             world.compact_all(leader);
             world.node(leader, |node| node.term_at(lacked).is_none())?.then_some(leader)
         });
-        let (installed, disk) = (self.report.installed, &self.member(id).disk);
+        let installed = self.report.installed;
+        let disk = &self.member(id).disk;
         disk.set_capacity(Some(disk.used_bytes() + 200_000));
         self.start(id);
         self.run_for(10 * ELECTION_US);
@@ -165,7 +170,8 @@ impl World {
 
     /// A member's disk stalls between its vote and its first entry, and it reaches only one follower.
     pub(super) fn stall_elected_leader(&mut self, leader: u64, followers: &[u64]) {
-        let (id, term) = (followers[0], self.node(leader, Node::term));
+        let id = followers[0];
+        let term = self.node(leader, Node::term);
         self.network.cut(&[End::Member(id)], &[End::Member(followers[1])], false);
         self.submit(leader, 0, Request::MoveLeader { to: id }, Requester::Operator);
         let has_asked_for_votes = (0..ELECTION_US).any(|_| {
@@ -178,6 +184,43 @@ impl World {
         assert_eq!(self.node(id, Node::leader), Some(id));
         self.commit_a_write();
         self.member(id).disk_is_stalled = false;
+    }
+
+    /// Whatever happens to the other disks and links, a quorum that is healthy and connected commits.
+    pub(super) fn stall_disks_and_cut_links(&mut self, leader: u64, voters: &[u64]) {
+        let mut quorum = voters.to_vec();
+        // Most of the hard cases have the leader outside.
+        let mut outsider = if self.random.chance(80) { leader } else { self.random.pick(voters) };
+        while quorum.len() > voters.len() / 2 + 1 {
+            quorum.retain(|id| *id != outsider);
+            self.member(outsider).disk_is_stalled = self.random.chance(60);
+            for &other in voters.iter().filter(|id| **id != outsider) {
+                let own = [End::Member(outsider)];
+                let other = [End::Member(other)];
+                // Without pre-vote, a member that hears no leader deposes each one.
+                match self.random.below(if self.swarm.pre_vote { 8 } else { 1 }) {
+                    1 => self.network.cut(&own, &other, true),
+                    2 => self.network.cut(&other, &own, true),
+                    3 | 4 => self.network.cut(&own, &other, false),
+                    _ => {}
+                }
+            }
+            outsider = self.random.pick(&quorum);
+        }
+        self.log(|| format!("only {quorum:?} stay healthy and connected"));
+        // A stall shows only when there is something to write, and the first writes may pass.
+        self.write_for(leader, 2 * ELECTION_US);
+        let index = self.truth.model.index;
+        let commits = self.within(RECOVERY_US, |world| {
+            world.write_for(world.leader()?, STEP_US);
+            (world.truth.model.index > index + 10).then_some(())
+        });
+        if commits.is_none() {
+            self.fail_progress(&format!(
+                "{quorum:?} are healthy and connected, and commit nothing"
+            ));
+        }
+        voters.iter().for_each(|id| self.member(*id).disk_is_stalled = false);
     }
 
     /// The power fails as soon as a voter is added, and a bare majority starts that includes the new one.

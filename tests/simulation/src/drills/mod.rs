@@ -20,7 +20,7 @@ use crate::world::World;
 /// The most voters that drills grow a cluster to.
 const VOTERS_MAX: usize = 5;
 
-const RANDOM: [Drill; 16] = [
+const RANDOM: [Drill; 17] = [
     Drill::ChangeAuth,
     Drill::MoveLeaderUnderLoad,
     Drill::RevertLeader,
@@ -33,6 +33,7 @@ const RANDOM: [Drill; 16] = [
     Drill::Restore,
     Drill::OlderCopy,
     Drill::StallLeaderDisk,
+    Drill::StallDisksAndCutLinks,
     Drill::ReplaceEntries,
     Drill::RestartAll,
     Drill::HandOver,
@@ -68,6 +69,7 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::StopLastMember => voters >= 2,
         Drill::Replace
         | Drill::StallLeaderDisk
+        | Drill::StallDisksAndCutLinks
         | Drill::DamageEntries
         | Drill::ReplaceEntries
         | Drill::LoseTail
@@ -122,6 +124,7 @@ impl World {
             Drill::CompareAcrossLeaders => self.compare_across_leaders(),
             Drill::SilenceLeader => self.silence_leader(leader),
             Drill::StallLeaderDisk => self.stall_leader_disk(leader),
+            Drill::StallDisksAndCutLinks => self.stall_disks_and_cut_links(leader, &voters),
             Drill::DamageEntries => self.damage_entries(),
             Drill::ReplaceEntries => self.replace_entries(leader, &followers),
             Drill::LoseDisk => self.lose_one_disk(),

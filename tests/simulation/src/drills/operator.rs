@@ -94,7 +94,8 @@ impl World {
 
     fn settled(&self) -> Option<(u64, Vec<u64>)> {
         let leader = self.leader()?;
-        let (membership, commit) = (self.membership(leader), self.node(leader, Node::commit)?);
+        let membership = self.membership(leader);
+        let commit = self.node(leader, Node::commit)?;
         let is_current = |&id: &u64| {
             let Some(shared) = self.shared(id) else { return false };
             let follows = |node: &Node| {
@@ -137,7 +138,8 @@ impl World {
     /// Likewise, `count` times at this interval.
     pub(crate) fn write_every(&mut self, interval_us: u64, member: u64, count: u64) {
         for _ in 0..count {
-            let (name, content) = (Bytes::from_static(b"drill"), self.now_us().to_string().into());
+            let name = Bytes::from_static(b"drill");
+            let content = self.now_us().to_string().into();
             let request = Request::PutDocument { name, content, expected: None };
             self.submit(member, 0, request, Requester::Operator);
             self.run_for(interval_us);
@@ -161,9 +163,11 @@ mod tests {
             let history = move || {
                 let mut random = Random::new(seed);
                 let mut swarm = Swarm::of_cluster(&mut random, Some(3), None);
-                (swarm.log.segment_bytes, swarm.log.first_segment_bytes) = (16 << 10, 16 << 10);
+                swarm.log.segment_bytes = 16 << 10;
+                swarm.log.first_segment_bytes = 16 << 10;
                 // Settling then has no delayed messages or writes to wait for.
-                (swarm.network.slow_us, swarm.slow_write_us) = (1_000, 1_000);
+                swarm.network.slow_us = 1_000;
+                swarm.slow_write_us = 1_000;
                 let mut world = World::new(random, swarm, false);
                 let (leader, voters) = world.settle();
                 let follower = voters.into_iter().find(|id| *id != leader).expect("three voters");

@@ -20,7 +20,8 @@ impl World {
     pub(super) fn retire(&mut self, id: u64) {
         self.crash(id);
         let member = self.member(id);
-        (member.was_removed, member.is_retired) = (true, true);
+        member.was_removed = true;
+        member.is_retired = true;
     }
 
     /// Sends a change through a random running voter.
@@ -138,7 +139,8 @@ impl World {
         }
         for &id in followers {
             let member = self.member(id);
-            (member.is_retired, member.was_removed) = (false, false);
+            member.is_retired = false;
+            member.was_removed = false;
         }
     }
 
@@ -149,7 +151,8 @@ impl World {
         // A client whose connection breaks may wait out its timeout, and it may be the only one.
         let abandoned = std::mem::take(&mut self.swarm.abandoned);
         self.run_for(3_000_000);
-        (self.swarm.think_us, self.swarm.abandoned) = (think_us, abandoned);
+        self.swarm.think_us = think_us;
+        self.swarm.abandoned = abandoned;
         self.run_for(8_000_000);
         assert!(self.truth.model.revision > before.0 + 10, "few writes succeed");
         assert_eq!(self.ledger.timeouts, before.1, "requests time out without a fault");

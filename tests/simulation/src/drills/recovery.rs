@@ -5,10 +5,11 @@ use std::path::Path;
 
 use mainstay_engine::cluster::Initial;
 use mainstay_engine::cluster::bootstrap::BootstrapError;
-use mainstay_engine::effect::{Change, Effect};
-use mainstay_engine::runtime::StartError;
-use mainstay_engine::runtime::disk::DiskError;
-use mainstay_engine::runtime::disk::offline::{DirectoryBuilder, seed_cluster};
+use mainstay_engine::driver::StartError;
+use mainstay_engine::driver::disk::DiskError;
+use mainstay_engine::driver::disk::lineage::{self, Lineage, LostRevisions};
+use mainstay_engine::driver::disk::offline::{DirectoryBuilder, seed_cluster};
+use mainstay_engine::effect::{Change, Control, Effect};
 
 use super::procedures::ELECTIONS_US;
 use crate::checks::model::Logged;
@@ -57,10 +58,13 @@ impl World {
             assert!(is_refused, "beside a quorum, --force-new-cluster gives: {error}");
             self.settle();
         }
+        let has_peers = self.membership(voters[0]).members().len() > 1;
         let chosen = self.crash_and_choose(voters);
         let member = self.member(chosen);
-        (member.is_retired, member.was_removed) = (false, false);
+        member.is_retired = false;
+        member.was_removed = false;
         self.with_force(chosen, |world| world.start(chosen));
+        self.truth.model.is_jump_due = has_peers;
         let delay_us = self.random.below(2_000_000) as u64 * self.random.below(2) as u64;
         self.run_for(delay_us);
         if self.random.chance(50) {
@@ -86,9 +90,11 @@ impl World {
         self.write_for(voters[0], 500_000);
         voters.iter().for_each(|id| self.retire(*id));
         self.truth.begin_restore();
+        self.truth.model.is_jump_due = true;
         let items = self.truth.log.len();
         let restored: Vec<u64> = (0..3).map(|_| self.new_member()).collect();
-        let (stray, is_alone) = (self.new_member(), self.has(Plant::RestoredAlone));
+        let stray = self.new_member();
+        let is_alone = self.has(Plant::RestoredAlone);
         self.retire(stray);
         for &id in &restored {
             self.member(id).initial_voters = if is_alone { vec![id] } else { restored.clone() };
@@ -119,13 +125,20 @@ impl World {
     /// Writes the first `items` committed items into a member's empty data directory.
     fn import(&mut self, id: u64, is_seeded: bool, items: usize) {
         let disk = self.members[&id].disk.clone();
-        let (process, initial) = (self.new_process(&disk), self.initial(id));
+        let process = self.new_process(&disk);
+        let initial = self.initial(id);
         let import = || -> Result<(), DiskError> {
             let path = Path::new(DATA_DIRECTORY);
             let mut builder = DirectoryBuilder::create(path)?;
             for item in self.truth.log[..items].iter().cloned() {
                 match item {
-                    Logged::Control(control) => builder.control(control)?,
+                    Logged::Control(control) => {
+                        if let Control::Compact { revision } = control {
+                            // That of an earlier jump.
+                            builder.advance(revision)?;
+                        }
+                        builder.control(control)?;
+                    }
                     Logged::Effect(revision, records) => {
                         let change = |record| Change { record, previous: None };
                         let changes = records.into_iter().map(change).collect();
@@ -133,7 +146,9 @@ impl World {
                     }
                 }
             }
+            let lost = LostRevisions { after: builder.revision(), seen: 0 };
             builder.finish(1)?;
+            lineage::write(&path.join("member"), Lineage::default(), Some(lost)).expect("written");
             if let (true, Initial::New { cluster_id, member_id, members }) = (is_seeded, initial) {
                 seed_cluster(path, cluster_id, member_id, members)?;
             }

@@ -34,15 +34,18 @@ impl World {
         let rate = self.random.between(60_000, 1_250_000) as u64;
         let buffer_bytes = self.random.pick(&[64 << 10, 1 << 20, 16 << 20]);
         self.limit_link((leader, id), rate, buffer_bytes);
-        let (begun_us, term) = (self.now_us(), self.node(leader, Node::term));
+        let begun_us = self.now_us();
+        let term = self.node(leader, Node::term);
         self.start(id);
         let has_it =
             |world: &mut World| (world.shared(id)?.committed_index() >= index).then_some(());
         if self.within(600 * ELECTION_US, has_it).is_none() {
             self.fail_progress(&format!("member {id} does not catch up at {rate} bytes a second"));
         }
-        let (link, took_us) = (self.unlimit_link((leader, id)), self.now_us() - begun_us);
-        let (sent, payload) = (link.sent_bytes as u64, link.payload_bytes() as u64);
+        let link = self.unlimit_link((leader, id));
+        let took_us = self.now_us() - begun_us;
+        let sent = link.sent_bytes as u64;
+        let payload = link.payload_bytes() as u64;
         let cost = format!("{sent} bytes and {took_us} us for {payload} at {rate} a second");
         self.log(|| cost.clone());
         assert!(payload >= (VALUES * VALUE_BYTES) as u64, "the link was bypassed: {cost}");
@@ -63,7 +66,8 @@ impl World {
             self.submit(leader, 0, request, Requester::Operator);
         }
         for member in [leader, followers[0]].repeat(4) {
-            let (begun_us, key) = (self.now_us(), KeyRange::Single("small".into()));
+            let begun_us = self.now_us();
+            let key = KeyRange::Single("small".into());
             let read = self.request(member, Request::Range(RangeRequest::new(key)));
             let took_us = self.now_us() - begun_us;
             assert!(matches!(read, Some(Ok(_))), "a read at {member} gives {read:?}");

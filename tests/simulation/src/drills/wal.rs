@@ -45,7 +45,8 @@ impl World {
     }
 
     pub(crate) fn rely_on_slow_follower(&mut self, leader: u64, followers: &[u64]) {
-        let (slow, fast) = (followers[0], followers[1]);
+        let slow = followers[0];
+        let fast = followers[1];
         self.member(slow).flush_us = FLUSH_US;
         self.write_every(WRITE_INTERVAL_US, leader, WRITES);
         self.network.cut(&[End::Member(fast)], &[End::Member(leader), End::Member(slow)], false);

@@ -16,7 +16,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use mainstay_engine::runtime::simulated::{Access, FileHandle, FileSystem, Metadata};
+use mainstay_engine::driver::simulated::{Access, FileHandle, FileSystem, Metadata};
 
 use super::file::{Contents, Fates};
 use super::in_flight::InFlight;
@@ -188,7 +188,9 @@ impl Disk {
             }
         }
         let mut new = lock(&copy.0);
-        (new.durable_names, new.names, new.next_inode) = (names.clone(), names, state.next_inode);
+        new.durable_names = names.clone();
+        new.names = names;
+        new.next_inode = state.next_inode;
         drop(new);
         copy
     }
@@ -240,9 +242,13 @@ impl Disk {
     /// Readies the disk for the next process. A power loss leaves a part of what was not synced.
     pub(crate) fn reset(&self, is_power_loss: bool) {
         let state = &mut *lock(&self.0);
-        (state.has_power, state.operations_left) = (true, u64::MAX);
-        (state.has_refused_space, state.is_on_executor) = (false, false);
-        (state.next_flush_fails, state.has_failed_flush, state.failing_opens) = (false, false, 0);
+        state.has_power = true;
+        state.operations_left = u64::MAX;
+        state.has_refused_space = false;
+        state.is_on_executor = false;
+        state.next_flush_fails = false;
+        state.has_failed_flush = false;
+        state.failing_opens = 0;
         for node in state.names.values() {
             if let Node::File(file) = node {
                 lock(file).is_locked = false;
@@ -396,13 +402,16 @@ impl FileSystem for Disk {
     }
 
     fn list(&self, directory: &Path) -> io::Result<Vec<PathBuf>> {
-        let (state, directory) = (self.read(), name(directory));
+        let state = self.read();
+        let directory = name(directory);
         state.node(directory)?;
         Ok(state.names.keys().filter(|name| parent(name) == directory).map(PathBuf::from).collect())
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
-        let (mut state, from, to) = (self.modify()?, name(from), name(to));
+        let mut state = self.modify()?;
+        let from = name(from);
+        let to = name(to);
         let node = state.node(from)?;
         state.counts.snapshots += usize::from(to.ends_with(".snap") && !from.contains("received"));
         state.counts.released_segments += usize::from(to.ends_with(".spare"));
@@ -412,7 +421,9 @@ impl FileSystem for Disk {
     }
 
     fn exchange(&self, first: &Path, second: &Path) -> io::Result<()> {
-        let (mut state, first, second) = (self.modify()?, name(first), name(second));
+        let mut state = self.modify()?;
+        let first = name(first);
+        let second = name(second);
         state.counts.packed_segments += 1;
         // Some file systems cannot.
         if state.random.chance(20) {
@@ -473,7 +484,8 @@ impl std::fmt::Debug for File {
 impl Drop for File {
     /// Closing a deleted file frees its blocks.
     fn drop(&mut self) {
-        let (state, mut contents) = (lock(&self.disk.0), lock(&self.contents));
+        let state = lock(&self.disk.0);
+        let mut contents = lock(&self.contents);
         contents.open_handles -= 1;
         if contents.open_handles == 0 && state.is_on_executor && !std::thread::panicking() {
             let is_own =
@@ -496,7 +508,8 @@ impl FileHandle for File {
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
         let range = offset as usize..offset as usize + buffer.len();
-        let (_state, contents) = (self.disk.read(), lock(&self.contents));
+        let _state = self.disk.read();
+        let contents = lock(&self.contents);
         buffer.copy_from_slice(contents.bytes.get(range).ok_or(ErrorKind::UnexpectedEof)?);
         Ok(())
     }
@@ -513,7 +526,8 @@ impl FileHandle for File {
             return Err(ErrorKind::StorageFull.into());
         }
         if state.in_flight.complete(&self.contents, offset as usize) && state.next_flush_fails {
-            (state.next_flush_fails, state.has_failed_flush) = (false, true);
+            state.next_flush_fails = false;
+            state.has_failed_flush = true;
             return Err(io::Error::other("the flush has failed"));
         }
         if self.plant == Some(Plant::TailNotWiped) && bytes.iter().all(|byte| *byte == 0) {

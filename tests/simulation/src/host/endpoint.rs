@@ -6,9 +6,9 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use mainstay_engine::cluster::MemberInfo;
+use mainstay_engine::driver::peers::Handler;
+use mainstay_engine::driver::simulated::Transport;
 use mainstay_engine::peer::{Identity, PeerMessage};
-use mainstay_engine::runtime::peers::Handler;
-use mainstay_engine::runtime::simulated::Transport;
 
 pub(crate) struct Endpoint {
     pub(crate) own: Identity,

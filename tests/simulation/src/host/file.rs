@@ -62,7 +62,8 @@ impl Contents {
         for Unsynced { offset, old } in std::mem::take(&mut self.unsynced).into_iter().rev() {
             let end = (offset + old.len()).min(self.bytes.len());
             let sectors = offset / SECTOR_BYTES..end.div_ceil(SECTOR_BYTES);
-            let (fate, border) = (random.below(5), sectors.start + random.below(sectors.len() + 1));
+            let fate = random.below(5);
+            let border = sectors.start + random.below(sectors.len() + 1);
             let mut lost = 0;
             for sector in sectors.clone() {
                 let is_lost = match fate {

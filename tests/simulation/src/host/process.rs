@@ -12,6 +12,9 @@ use std::task::{Context, Wake, Waker};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
+use mainstay_engine::driver::disk::{EntriesRead, Log, LogOptions};
+use mainstay_engine::driver::peers::{Handler, LocalFuture};
+use mainstay_engine::driver::simulated::{self, Core, FileSystem, Host, JobKind, Transport};
 use mainstay_engine::effect::{Item, SharedBatch};
 use mainstay_engine::log::frame::BLOCK_BYTES;
 use mainstay_engine::log::replay::LogPosition;
@@ -20,9 +23,6 @@ use mainstay_engine::peer::{Identity, JoinResponse};
 use mainstay_engine::replica::Output;
 use mainstay_engine::request::KeyRange;
 use mainstay_engine::restored::State;
-use mainstay_engine::runtime::disk::{EntriesRead, Log, LogOptions};
-use mainstay_engine::runtime::peers::{Handler, LocalFuture};
-use mainstay_engine::runtime::simulated::{self, Core, FileSystem, Host, JobKind, Transport};
 use mainstay_engine::sequencer::LogEntry;
 use mainstay_engine::shared::Shared;
 use mainstay_engine::{LeaseId, Record, Revision};
@@ -260,7 +260,8 @@ impl Host for Process {
         if self.is_dead.get() {
             return;
         }
-        let (task, woken) = (self.number(), Arc::clone(&self.woken));
+        let task = self.number();
+        let woken = Arc::clone(&self.woken);
         let waker = Arc::new(TaskWaker { task, is_woken: AtomicBool::new(false), woken });
         self.tasks.borrow_mut().insert(task, Task { future, waker });
         self.poll(task);
@@ -312,9 +313,12 @@ impl Host for Process {
 
     fn tune_raft(&self, options: &mut Options) {
         let Swarm { lease_reads, message_bytes, cache_bytes, inflight_messages, .. } = self.swarm;
-        (options.lease_reads, options.message_bytes) = (lease_reads, message_bytes);
-        (options.cache_bytes, options.inflight_messages) = (cache_bytes, inflight_messages);
-        (options.snapshot_part_bytes, options.entry_bytes) = (self.swarm.part_bytes, 0);
+        options.lease_reads = lease_reads;
+        options.message_bytes = message_bytes;
+        options.cache_bytes = cache_bytes;
+        options.inflight_messages = inflight_messages;
+        options.snapshot_part_bytes = self.swarm.part_bytes;
+        options.entry_bytes = 0;
     }
 
     fn disk_reserve_bytes(&self) -> u64 {
@@ -395,7 +399,9 @@ impl Host for Process {
 /// Reads back the applied entries of the segments that recovery has read.
 fn applied_entries(log: &Log) -> Vec<LogEntry> {
     let after = log.replayed.begins_after.index.max(log.history.begins_after_index());
-    let (mut entries, mut from, to) = (Vec::new(), after + 1, log.replayed.applied.index);
+    let mut entries = Vec::new();
+    let mut from = after + 1;
+    let to = log.replayed.applied.index;
     while from <= to {
         match log.history.entries_blocking(EntriesWanted { from, to, max_bytes: usize::MAX >> 1 }) {
             Ok(EntriesRead::Entries(read)) => {

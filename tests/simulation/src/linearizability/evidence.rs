@@ -55,7 +55,8 @@ impl Evidence {
     fn lived(&mut self, version: &Version, at: Revision) {
         self.change(version.mod_revision, Seen::Put(version.clone()));
         let unchanged = self.unchanged.entry(version.key.clone()).or_default();
-        let (from, to) = (version.mod_revision, at);
+        let from = version.mod_revision;
+        let to = at;
         match unchanged.iter_mut().find(|(known, _)| *known == from) {
             Some((_, until)) => *until = to.max(*until),
             None => unchanged.push((from, to)),

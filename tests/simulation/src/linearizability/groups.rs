@@ -139,6 +139,7 @@ pub(super) fn groups(history: &History, floors: &[Revision]) -> Vec<Group> {
             start_revision: history.start_revision,
             start: start.cloned().collect(),
             seen: seen.cloned().collect(),
+            jumps: history.jumps.clone(),
         };
         for ((operation, touched), floor) in history.operations.iter().zip(&touched).zip(floors) {
             let own = match &operation.request {

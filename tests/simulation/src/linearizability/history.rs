@@ -232,4 +232,6 @@ pub struct History {
     /// Changes observed by watchers, by revision. Optional; they resolve what responses leave
     /// ambiguous.
     pub seen: Vec<(Revision, Seen)>,
+    /// From and to which revision the store went without a change, when it began a new history.
+    pub jumps: Vec<(Revision, Revision)>,
 }

@@ -21,8 +21,8 @@ pub(super) fn floors(history: &History) -> Result<Vec<Revision>, String> {
     let mut order: Vec<usize> = (0..operations.len()).collect();
     order.sort_by_key(|&number| operations[number].invoked);
     let mut floors = vec![history.start_revision; operations.len()];
-    let (mut floor, mut returned_revisions) =
-        (history.start_revision, returns.into_iter().peekable());
+    let mut floor = history.start_revision;
+    let mut returned_revisions = returns.into_iter().peekable();
     for number in order {
         let invoked = operations[number].invoked;
         while let Some((_, revision)) =
@@ -41,7 +41,8 @@ fn check_floor(operation: &Operation, floor: Revision) -> Result<(), String> {
     if *returned < operation.invoked {
         return Err(format!("answered before it was asked: {operation:?}"));
     }
-    let (revision, wrote) = (response.revision(), response.wrote());
+    let revision = response.revision();
+    let wrote = response.wrote();
     let may_be_stale = matches!(&operation.request, Request::Read(read) if read.serializable);
     match revision < floor {
         true if !may_be_stale => {

@@ -130,7 +130,11 @@ impl<'a> Replay<'a> {
             };
             self.steps_left = steps;
             let write = self.slots.get(&revision).and_then(|slot| slot.write);
+            let jump = self.history.jumps.iter().find(|(from, _)| from + 1 == revision);
             let made = match write {
+                _ if let Some(&(_, to)) = jump => {
+                    self.jump(std::mem::replace(&mut revision, to), to)
+                }
                 Some(number) => self.known(number, revision),
                 None if self.claimed.is_some_and(|claimed| claimed.contains(&revision)) => {
                     self.evidence.allows(revision, &[], &self.state)
@@ -151,6 +155,15 @@ impl<'a> Replay<'a> {
             }
         }
         Verdict::Linearizable
+    }
+
+    /// Checks that no response names a skipped revision, and that none of them or `to` changes anything.
+    fn jump(&self, first: Revision, to: Revision) -> Result<(), String> {
+        let mut slots = self.slots.range(first..=to);
+        match slots.find(|(revision, slot)| **revision < to || slot.write.is_some()) {
+            Some((revision, _)) => Err(format!("revision {revision} was skipped, and is used")),
+            None => self.evidence.allows(to, &[], &self.state),
+        }
     }
 
     /// Applies an operation with a known response.

@@ -153,7 +153,8 @@ impl State {
         let before = self.versions.get(key);
         let (create_revision, version) =
             before.map_or((revision, 1), |before| (before.create_revision, before.version + 1));
-        let (key, value) = (key.clone(), value.clone());
+        let key = key.clone();
+        let value = value.clone();
         let put = Version {
             key: key.clone(),
             value,

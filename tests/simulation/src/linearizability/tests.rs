@@ -122,7 +122,8 @@ impl Store {
             Request::Read(read) => {
                 let at = if read.revision > 0 { read.revision } else { self.revision() };
                 let versions = self.states[at as usize].find(&read.keys);
-                let (revision, count) = (self.revision(), versions.len());
+                let revision = self.revision();
+                let count = versions.len();
                 Response::Read(Found { revision, versions, count })
             }
             Request::Transact(transaction) => {
@@ -185,7 +186,8 @@ impl Store {
     }
 
     fn put_now(&mut self, value: &str) -> (Request, Response) {
-        let (key, value) = (Bytes::from("k0"), Bytes::from(value.to_owned()));
+        let key = Bytes::from("k0");
+        let value = Bytes::from(value.to_owned());
         let request = Request::Transact(Transaction::of(Action::Put { key, value, lease: 0 }));
         let response = self.act(&request);
         (request, response)
@@ -211,7 +213,8 @@ impl Store {
                 let before = self.revision() - 1;
                 let versions = self.states[before as usize].find(&Keys::all());
                 let forged = anomaly == Anomaly::ForgedRead;
-                let (revision, count) = (before + i64::from(forged), versions.len());
+                let revision = before + i64::from(forged);
+                let count = versions.len();
                 let found = Response::Read(Found { revision, versions, count });
                 let outcome = self.answered(found);
                 self.note(self.now, Request::Read(Read::of(Keys::all())), outcome);
@@ -321,7 +324,8 @@ fn every_anomaly_is_detected() {
 #[test]
 fn search_stops_at_the_step_limit() {
     let put = |key: usize, outcome| {
-        let (key, value) = (Bytes::from(format!("k{key}")), Bytes::from("v"));
+        let key = Bytes::from(format!("k{key}"));
+        let value = Bytes::from("v");
         let request = Request::Transact(Transaction::of(Action::Put { key, value, lease: 0 }));
         Operation { client: 1, invoked: 0, request, outcome }
     };
@@ -341,7 +345,8 @@ fn search_stops_at_the_step_limit() {
 #[test]
 fn watch_events_resolve_ambiguous_histories() {
     let put = |value: &str, outcome| {
-        let (key, value) = (Bytes::from("k"), Bytes::from(value.to_owned()));
+        let key = Bytes::from("k");
+        let value = Bytes::from(value.to_owned());
         let request = Request::Transact(Transaction::of(Action::Put { key, value, lease: 0 }));
         Operation { client: 1, invoked: 0, request, outcome }
     };
@@ -362,6 +367,7 @@ fn watch_events_resolve_ambiguous_histories() {
         (vec![(2, version("a", 2, 1)), (4, version("b", 4, 2))], false),
     ] {
         let history = History {
+            jumps: Vec::new(),
             operations: vec![put("a", Outcome::Unknown), put("b", Outcome::Unknown)],
             start_revision: 1,
             start: Vec::new(),

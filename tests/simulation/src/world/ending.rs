@@ -75,7 +75,8 @@ impl World {
 
     pub(super) fn heal_member(&mut self, id: u64) {
         let member = self.member(id);
-        (member.paused_until_us, member.slow_disk) = (0, false);
+        member.paused_until_us = 0;
+        member.slow_disk = false;
         member.disk.set_space(Space::Free);
         member.disk.lose_power_after(u64::MAX);
         member.disk.set_next_flush_fails(false);
@@ -133,11 +134,13 @@ impl World {
     }
 
     fn check_idle(&mut self, id: u64) -> Result<(), String> {
-        let (newest, revision) = (self.truth.model.index, self.truth.model.revision);
+        let newest = self.truth.model.index;
+        let revision = self.truth.model.revision;
         let cores = self.cores(id).ok_or_else(|| format!("{id} is down"))?;
         let machine = self.machine(id).expect("it is up");
         let shared = machine.core(0).shared();
-        let (applied, last) = (shared.committed_index(), self.node(id, Node::last_index));
+        let applied = shared.committed_index();
+        let last = self.node(id, Node::last_index);
         if (applied, last) != (newest, Some(newest)) {
             return Err(format!("{id} has applied {applied} and logged {last:?} of {newest}"));
         }
@@ -162,7 +165,11 @@ impl World {
         self.count_outcomes();
         if self.swarm.is_recorded {
             let history = std::mem::take(&mut self.history);
-            let history = linearizability::History { seen: self.truth.seen(), ..history };
+            let history = linearizability::History {
+                seen: self.truth.seen(),
+                jumps: self.truth.model.jumps.clone(),
+                ..history
+            };
             match linearizability::check(&history, STEPS_MAX) {
                 Verdict::Linearizable => {}
                 Verdict::Undecided(reason) => {

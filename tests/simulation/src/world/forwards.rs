@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use mainstay_engine::StoreError;
-use mainstay_engine::message::{Request, Response};
+use mainstay_engine::driver::peers::Handler;
+use mainstay_engine::message::Response;
+use mainstay_engine::peer::Report;
 use mainstay_engine::peer::{PeerMessage, PeerReleaseCondition};
-use mainstay_engine::runtime::peers::Handler;
 use mainstay_raft::{Body, Message};
 
 use super::{End, Event, Life, World};
@@ -83,9 +84,8 @@ impl World {
                     *index = PeerReleaseCondition::Committed { term: term + 1 }.encode();
                 }
             }
-            PeerMessage::Request { request: Request::Document { name }, .. }
-                if self.has(Plant::ListedIncarnationUntold)
-                    && name.starts_with(b"disk/expected/") =>
+            PeerMessage::Report { report: Report::ExpectedDisk(_), .. }
+                if self.has(Plant::ListedIncarnationUntold) =>
             {
                 return;
             }
@@ -104,9 +104,10 @@ impl World {
                     self.at(delay_us, Event::Deliver { from, to, message });
                 }
             }
-            PeerMessage::Request { number, .. } => {
+            PeerMessage::Request { number, .. } | PeerMessage::Report { number, .. } => {
                 self.forwards.0.insert((from.member, from.life, number), to);
-                let (out, back) = (way, (way.1, way.0));
+                let out = way;
+                let back = (way.1, way.0);
                 if self.network.is_cut(out.0, out.1) || self.network.is_cut(back.0, back.1) {
                     return self.break_off(from, number, false);
                 }
@@ -139,7 +140,7 @@ impl World {
         match &message {
             PeerMessage::Raft(_) if cut || !up => return,
             PeerMessage::Raft(_) => {}
-            PeerMessage::Request { number, .. } => {
+            PeerMessage::Request { number, .. } | PeerMessage::Report { number, .. } => {
                 if cut || !up {
                     return self.break_off(from, *number, true);
                 }

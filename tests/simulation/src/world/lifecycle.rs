@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use mainstay_engine::cluster::MemberUpdate;
 use mainstay_engine::cluster::bootstrap::BootstrapError;
+use mainstay_engine::driver::simulated::{self, Core, CoreStart, Host};
+use mainstay_engine::driver::{Settings, StartError, Tuning};
 use mainstay_engine::durability::Classes;
 use mainstay_engine::message::Request;
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::simulated::{self, Core, CoreStart, Host};
-use mainstay_engine::runtime::timer::sleep;
-use mainstay_engine::runtime::{Settings, StartError, Tuning};
 use mainstay_engine::snapshot::policy::SnapshotPolicy;
 use mainstay_raft::{Node, PeerState};
+use mainstay_runtime::signal::Shutdown;
+use mainstay_runtime::timer::sleep;
 
 use super::member::Machine;
 use super::{End, Event, World};
@@ -50,9 +50,11 @@ impl World {
             durability: Classes::parse(classes).expect("it is well formed"),
             ..Settings::default()
         };
-        let (log_bytes, quiet_log_bytes) = (self.swarm.snapshot_bytes, self.swarm.snapshot_bytes);
+        let log_bytes = self.swarm.snapshot_bytes;
+        let quiet_log_bytes = self.swarm.snapshot_bytes;
         let snapshots = SnapshotPolicy { log_bytes, quiet_log_bytes, ..SnapshotPolicy::default() };
-        let (tuning, config) = (Tuning { log: self.swarm.log, snapshots }, self.cluster_config(id));
+        let tuning = Tuning { log: self.swarm.log, snapshots };
+        let config = self.cluster_config(id);
         let path = Path::new(DATA_DIRECTORY);
         let cores =
             process.on_thread(|| simulated::recover(path, cores, (&settings, &tuning), config));
@@ -89,7 +91,8 @@ impl World {
                 if self.members[&id].was_added && !self.members[&id].was_committed =>
             {
                 let member = self.member(id);
-                (member.was_removed, member.is_retired) = (true, true);
+                member.was_removed = true;
+                member.is_retired = true;
             }
             StartError::Bootstrap(BootstrapError::DamagedWithoutQuorum { .. })
                 if self.members[&id].was_corrupted && self.random.chance(70) =>
@@ -122,21 +125,25 @@ impl World {
     /// the disk was full.
     pub(crate) fn try_start(&mut self, id: u64) -> Result<(), (StartError, bool)> {
         let disk = self.members[&id].disk.clone();
-        let (before, acknowledged) = (self.copy_for_trial(&disk), self.truth.model.index);
-        let (process, cores) =
-            (self.new_process(&disk), self.random.between(1, self.swarm.cores_max));
+        let before = self.copy_for_trial(&disk);
+        let acknowledged = self.truth.model.index;
+        let process = self.new_process(&disk);
+        let cores = self.random.between(1, self.swarm.cores_max);
         process.reachable.replace(self.reachable_from(id));
         let (starts, recovery) = match self.recover(id, &process, cores) {
             Ok(recovered) => recovered,
             Err(error) => {
-                let (has_power, is_full) = (disk.has_power(), disk.has_refused_space());
+                let has_power = disk.has_power();
+                let is_full = disk.has_refused_space();
                 process.kill(());
                 disk.reset(!has_power);
                 return Err((error, is_full || !has_power));
             }
         };
         let member = self.member(id);
-        (member.life, member.has_begun, member.paused_until_us) = (member.life + 1, true, 0);
+        member.life += 1;
+        member.has_begun = true;
+        member.paused_until_us = 0;
         let is_resized = member.cores_before.replace(cores).is_some_and(|before| before != cores);
         member.machine = Some(Machine::new(process, cores));
         self.faults.resized += usize::from(is_resized);
@@ -156,7 +163,8 @@ impl World {
     /// The endpoints that respond to a starting member's queries.
     fn reachable_from(&self, id: u64) -> Vec<Rc<Endpoint>> {
         let is_reachable = |peer: &u64| {
-            let (own, other) = (End::Member(id), End::Member(*peer));
+            let own = End::Member(id);
+            let other = End::Member(*peer);
             let is_cut = self.network.is_cut(own, other) || self.network.is_cut(other, own);
             let is_leaderless = self.node(*peer, Node::leader) == Some(0);
             let is_uncommitted =
@@ -175,7 +183,8 @@ impl World {
             .then(|| format!("m{id}"));
         self.enter(id, |machine| {
             for (number, start) in starts.into_iter().enumerate() {
-                let (process, shutdown) = (Rc::clone(&machine.process), machine.shutdown.clone());
+                let process = Rc::clone(&machine.process);
+                let shutdown = machine.shutdown.clone();
                 let name = name.clone().filter(|_| number == 0);
                 machine.process.spawn(Box::pin(async move {
                     let served = Box::pin(serve(&process, number, start, &shutdown, name));
@@ -284,8 +293,11 @@ impl World {
         let disk = Disk::new(&mut self.random, self.swarm.plant);
         let keeps_flags = self.has(Plant::ComesBackAsItself);
         let member = self.member(id);
-        (member.disk, member.is_affected, member.was_corrupted) = (disk, true, false);
-        (member.has_hidden_damage, member.known_membership) = (false, None);
+        member.disk = disk;
+        member.is_affected = true;
+        member.was_corrupted = false;
+        member.has_hidden_damage = false;
+        member.known_membership = None;
         if !keeps_flags {
             member.initial_voters.clear();
         }

@@ -114,7 +114,8 @@ impl World {
     pub(crate) fn commit_a_write(&mut self) -> u64 {
         let committed = self.within(LIMIT_US, |world| {
             let member = world.leader()?;
-            let (name, content) = (Bytes::from_static(b"drill"), world.now_us().to_string().into());
+            let name = Bytes::from_static(b"drill");
+            let content = world.now_us().to_string().into();
             match world.request(member, Request::PutDocument { name, content, expected: None })? {
                 Ok(_) => return Some(world.truth.model.index),
                 Err(StoreError::NoSpace) => world.compact_all(member),
@@ -137,7 +138,8 @@ impl World {
     fn says_that_it_lags(&self, id: u64) -> bool {
         let Some(shared) = self.shared(id) else { return true };
         shared.leader() == 0 || shared.disk_is_stalled() || shared.obstacle().is_some() || {
-            let (own, leader) = (End::Member(id), End::Member(shared.leader()));
+            let own = End::Member(id);
+            let leader = End::Member(shared.leader());
             self.network.is_cut(own, leader) && !self.network.is_cut(leader, own)
         }
     }

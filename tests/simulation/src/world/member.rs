@@ -8,13 +8,13 @@ use std::sync::Arc;
 use mainstay_engine::Revision;
 use mainstay_engine::auth_version::AuthVersion;
 use mainstay_engine::cluster::{ClusterOptions, Initial, MemberInfo, ids};
+use mainstay_engine::driver::ClusterConfig;
+use mainstay_engine::driver::peers::PlainNetwork;
+use mainstay_engine::driver::simulated::Core;
 use mainstay_engine::message::Request;
-use mainstay_engine::runtime::ClusterConfig;
-use mainstay_engine::runtime::peers::PlainNetwork;
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::simulated::Core;
 use mainstay_engine::shared::Shared;
 use mainstay_raft::{Membership, Node};
+use mainstay_runtime::signal::Shutdown;
 
 use super::{Life, World};
 use crate::clients::watchers::Subscription;
@@ -203,7 +203,8 @@ impl World {
             ..ClusterOptions::default()
         };
         // The process's endpoint is used instead of this network.
-        let (network, metrics) = (Arc::new(PlainNetwork::default()), Arc::default());
+        let network = Arc::new(PlainNetwork::default());
+        let metrics = Arc::default();
         (!self.swarm.is_standalone).then_some(ClusterConfig { options, network, metrics })
     }
 

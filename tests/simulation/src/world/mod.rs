@@ -15,9 +15,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::task::Waker;
 
+use mainstay_engine::driver::simulated::{JobKind, use_small_thresholds};
 use mainstay_engine::message::Outcome;
 use mainstay_engine::peer::PeerMessage;
-use mainstay_engine::runtime::simulated::{JobKind, use_small_thresholds};
 
 use crate::checks::responses::Ledger;
 use crate::checks::truth::Truth;

@@ -126,7 +126,8 @@ impl World {
         };
         let (side, other): (Vec<u64>, Vec<u64>) = all.into_iter().partition(&mut inside);
         let ends = |ids: &[u64]| ids.iter().map(|id| End::Member(*id)).collect::<Vec<End>>();
-        let (mut side, mut other) = (ends(&side), ends(&other));
+        let mut side = ends(&side);
+        let mut other = ends(&other);
         if one_way && self.random.chance(50) {
             std::mem::swap(&mut side, &mut other);
         }
@@ -177,7 +178,8 @@ impl World {
 
     /// Leaves a disk little more than it uses, but what the manual asks for the live data.
     pub(crate) fn shrink_disk(&mut self, id: u64) {
-        let (swarm, disk) = (&self.swarm, &self.members[&id].disk);
+        let swarm = &self.swarm;
+        let disk = &self.members[&id].disk;
         let snapshot_bytes =
             (swarm.keys * (swarm.value_bytes + 100) + swarm.bulk * 150 + 60_000) as u64;
         let least = (disk.used_bytes() + snapshot_bytes)
@@ -202,8 +204,9 @@ impl World {
             && self.corrupt_any_file(id)
         {
             let member = self.member(id);
-            (member.was_corrupted, member.is_affected, member.has_hidden_damage) =
-                (true, true, true);
+            member.was_corrupted = true;
+            member.is_affected = true;
+            member.has_hidden_damage = true;
             self.operator.has_unreadable_files = true;
         }
     }
@@ -220,7 +223,8 @@ impl World {
     /// An operator changes users or roles through any member.
     pub(crate) fn change_auth(&mut self) {
         let Some(member) = self.any_up().filter(|id| !self.is_paused(*id)) else { return };
-        let (name, content) = (AUTH_DOCUMENT.into(), self.now_us().to_string().into());
+        let name = AUTH_DOCUMENT.into();
+        let content = self.now_us().to_string().into();
         let core = self.random.below(self.cores(member).expect("it is up"));
         self.submit(
             member,
@@ -296,7 +300,8 @@ impl World {
         if self.corrupt(id) {
             self.log(|| format!("the disk of {id} is damaged"));
             let member = self.member(id);
-            (member.was_corrupted, member.is_affected) = (true, true);
+            member.was_corrupted = true;
+            member.is_affected = true;
         }
         self.start(id);
     }

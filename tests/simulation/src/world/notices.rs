@@ -4,12 +4,12 @@ use std::rc::Rc;
 use std::task::Waker;
 use std::time::Duration;
 
+use mainstay_engine::driver::simulated::{Host, JobKind};
 use mainstay_engine::message::{Outcome, Request};
 use mainstay_engine::request::{KeyRange, RangeRequest};
-use mainstay_engine::runtime::simulated::{Host, JobKind};
-use mainstay_engine::runtime::timer::timeout;
 use mainstay_engine::snapshot::format::parse_file_name;
 use mainstay_raft::Node;
+use mainstay_runtime::timer::timeout;
 
 use super::member::Machine;
 use super::{Ending, Event, Life, PendingRequest, Requester, World};
@@ -130,8 +130,8 @@ impl World {
             Notice::Installing(index) => self.installing(id, index),
             Notice::Forged(core, message) => {
                 self.enter(id, |machine| {
-                    let (now_ms, core) =
-                        (machine.process.monotonic_us() / 1000, machine.core(core));
+                    let now_ms = machine.process.monotonic_us() / 1000;
+                    let core = machine.core(core);
                     core.drive(|replica, out| replica.receive(0, message, now_ms, out));
                 });
             }
@@ -152,7 +152,8 @@ impl World {
     /// Notes changes of a member's state that no notice reports.
     fn observe(&mut self, id: u64) {
         let Some(shared) = self.shared(id) else { return };
-        let (leads, applied) = (shared.is_leader(), shared.committed_index());
+        let leads = shared.is_leader();
+        let applied = shared.committed_index();
         if shared.no_space() {
             self.ledger.full_us = Some(self.now_us());
         }
@@ -173,7 +174,8 @@ impl World {
                 self.operator.clock_jump = Some((self.life(id), self.now_us() + 300_000));
             }
         }
-        let (life, now_us) = (self.life(id), self.now_us());
+        let life = self.life(id);
+        let now_us = self.now_us();
         if self.operator.clock_jump.take_if(|jump| jump.0 == life && jump.1 <= now_us).is_some() {
             let clock = &self.machine_mut(id).process.clock;
             // Leases lose six seconds. The first seven look like a held core, which they wait for.
@@ -217,9 +219,11 @@ impl World {
             auth.filter(|_| !self.has(Plant::AuthVersionNotForwarded) || self.leader() == Some(id));
         let is_abandoned = is_client && self.random.chance(self.swarm.abandoned);
         let limit = is_abandoned.then(|| Duration::from_micros(self.random.below(500) as u64));
-        let (is_stale, prefers_get) = (self.has(Plant::StaleRead), self.random.chance(50));
+        let is_stale = self.has(Plant::StaleRead);
+        let prefers_get = self.random.chance(50);
         self.enter(id, |machine| {
-            let (process, core) = (Rc::clone(&machine.process), machine.core(core).clone());
+            let process = Rc::clone(&machine.process);
+            let core = machine.core(core).clone();
             let core = auth.map_or_else(|| core.clone(), |auth| core.authorized_by(auth));
             let response = async move {
                 match request {

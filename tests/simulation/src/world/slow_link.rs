@@ -55,7 +55,8 @@ impl Connection {
         give(&mut dialer, &acceptor.take_output(), drop);
         let mut outbox = Outbox::default();
         outbox.connect(peer::NEWEST_VERSION);
-        let (flow, written) = (Flow::new(now_us), VecDeque::new());
+        let flow = Flow::new(now_us);
+        let written = VecDeque::new();
         Connection { ends, outbox, flow, dialer, acceptor, written, steps: 0, has_backlog: None }
     }
 }
@@ -162,7 +163,8 @@ impl World {
 
     pub(super) fn transmit(&mut self, way: (u64, u64)) {
         let are_up = self.endpoint(way.0).is_some() && self.endpoint(way.1).is_some();
-        let (ends, now_us) = (are_up.then(|| (self.life(way.0), self.life(way.1))), self.now_us());
+        let ends = are_up.then(|| (self.life(way.0), self.life(way.1)));
+        let now_us = self.now_us();
         let Some(link) = self.slow_links.get_mut(&way) else { return };
         if link.connection.as_ref().map(|connection| connection.ends) != ends {
             link.connection = ends.map(|ends| Connection::open(ends, now_us));

@@ -39,7 +39,7 @@ fn backups_and_their_archive_restore_whole_although_requests_fail() {
     wait_until_archived(&server.etcd, put(&server.etcd, "late", "in the archive"));
     let ctl =
         |arguments: &str| s3.run(&format!("mainstayctl {arguments} 's3://backups/a b'")).unwrap();
-    ctl("restore --to-revision=latest --data-dir=new");
+    ctl("restore --to-revision=latest --bump-revision=0 --data-dir=new");
     assert!(look_at(&s3.store("new", &[]).etcd) == look_at(&server.etcd));
     assert!(s3.has_seen("continuation-token"));
     s3.set_mode(Mode::Working);
@@ -87,7 +87,8 @@ fn writes_go_on_while_the_bucket_is_absent_refuses_or_hangs() {
 
     s3.set_mode(Mode::Working);
     assert!((2..=3).contains(&s3.curl("", "later").unwrap().matches(".db</Key>").count()));
-    s3.run("mainstayctl restore s3://later --to-revision=latest --data-dir=new").unwrap();
+    s3.run("mainstayctl restore s3://later --to-revision=latest --bump-revision=0 --data-dir=new")
+        .unwrap();
     assert_eq!(look_at(&s3.store("new", &[]).etcd), expected);
 }
 
@@ -125,8 +126,8 @@ fn one_backup_goes_encrypted_over_tls_and_age_reads_it() {
     }
     s3.curl("-o copy", "backups/one").unwrap();
     assert!(!has_bytes(&s3.path("copy"), b"confidential"));
-    s3.run("age -d -i backup.key copy | zstd -d | mainstayctl restore - --data-dir=piped").unwrap();
-    s3.run("mainstayctl restore s3://backups/one --identity=backup.key --data-dir=new").unwrap();
+    s3.run("age -d -i backup.key copy | zstd -d | mainstayctl restore - --bump-revision=0 --data-dir=piped").unwrap();
+    s3.run("mainstayctl restore s3://backups/one --identity=backup.key --bump-revision=0 --data-dir=new").unwrap();
     for data in ["piped", "new"] {
         assert_eq!(look_at(&s3.store(data, &[]).etcd), look_at(&server.etcd));
     }
@@ -147,9 +148,12 @@ fn credentials_for_one_prefix_of_a_locked_bucket_back_up_and_restore() {
     backup("s3://backups/production/manual.db").unwrap();
     assert!(s3.has_seen("partNumber=2") && s3.has_seen("content-md5"));
     wait_until_archived(&server.etcd, last.unwrap());
-    for (data, source) in [("a", "production --to-revision=latest"), ("b", "production/manual.db")]
-    {
-        s3.run(&format!("mainstayctl restore --data-dir={data} s3://backups/{source}")).unwrap();
+    let latest = "production --to-revision=latest --accept-loss";
+    for (data, source) in [("a", latest), ("b", "production/manual.db")] {
+        s3.run(&format!(
+            "mainstayctl restore --bump-revision=0 --data-dir={data} s3://backups/{source}"
+        ))
+        .unwrap();
         assert!(look_at(&s3.store(data, &[]).etcd) == look_at(&server.etcd));
     }
     s3.run("mainstayctl archive s3://backups/production; mainstayctl history 1 --backup-dir=s3://backups/production").unwrap();
@@ -192,7 +196,8 @@ fn a_cluster_that_loses_all_disks_comes_back_from_the_bucket_and_the_key() {
     let seed = seed();
     eprintln!("MAINSTAY_TEST_SEED={seed} repeats this run");
     wait_until_archived(cluster.client(0), put(cluster.client(0), "time", "0"));
-    let (began, end_ms) = (Instant::now(), Random::new(seed).between(11_000, 15_000) as u128);
+    let began = Instant::now();
+    let end_ms = Random::new(seed).between(11_000, 15_000) as u128;
     while began.elapsed().as_millis() < end_ms {
         put(cluster.client(0), "time", &began.elapsed().as_millis().to_string());
         std::thread::sleep(Duration::from_millis(5));
@@ -202,10 +207,8 @@ fn a_cluster_that_loses_all_disks_comes_back_from_the_bucket_and_the_key() {
     // An upload that the proxy has received must not appear between two of the restores.
     wait_for("the last uploads have ended", || s3.is_idle());
 
-    let (lost_at, script) = (
-        Instant::now(),
-        blocks(PAGE).into_iter().find(|block| block.0 == "Rebuild a cluster").unwrap().1,
-    );
+    let lost_at = Instant::now();
+    let script = blocks(PAGE).into_iter().find(|block| block.0 == "Rebuild a cluster").unwrap().1;
     std::thread::scope(|scope| {
         for member in 0..3 {
             let script = format!(

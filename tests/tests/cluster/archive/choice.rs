@@ -57,7 +57,8 @@ fn a_time_that_a_clock_has_passed_twice_is_refused() {
 #[test]
 fn a_target_chooses_the_history_that_alone_has_it_and_a_listing_has_all() {
     let site = Site::new();
-    let (first, backups) = (write_and_stop(site.start(), "first"), text(&site.backups));
+    let first = write_and_stop(site.start(), "first");
+    let backups = text(&site.backups);
     fs::remove_dir_all(&site.data).unwrap();
     tool(&[
         "restore",
@@ -134,7 +135,8 @@ fn a_bump_needs_the_listing_of_every_archive() {
 #[test]
 fn a_drill_does_not_stand_in_for_the_expired_backups_of_its_original() {
     let site = Site::new();
-    let (backups, drill) = (text(&site.backups), site.directory.path().join("drill"));
+    let backups = text(&site.backups);
+    let drill = site.directory.path().join("drill");
     write_and_stop(site.start(), "first");
     let first = site.files("db").remove(0);
     tool(&["restore", backups, "--to-revision=latest", "--data-dir", text(&drill)]);
@@ -181,7 +183,8 @@ fn a_backup_without_its_base_file_is_not_the_latest_of_a_damaged_archive() {
 #[test]
 fn no_members_value_is_chosen_for_a_setting_that_must_agree() {
     let site = Site::new();
-    let (server, data) = (site.start(), site.directory.path().join("restored"));
+    let server = site.start();
+    let data = site.directory.path().join("restored");
     let names = ["anonymous-auth", "enable-admission-plugins", "token-auth-file"];
     for member in ["1", "2"] {
         let flags = Value::from_iter(names.map(|name| (name, vec![member])));

@@ -70,7 +70,8 @@ fn serve(mut client: &TcpStream, requests: &Sender<String>) -> io::Result<()> {
 
 impl Mock {
     fn start() -> Mock {
-        let (listener, (sender, requests)) = (TcpListener::bind("127.0.0.1:0").unwrap(), channel());
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let (sender, requests) = channel();
         let url = format!("http://{}", listener.local_addr().unwrap());
         std::thread::spawn(move || {
             listener.incoming().try_for_each(|client| serve(&client?, &sender))
@@ -178,7 +179,8 @@ fn a_credential_process_runs_once_and_its_failures_are_named() {
 
 #[test]
 fn a_proxy_is_used_for_its_own_scheme_and_not_for_loopback() {
-    let (mock, other) = (Mock::start(), Mock::start());
+    let mock = Mock::start();
+    let other = Mock::start();
     mock.write("config", "[default]\naws_access_key_id = a\naws_secret_access_key = b\n");
     let proxies =
         [("HTTP_PROXY", &*mock.url), ("HTTPS_PROXY", &other.url), ("ALL_PROXY", &other.url)];
@@ -199,7 +201,8 @@ fn a_proxy_is_used_for_its_own_scheme_and_not_for_loopback() {
 
 #[test]
 fn a_profile_gives_the_identity_and_the_server_of_the_aws_tools_or_is_refused() {
-    let (mock, other) = (Mock::start(), Mock::start());
+    let mock = Mock::start();
+    let other = Mock::start();
     let keys = format!(
         "aws_access_key_id = base\naws_secret_access_key = s\nendpoint_url = {}",
         other.url
@@ -243,7 +246,8 @@ fn static_keys_apply_with_a_warning_beside_settings_that_cannot_be_followed() {
 
 #[test]
 fn a_missing_profile_fails_the_backups_and_not_the_start() {
-    let (mock, mut command) = (Mock::start(), Command::new(binary()));
+    let mock = Mock::start();
+    let mut command = Command::new(binary());
     command.env_clear().envs([("AWS_ENDPOINT_URL", &*mock.url), ("AWS_PROFILE", "absent")]);
     command.args([
         "store",

@@ -55,7 +55,8 @@ fn archives_of_layout_2_in_which_a_member_repeats_entries_are_refused() {
 
 #[test]
 fn settings_in_a_backup_of_layout_2_come_with_a_warning() {
-    let (site, data) = (Site::new(), Directory::new());
+    let site = Site::new();
+    let data = Directory::new();
     let flags = ["--backup-dir", text(&site.backups), "--backup-interval=2s"];
     let server = Mainstay::store(&site.data, &flags);
     let settings = r#"{"format": 1, "flags": {}, "others": []}"#;

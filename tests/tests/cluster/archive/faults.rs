@@ -29,7 +29,8 @@ fn damage_and_missing_files_are_named_and_never_passed() {
     let with =
         |number| site.files("wal").into_iter().find(|it| has_bytes(it, marked(number).as_bytes()));
     let [oldest, middle, newest] = [1, 2, 3].map(|number| with(number).unwrap());
-    let (source, intact) = (&site.backups, site.directory.path().join("intact"));
+    let source = &site.backups;
+    let intact = site.directory.path().join("intact");
     copy_directory(source, &intact);
     let history = ["history", "key", "--backup-dir", text(source)];
     let assert_named = |expected: &[&str], last_good: i64| {
@@ -44,7 +45,7 @@ fn damage_and_missing_files_are_named_and_never_passed() {
 
     flip_a_bit_of(source, "wal", marked(2).as_bytes());
     assert_named(&[text(&middle), "is damaged at byte"], first);
-    let printed = tool(&[&history[..], &["-o", "value"]].concat());
+    let printed = tool(&[&history[..], &["-o", "value", "--accept-loss"]].concat());
     assert!(printed.starts_with(&marked(3)) && printed.contains("is damaged"), "{printed}");
     fs::remove_file(&middle).unwrap();
     assert_named(&[&format!("between revisions {first} and {second} are missing")], first);
@@ -57,7 +58,8 @@ fn damage_and_missing_files_are_named_and_never_passed() {
     flip_a_bit_of(source, "wal", marked(3).as_bytes());
     assert_named(&[text(&newest), "is damaged at byte"], second);
     assert!(
-        refused(&[&history[..], &["-o", "value"]].concat()).contains("last version is unknown")
+        refused(&[&history[..], &["-o", "value", "--accept-loss"]].concat())
+            .contains("last version is unknown")
     );
     // The WAL still has what the newest segment has lost.
     assert!(site.start().stop().success());
@@ -203,7 +205,8 @@ fn writes_do_not_wait_for_a_stalled_or_full_archive() {
     let frozen = disk.freeze();
     let now = || std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() as i64;
     // An idle archive succeeds without touching its disk, so the time is taken after a write.
-    let (first, frozen_at) = (write(), now());
+    let first = write();
+    let frozen_at = now();
     wait_for("the archive is seconds behind", || write() > 0 && now() > frozen_at + 2);
     assert!(metric(&server.etcd, "revision") < first);
     assert!(metric(&server.etcd, "last_success_timestamp_seconds") <= frozen_at);
@@ -304,7 +307,8 @@ fn a_short_absence_does_not_pass_for_a_time_without_changes() {
     let mut cluster = Cluster::start(Options { flags, ..Options::three(Kind::Mainstay) });
     wait_for("each archive has a backup", || site.files("base").len() >= 3);
     let (leader, followers) = cluster.roles();
-    let (absent, name) = (followers[0], format!("{:0>16}-1", id(&cluster, followers[0])));
+    let absent = followers[0];
+    let name = format!("{:0>16}-1", id(&cluster, followers[0]));
     wait_until_archived(cluster.client(absent), put(cluster.client(leader), "key", "first"));
     cluster.kill(absent);
     let missed = put(cluster.client(leader), "key", "missed");

@@ -135,6 +135,7 @@ impl Model {
                     "restore",
                     text(&self.site.backups),
                     "--to-revision=latest",
+                    "--accept-loss",
                     "--history",
                     history,
                 ],
@@ -145,7 +146,8 @@ impl Model {
     }
 
     fn take(&mut self, step: Step) {
-        let (data, mut parent) = (self.cluster.data(0).to_owned(), self.current.clone());
+        let data = self.cluster.data(0).to_owned();
+        let mut parent = self.current.clone();
         let highest = self.histories.values().map(|one| one.revision).max();
         match step {
             Step::Crash | Step::Join => {}
@@ -175,7 +177,9 @@ impl Model {
                 );
             }
         }
+        let known = Vec::from_iter(self.histories.keys().map(String::as_str)).join(",");
         let flags: &[&str] = match step {
+            Step::LoseDisk if !known.is_empty() => &["--backup-abandon-history", &known],
             Step::Force => &["--force-new-cluster"],
             // The learner takes over only if the voter is late by its own, shorter interval.
             Step::Join => &["--backup-interval=3s"],
@@ -192,7 +196,7 @@ impl Model {
     fn check(&self) {
         for (history, expected) in &self.histories {
             let data = Directory::new();
-            self.restore(history, &["--data-dir", text(data.path())]);
+            self.restore(history, &["--bump-revision=0", "--data-dir", text(data.path())]);
             assert_eq!(
                 &look_at(&Mainstay::store(data.path(), &["--cores=1"]).etcd),
                 expected,
@@ -224,7 +228,8 @@ fn the_last_good_copy_of_every_history_restores_after_each_step() {
     }
     let seed = seed();
     eprintln!("MAINSTAY_TEST_SEED={seed} repeats this run");
-    let (mut random, has_archive) = (Random::new(seed), !seed.is_multiple_of(3));
+    let mut random = Random::new(seed);
+    let has_archive = !seed.is_multiple_of(3);
     let mut steps =
         vec![Step::Crash, Step::Join, Step::LoseDisk, Step::OlderDisk, Step::Restore, Step::Force];
     (0..3).for_each(|_| steps.push(steps[random.below(6)]));

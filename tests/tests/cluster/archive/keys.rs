@@ -30,7 +30,8 @@ fn a_change_of_keys_is_backed_up_at_once_and_no_restore_returns_to_the_old_ones(
     });
     assert!(server.stop().success());
     let server = site.start_with(Mainstay::serve, &["--backup-include-keys"]);
-    let (first, old) = (site.files("db").remove(0), keys_of(&site.data));
+    let first = site.files("db").remove(0);
+    let old = keys_of(&site.data);
 
     assert!(Mainstay::serve(&path("empty"), &[]).stop().success());
     let (keys, said) = restore(&first, "beside a stranger", &["--keys", text(&path("empty"))]);
@@ -95,7 +96,8 @@ fn keys_that_were_published_in_place_of_others_outlast_a_salvage_and_two_restore
     ]);
     tool(&["salvage", "--data-dir", text(&site.data), "--to", text(&path("salvaged"))]);
     for (from, to) in [("salvaged", "first"), ("first", "second")] {
-        let (from, to) = (path(from), path(to));
+        let from = path(from);
+        let to = path(to);
         let said = tool(&[
             "restore",
             text(&path("backup")),
@@ -123,7 +125,8 @@ fn three_key_files_of_unknown_age_are_taken_with_a_warning_and_remembered() {
         fs::copy(path(from).join("pki").join(name), path("files").join(name)).unwrap();
     }
     for (from, to, is_unknown) in [("files", "first", true), ("first", "second", false)] {
-        let (from, to) = (path(from), path(to));
+        let from = path(from);
+        let to = path(to);
         let said =
             tool(&["restore", text(&backup), "--data-dir", text(&to), "--keys", text(&from)]);
         assert!(keys_of(&to)[1] == keys_of(&path("fresh"))[1], "{said}");

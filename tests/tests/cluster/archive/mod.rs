@@ -104,11 +104,12 @@ fn wait_until_archived(address: &str, revision: i64) {
     wait_for("the revision is archived", || metric(address, "revision") >= revision);
 }
 
-/// Restores from `source` and starts a store on the result.
+/// Restores from `source` with its revisions, and starts a store on the result.
 #[track_caller]
 fn restored_server(source: &Path, target: &str) -> (Mainstay, Directory) {
     let directory = Directory::new();
-    tool(&["restore", text(source), target, "--data-dir", text(directory.path())]);
+    let data = text(directory.path());
+    tool(&["restore", text(source), target, "--bump-revision=0", "--data-dir", data]);
     (Mainstay::store(directory.path(), &["--cores=1"]), directory)
 }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use mainstay_engine::runtime::disk::offline::IdleDirectory;
+use mainstay_engine::driver::disk::offline::IdleDirectory;
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::history::seed;
@@ -110,14 +110,15 @@ impl Model {
         );
         let flags: Vec<&str> = flags.split(' ').collect();
         let other = Mainstay::serve(&site.data, &flags);
+        other.wait_for_log("backup of revision");
+        let beside_other = format!("--backup-abandon-history={}", history_of(&other.etcd));
         let options = Options {
-            flags: flags.into_iter().map(Into::into).collect(),
+            flags: flags.into_iter().chain([&*beside_other]).map(Into::into).collect(),
             kubernetes: true,
             ..Options::three(Kind::Mainstay)
         };
         let cluster =
             Cluster::start_from(options, Some(&wrapped_server(site.directory.path(), &shifted)));
-        other.wait_for_log("backup of revision");
         let histories = [(history_of(&other.etcd), History::default())].into();
         let mut model = Model { cluster, other, site, random, histories, snapshots: Vec::new() };
         model.add_history(BTreeMap::new());
@@ -171,10 +172,8 @@ impl Model {
     fn work(&mut self, address: &str, api: &mut Connection, archivers: &[String]) {
         let history = self.histories.get_mut(&history_of(address)).unwrap();
         for round in 0..self.random.between(4, 9) {
-            let (key, value) = (
-                format!("/model/{}", self.random.below(6)),
-                self.random.below(1 << 30).to_string(),
-            );
+            let key = format!("/model/{}", self.random.below(6));
+            let value = self.random.below(1 << 30).to_string();
             let revision = put(address, &key, &value);
             history.writes.insert(revision, (key, value));
             if round == 1 {
@@ -182,7 +181,8 @@ impl Model {
                 history.moment = (date("now", "+%FT%T.%3NZ"), revision, archivers.len() != 2);
             }
         }
-        let (value, maps) = (self.random.below(1 << 30).to_string(), format!("{SHOP}/configmaps"));
+        let value = self.random.below(1 << 30).to_string();
+        let maps = format!("{SHOP}/configmaps");
         wait_for("the value is stored", || {
             api.post("/api/v1/namespaces", &json!({"metadata": {"name": "shop"}}));
             api.ask("DELETE", &format!("{maps}/a"), "", None);
@@ -220,7 +220,8 @@ impl Model {
         };
         self.work(&address, &mut api, &archivers);
 
-        let (id, kubeconfig) = (history_of(&address), data.join("admin.kubeconfig"));
+        let id = history_of(&address);
+        let kubeconfig = data.join("admin.kubeconfig");
         let report = tool(&[
             "undelete",
             "shop",
@@ -283,7 +284,19 @@ fn check(
 ) -> usize {
     let mut refusals = 0;
     let mut command = |arguments: &[&str], may_refuse: bool| {
-        let result = attempt(&[arguments, &[text(location), "--history", id]].concat());
+        let line = [arguments, &[text(location), "--history", id]].concat();
+        let mut result = attempt(&line);
+        // A later history or a damaged copy may be passed over, and the result must still be right. For a
+        // list, that holds only for an archive that had not yet reached the newest backup.
+        let is_list = line[0] == "archive" || line.contains(&"--prefix");
+        let is_harmless = |error: &String| {
+            let mut warnings = error.lines().filter_map(|line| line.strip_prefix("warning: "));
+            error.contains("give --accept-loss")
+                && (!is_list || warnings.all(|it| it.starts_with("the archive ends before")))
+        };
+        if result.as_ref().is_err_and(is_harmless) {
+            result = attempt(&[&line[..], &["--accept-loss"]].concat());
+        }
         if let Err(error) = &result {
             let causes = [
                 "gap",
@@ -328,8 +341,8 @@ fn check(
         }
         result.ok()
     };
-    let (some, (time, before_time, has_all_clocks)) =
-        (*pick(random, history.writes.keys()), &history.moment);
+    let some = *pick(random, history.writes.keys());
+    let (time, before_time, has_all_clocks) = &history.moment;
     let after_time = *history.writes.range(before_time + 1..).next().unwrap().0;
     for (target, revisions, may_refuse) in [
         ("--to-revision=latest".to_owned(), history.deletion.0..i64::MAX, loss == Loss::Anything),
@@ -348,7 +361,8 @@ fn check(
         };
         // This is the recovery of a starting server. `Step::Restore` starts real ones.
         let mut stored = IdleDirectory::open(data.path()).unwrap().state().unwrap();
-        let (found, (records, _)) = (stored.applied, stored.take_contents());
+        let found = stored.applied;
+        let (records, _) = stored.take_contents();
         assert!(revisions.contains(&found.revision), "{target} is not in {revisions:?}: {report}");
         assert!(
             report.contains(&format!("revision {}, as of", found.revision))
@@ -434,8 +448,8 @@ fn every_command_gives_what_the_model_says_or_refuses_with_the_cause() {
     drop((cluster, other));
 
     let [data, damaged] = ["unrelated", "damaged"].map(|name| site.directory.path().join(name));
-    let (_server, kubeconfig) =
-        (Mainstay::serve(&data, &Vec::from_iter(LEAN.split(' '))), data.join("admin.kubeconfig"));
+    let _server = Mainstay::serve(&data, &Vec::from_iter(LEAN.split(' ')));
+    let kubeconfig = data.join("admin.kubeconfig");
     for arguments in [
         &["restore", "--to-revision=latest", "--data-dir", text(&damaged)][..],
         &["history", "/model/", "--prefix", "-ovalue", "--backup-dir"],

@@ -18,7 +18,8 @@ fn the_deleted_secret_comes_back_and_not_its_successor() {
     if !kubectl::is_present() {
         return kubectl::skipped("a replaced Secret");
     }
-    let (site, vault) = (Site::new(), Vault::new("one"));
+    let site = Site::new();
+    let vault = Vault::new("one");
     let [socket, file] = ["kms.sock", "encryption"].map(|name| site.directory.path().join(name));
     let provider = json!({"kms": {"apiVersion": "v2", "name": "vault", "endpoint": format!("unix://{}", text(&socket))}});
     let configuration = json!({
@@ -26,8 +27,8 @@ fn the_deleted_secret_comes_back_and_not_its_successor() {
         "resources": [{"resources": ["secrets"], "providers": [provider]}],
     });
     std::fs::write(&file, configuration.to_string()).unwrap();
-    let (plugin, key) =
-        (vault.serve(&socket), format!("--encryption-provider-config={}", text(&file)));
+    let plugin = vault.serve(&socket);
+    let key = format!("--encryption-provider-config={}", text(&file));
     let server = site.start_with(Mainstay::serve, &[&key]);
     let kubectl = Kubectl::new(&site.data);
     let run = |line: &str| kubectl.ok(&Vec::from_iter(line.split(' ')));
@@ -60,8 +61,9 @@ fn the_deleted_secret_comes_back_and_not_its_successor() {
         command.args(["undelete", "shop", "--backup-dir", text(&site.backups), &key]);
         let output =
             command.env("KUBECONFIG", site.data.join("admin.kubeconfig")).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8(output.stderr).unwrap()
+        let warnings = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.success(), !warnings.contains("warning: "), "{warnings}");
+        warnings
     };
     let calls = vault.state().decrypted;
     let warnings = undelete();

@@ -24,7 +24,8 @@ fn a_restore_has_the_keys_and_leases_of_its_revision_across_a_crash() {
     let (filled, revoked) = block_on(async {
         let client = Client::connect(&server.etcd).await;
         fill(&client).await;
-        let (filled, request) = (look(&client).await, LeaseRevokeRequest { id: 7 });
+        let filled = look(&client).await;
+        let request = LeaseRevokeRequest { id: 7 };
         let revoked = client.unary("/etcdserverpb.Lease/LeaseRevoke", &request).await;
         let _: LeaseRevokeResponse = revoked.unwrap();
         (filled, look(&client).await)

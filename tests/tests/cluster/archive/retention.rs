@@ -101,7 +101,8 @@ fn a_disk_that_is_put_back_between_two_backups_begins_a_history() {
     copy_directory(&site.data, &older);
     let server = site.start();
     put(&server.etcd, "key", "lost");
-    let (history, lost) = (history_of(&server.etcd), look_at(&server.etcd));
+    let history = history_of(&server.etcd);
+    let lost = look_at(&server.etcd);
     assert!(server.stop().success());
     // As with a snapshot of the disk, the directory keeps its creation time.
     let script = r#"rm -r "$TO"/member/*; cp -a "$FROM"/member/* "$TO"/member"#;
@@ -130,7 +131,8 @@ fn a_backup_that_is_never_deleted_does_not_keep_the_archive() {
 
 #[test]
 fn the_longest_retention_of_any_member_applies() {
-    let (site, mut cluster) = (Site::new(), Cluster::start(Options::three(Kind::Mainstay)));
+    let site = Site::new();
+    let mut cluster = Cluster::start(Options::three(Kind::Mainstay));
     let mut back_up = |member, flags: &str, count| {
         cluster.stop(member);
         let before = cluster.log(member).matches("backup of revision").count();
@@ -153,7 +155,8 @@ fn a_clock_that_was_ahead_neither_delays_nor_misdates_later_backups() {
     if !has_programs("a wrong clock", &["cc"]) {
         return;
     }
-    let (site, mut ahead) = (Site::new(), Command::new(binary()));
+    let site = Site::new();
+    let mut ahead = Command::new(binary());
     let flags = ["--backup-dir", text(&site.backups)];
     ahead
         .args(["store", "--listen-client-urls=http://127.0.0.1:0", "--data-dir", text(&site.data)])
@@ -163,9 +166,11 @@ fn a_clock_that_was_ahead_neither_delays_nor_misdates_later_backups() {
     run(r#"touch -d '3 years' "$AT"/*.db"#, &[("AT", flags[1])]).unwrap();
     Mainstay::store(&site.data, &flags).wait_for_log("backup of revision");
     let day = run(r#"date -ur "$FILE" +%F"#, &[("FILE", text(&site.files("db")[1]))]).unwrap();
-    fs::write(site.backups.join("manual.db"), "").unwrap();
-    let report =
-        tool(&["restore", flags[1], "--data-dir", text(&site.directory.path().join("new"))]);
+    let new = site.directory.path().join("new");
+    fs::copy(&site.files("db")[0], site.backups.join("manual.db")).unwrap();
+    fs::write(site.backups.join("notes.txt"), "A newer file that is no backup.").unwrap();
+    let report = tool(&["restore", flags[1], "--accept-loss", "--data-dir", text(&new)]);
+    assert!(!report.contains("notes.txt"), "{report}");
     assert!(
         report.contains(&format!("as of {}", day.trim())) && report.contains("manual.db"),
         "{report}"

@@ -64,7 +64,8 @@ fn the_audit_log_leaves_the_store_its_room() {
         format!("--audit-log-path={}", text(&log)),
     ];
     let server = Mainstay::serve(&data, &[&flags[0], &flags[1], "--audit-log-maxsize=0"]);
-    let (api, maps) = (ApiServer::of(&server, &data), "/api/v1/namespaces/default/configmaps");
+    let api = ApiServer::of(&server, &data);
+    let maps = "/api/v1/namespaces/default/configmaps";
     let map = json!({"metadata": {"generateName": "a"}, "data": {"a": "x".repeat(900_000)}});
     for _ in 0..200 {
         api.post(&format!("{maps}?dryRun=All"), &map);
@@ -91,7 +92,8 @@ fn the_audit_log_leaves_the_store_its_room() {
 #[test]
 fn a_server_serves_without_its_backup_folder_and_uses_it_once_it_can() {
     let directory = Directory::new();
-    let (obstacle, data) = (directory.path().join("mount"), directory.path().join("data"));
+    let obstacle = directory.path().join("mount");
+    let data = directory.path().join("data");
     fs::write(&obstacle, "").unwrap();
     let backup_dir = format!("--backup-dir={}/backups", text(&obstacle));
     let server = Mainstay::store(&data, &[&backup_dir, "--backup-archive", "--backup-interval=1s"]);

@@ -124,7 +124,9 @@ fn a_deleted_namespace_comes_back_by_undelete_and_by_a_restore_to_the_second_bef
     }
     kubectl.ok(&["delete", "namespace", "shop"]);
     archived();
-    runbook.run("Bring back a namespace", &[&variables[..], &[("FLAGS", &key)]].concat());
+    // The Job runs again.
+    let flags = format!("{key} --accept-loss");
+    runbook.run("Bring back a namespace", &[&variables[..], &[("FLAGS", &flags)]].concat());
     assert_eq!(shop(&kubectl)[3]["data"]["a"], PASSWORD);
     let first = site.history("/registry/deployments/shop/web")[0].0.to_string();
     let first =
@@ -166,7 +168,8 @@ fn mistakes_of_history(site: &Site, history: &[&str], deletion: &str) {
 }
 
 fn mistakes_of_restore(site: &Site, time: &str) {
-    let (backups, to_time) = (&site.backups, format!("--to-time={time}"));
+    let backups = &site.backups;
+    let to_time = format!("--to-time={time}");
     let not_there = ["is not in the archive, which has:", "revisions "];
     assert_refused(backups, &[], &["give --to-time or --to-revision"]);
     assert_refused(backups, &[to_time.trim_end_matches('Z')], &["a time and a zone"]);

@@ -52,14 +52,17 @@ pub(super) struct S3 {
 impl S3 {
     pub(super) fn start(test: &str) -> Option<S3> {
         has_programs(test, &["weed", "age", "zstd", "curl"]).then_some(())?;
-        let (home, authority) = (Directory::new(), Authority::new("s3"));
+        let home = Directory::new();
+        let authority = Authority::new("s3");
         let own = authority.sign("s3", &["127.0.0.1"], 1);
         for (name, pem) in
             [("ca.crt", authority.pem), ("s3.crt", own.certificate), ("s3.key", own.key)]
         {
             fs::write(home.path().join(name), pem).unwrap();
         }
-        let (port, tls_port, mut grpc_sockets) = (free_port(), free_port(), Vec::new());
+        let port = free_port();
+        let tls_port = free_port();
+        let mut grpc_sockets = Vec::new();
         let flags = "-logtostderr server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false \
                      -master.peers=none -master.volumeSizeLimitMB=1024 -volume.max=32 -filer.localSocket=f \
                      -s3 -s3.localSocket=s -s3.port.iceberg=0 -s3.cert.file=s3.crt -s3.key.file=s3.key";
@@ -91,7 +94,8 @@ impl S3 {
     /// MinIO. The bucket has Object Lock, and the clients' policy allows only the prefix `production/`.
     pub(super) fn start_restricted(test: &str) -> Option<S3> {
         has_programs(test, &["minio", "mc", "age"]).then_some(())?;
-        let (home, port) = (Directory::new(), free_port());
+        let home = Directory::new();
+        let port = free_port();
         let mut minio = Command::new("minio");
         minio
             .args(["server", "objects", &format!("--address=127.0.0.1:{port}")])
@@ -125,7 +129,8 @@ impl S3 {
     /// Starts the proxy, and writes the clients' files.
     fn configure_clients(&self) {
         let port = self.port;
-        let (listener, proxy) = (TcpListener::bind("127.0.0.1:0").unwrap(), self.proxy.clone());
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let proxy = self.proxy.clone();
         let config =
             format!("[default]\nendpoint_url = http://{}\n", listener.local_addr().unwrap());
         fs::create_dir(self.path(".aws")).unwrap();
@@ -194,7 +199,8 @@ impl S3 {
 
     pub(super) fn set_mode(&self, mode: Mode) {
         let mut proxy = self.proxy.lock().unwrap();
-        (proxy.mode, proxy.held) = (mode, Vec::new());
+        proxy.mode = mode;
+        proxy.held = Vec::new();
     }
 
     pub(super) fn has_seen(&self, part: &str) -> bool {

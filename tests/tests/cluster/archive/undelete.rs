@@ -78,7 +78,8 @@ fn a_namespace_comes_back_linked_and_nothing_is_overwritten() {
         return kubectl::skipped("undelete");
     }
     let site = Site::new();
-    let (server, kubectl) = (site.start_with(Mainstay::serve, &[]), Kubectl::new(&site.data));
+    let server = site.start_with(Mainstay::serve, &[]);
+    let kubectl = Kubectl::new(&site.data);
     let objects = || {
         ["widget/one", "cm/large", "svc/web", "sa/default", "job/done"]
             .map(|name| kubectl.json(&["get", "-nshop", name]))
@@ -91,6 +92,7 @@ fn a_namespace_comes_back_linked_and_nothing_is_overwritten() {
         text(&site.backups),
         "--kubeconfig",
         text(&kubeconfig),
+        "--accept-loss",
     ];
     create_shop(&kubectl);
     assert_token_is_valid(&kubectl);
@@ -142,7 +144,8 @@ const SHOP: &str = "/api/v1/namespaces/shop";
 
 /// Starts a server that has the namespace.
 fn start_shop(site: &Site) -> (Mainstay, ApiServer) {
-    let (server, api) = (site.start_with(Mainstay::serve, &[]), ApiServer::new(&site.data));
+    let server = site.start_with(Mainstay::serve, &[]);
+    let api = ApiServer::new(&site.data);
     api.connect().create("/api/v1/namespaces", &json!({"metadata": {"name": "shop"}}));
     wait_for("an account", || api.get(&format!("{SHOP}/serviceaccounts/default")).status == 200);
     (server, api)
@@ -161,8 +164,8 @@ fn delete_and_undelete(site: &Site, api: &ApiServer) -> String {
         "--kubeconfig",
         text(&kubeconfig),
     ];
-    let planned = tool(&[&undelete[..], &["--dry-run"]].concat());
-    tool(&undelete);
+    let planned = tool(&[&undelete[..], &["--dry-run", "--accept-loss"]].concat());
+    assert_eq!(attempt(&undelete).is_err(), planned.contains("warning: "), "{planned}");
     planned
 }
 
@@ -171,7 +174,8 @@ fn pods_come_back_as_their_authors_wrote_them_and_losses_are_named() {
     let site = Site::new();
     let (_server, api) = start_shop(&site);
     let create = |path: &str, object: Value| api.connect().create(path, &object);
-    let (pods, classes) = (format!("{SHOP}/pods"), "/apis/scheduling.k8s.io/v1/priorityclasses");
+    let pods = format!("{SHOP}/pods");
+    let classes = "/apis/scheduling.k8s.io/v1/priorityclasses";
     create("/api/v1/nodes", json!({"metadata": {"name": "one"}}));
     create(classes, json!({"metadata": {"name": "high"}, "value": 1}));
     let containers = json!([{"name": "a", "image": "a"}]);
@@ -229,7 +233,8 @@ fn pods_come_back_as_their_authors_wrote_them_and_losses_are_named() {
 #[test]
 fn a_version_that_is_no_longer_served_is_converted() {
     let webhook = Webhook::start(&["127.0.0.1"], |_, review| {
-        let (request, mut objects) = (&review["request"], review["request"]["objects"].clone());
+        let request = &review["request"];
+        let mut objects = review["request"]["objects"].clone();
         for object in objects.as_array_mut().unwrap() {
             object["apiVersion"] = request["desiredAPIVersion"].clone();
             object["spec"]["convertedTo"] = request["desiredAPIVersion"].clone();
@@ -249,7 +254,8 @@ fn a_version_that_is_no_longer_served_is_converted() {
         ["v1", "v2"].map(|name| json!({"name": name, "served": name == current, "storage": name == current, "schema": schema}))
     };
     let before = [("a.example.com", json!({"strategy": "None"})), ("b.example.com", by_webhook)].map(|(group, conversion)| {
-        let (name, path) = (format!("things.{group}"), |version| format!("/apis/{group}/{version}/namespaces/shop/things"));
+        let name = format!("things.{group}");
+        let path = |version| format!("/apis/{group}/{version}/namespaces/shop/things");
         api.connect().create(definitions, &json!({"metadata": {"name": name}, "spec": {
             "group": group, "scope": "Namespaced", "names": {"plural": "things", "kind": "Thing"},
             "versions": versions("v1"), "conversion": conversion,
@@ -272,7 +278,8 @@ fn a_limited_role_gets_only_a_history_that_is_verified_or_named() {
         return kubectl::skipped("undelete");
     }
     let site = Site::new();
-    let ((server, api), kubectl) = (start_shop(&site), Kubectl::new(&site.data));
+    let (server, api) = start_shop(&site);
+    let kubectl = Kubectl::new(&site.data);
     let run = |line: &str| kubectl.ok(&line.split(' ').collect::<Vec<_>>());
     let allow = |name: &str, resources: &str| {
         run(&format!("create clusterrole {name} --verb=* --resource={resources}"));
@@ -290,7 +297,8 @@ fn a_limited_role_gets_only_a_history_that_is_verified_or_named() {
     )
     .unwrap();
     let [current, outdated] = [&site.backups, &outdated].map(|it| {
-        ["undelete", "shop", "--kubeconfig", text(&kubeconfig), "--backup-dir", text(it)]
+        let kubeconfig = text(&kubeconfig);
+        ["undelete", "shop", "--accept-loss", "--kubeconfig", kubeconfig, "--backup-dir", text(it)]
     });
     assert!(refused(&current).contains("name it with --history"));
     let planned =
@@ -319,11 +327,13 @@ fn rollouts_managers_generations_and_free_ports_stay_and_a_dying_owner_does_not(
         return kubectl::skipped("undelete");
     }
     let site = Site::new();
-    let (_server, kubectl) = (site.start_with(Mainstay::serve, &[]), Kubectl::new(&site.data));
+    let _server = site.start_with(Mainstay::serve, &[]);
+    let kubectl = Kubectl::new(&site.data);
     create_shop(&kubectl);
     let run = |line: &str| kubectl.ok(&Vec::from_iter(line.split(' ').chain(["-nshop"])));
     let apply = |version: &str, kind: &str, mut object: Value| {
-        (object["apiVersion"], object["kind"]) = (version.into(), kind.into());
+        object["apiVersion"] = version.into();
+        object["kind"] = kind.into();
         object["metadata"]["name"] = "a".into();
         let uid = kubectl.ok_with(
             &["apply", "--server-side", "-nshop", "-f-", "-ojsonpath={.metadata.uid}"],
@@ -382,8 +392,8 @@ fn rollouts_managers_generations_and_free_ports_stay_and_a_dying_owner_does_not(
     apply("v1", "ConfigMap", json!({"data": {"a": "3"}}));
     assert_eq!(get("cm/a", "{.data}{.metadata.ownerReferences}"), r#"{"a":"3"}"#);
 
-    let (original, edited) =
-        (kubectl.json(&["config", "view", "--raw", "--flatten"]), site.data.join("edited"));
+    let original = kubectl.json(&["config", "view", "--raw", "--flatten"]);
+    let edited = site.data.join("edited");
     let closed = format!("http://127.0.0.1:{}", mainstay_tests::cluster::free_port());
     for (parent, field, value, expected) in [
         ("/users/0/user", "as", json!("nobody"), "`as` is not supported"),
@@ -464,6 +474,7 @@ fn fields_that_a_schema_has_lost_are_named_and_need_a_conversion_between_version
         text(&site.backups),
         "--kubeconfig",
         text(&kubeconfig),
+        "--accept-loss",
         "--dry-run",
     ];
     for (version, status) in [("v2", 404), ("v1", 200)] {
@@ -472,7 +483,7 @@ fn fields_that_a_schema_has_lost_are_named_and_need_a_conversion_between_version
             &json!({"spec": {"versions": versions(version, "replicas")}}),
         );
         wait_for("it is served", || api.get(&things(version)).status == 200);
-        for line in [&dry[..], &dry[..6]] {
+        for line in [&dry[..], &dry[..7]] {
             let report = if status == 200 { tool(line) } else { attempt(line).unwrap_err() };
             assert!(report.contains("spec.size") && report.contains("status.size"), "{report}");
         }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::process::{Command, Output};
 use std::time::{Duration, SystemTime};
 
-use mainstay_net::pki::members::MemberAuthority;
+use mainstay_pki::members::MemberAuthority;
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
@@ -188,7 +188,8 @@ fn a_refused_join_names_the_cause_and_adds_nobody() {
     let [one, two] = Machine::all("serve", ["one", "two"]);
     let [other, store] = Machine::all("store", ["other", "store"]);
     let _first = one.start("--cluster-init --emulated-version=1.35");
-    let (expiring, token) = (one.ctl("member-token --ttl=1s"), one.ctl("member-token"));
+    let expiring = one.ctl("member-token --ttl=1s");
+    let token = one.ctl("member-token");
     other.start("--cluster-init").stop();
     std::thread::sleep(Duration::from_secs(1));
     let mut extended: Vec<&str> = expiring.split('.').collect();
@@ -327,7 +328,8 @@ fn a_peer_port_that_the_cluster_cannot_reach_is_named_before_the_member_is_added
     if !has_programs("joining with a token", PROGRAMS) {
         return;
     }
-    let ([one, two], closed) = (Machine::all("store", ["one", "two"]), free_port());
+    let [one, two] = Machine::all("store", ["one", "two"]);
+    let closed = free_port();
     let _first = one.start("--cluster-init");
     let flags =
         format!("{} --initial-advertise-peer-urls=https://127.0.0.1:{closed}", one.invitation());
@@ -343,7 +345,8 @@ fn a_blocked_peer_port_of_another_member_is_named_unless_that_member_is_down() {
     let [one, two, three, four] = Machine::all("store", ["one", "two", "three", "four"]);
     let _first = one.start("--cluster-init");
     let invitation = one.invitation();
-    let (_second, third) = (two.start(&invitation), three.start(&invitation));
+    let _second = two.start(&invitation);
+    let third = three.start(&invitation);
     one.sees(3, 0);
     let filter = format!(
         "#include <errno.h>\n#include <netinet/in.h>\n#include <sys/syscall.h>\n#include <unistd.h>
@@ -365,7 +368,8 @@ fn a_blocked_peer_port_of_another_member_is_named_unless_that_member_is_down() {
 
 #[test]
 fn a_certificate_that_is_not_yet_valid_is_replaced_unless_its_ca_is_not_either() {
-    let (directory, now) = (Directory::new(), SystemTime::now());
+    let directory = Directory::new();
+    let now = SystemTime::now();
     let authority = MemberAuthority::create(directory.path(), now.into()).unwrap();
     let day = Duration::from_secs(86_400);
     let [future, present, behind, again] = [now + day, now, now - day, now].map(|time| {

@@ -94,7 +94,8 @@ fn follow(path: &str) {
     if !has_programs(path, &["kubectl", "etcdctl"]) {
         return;
     }
-    let (examples, mut terminal) = (examples(path), Terminal::new());
+    let examples = examples(path);
+    let mut terminal = Terminal::new();
     let is_server = |script: &str| script.starts_with("mainstay serve");
     if !examples.iter().any(|(script, _)| is_server(script)) {
         terminal.serve("mainstay serve");
@@ -133,7 +134,8 @@ fn envtest_links_and_workflow() {
     let page = "docs/tutorials/envtest.md";
     follow(page);
     if has_programs("the envtest workflow", &["actionlint"]) {
-        let (page, terminal) = (read(page), Terminal::new());
+        let page = read(page);
+        let terminal = Terminal::new();
         let workflow = page.split("```").find_map(|block| block.strip_prefix("yaml\n")).unwrap();
         std::fs::write(terminal.directory.path().join("test.yaml"), workflow).unwrap();
         terminal.run("actionlint test.yaml");

@@ -39,7 +39,8 @@ fn parse(text: &str) -> Help {
     let mut help = Help { summary: summary.trim().into(), usage: usage.into(), ..Help::default() };
     let mut topic = None;
     for line in rest.lines().filter(|line| !line.trim().is_empty()) {
-        let (indent, line) = (line.len() - line.trim_start().len(), line.trim());
+        let indent = line.len() - line.trim_start().len();
+        let line = line.trim();
         let (name, description) = line.split_once("  ").unwrap_or((line, ""));
         match (topic, indent) {
             (_, 0) => topic = line.strip_suffix(':'),

@@ -37,7 +37,7 @@ fn state(gate: &[&str], release: &str) -> String {
 }
 
 fn gates() -> String {
-    let text = read("apiserver/machinery/src/gates/gates.txt");
+    let text = read("apiserver/kube/machinery/src/gates/gates.txt");
     let gates = entries(&text);
     let releases: BTreeSet<&str> =
         gates.iter().flat_map(|gate| changes(gate)).map(|(release, _)| release).collect();
@@ -57,7 +57,7 @@ fn gates() -> String {
 }
 
 fn optional_versions() -> String {
-    let text = read("apiserver/machinery/src/schema/resources.txt");
+    let text = read("apiserver/kube/machinery/src/schema/resources.txt");
     let mut page = table("## Optional API versions", &["Version", "Kind", "Releases"]);
     for resource in entries(&text).iter().filter(|words| words.contains(&"off")) {
         let range = resource.iter().find_map(|word| word.strip_prefix("in=")?.split_once('-'));

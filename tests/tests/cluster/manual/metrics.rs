@@ -35,6 +35,8 @@ fn served() -> Metrics {
         format!("--audit-log-path={folder}/audit"),
         format!("--backup-dir={folder}/backups"),
         "--backup-archive".to_owned(),
+        // A native histogram is not shown before its first observation.
+        "--feature-gates=NativeHistograms=false".to_owned(),
     ];
     let options = Options { members: 2, kubernetes: true, flags, ..Options::three(Kind::Mainstay) };
     let cluster = Cluster::start(options);

@@ -6,6 +6,7 @@ mod gates;
 mod links;
 mod metrics;
 mod quotations;
+mod style;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -28,7 +29,8 @@ fn read(path: impl AsRef<Path>) -> String {
 fn files(folder: impl AsRef<Path>) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(project().join(&folder)).unwrap().map(Result::unwrap) {
-        let (path, kind) = (folder.as_ref().join(entry.file_name()), entry.file_type().unwrap());
+        let path = folder.as_ref().join(entry.file_name());
+        let kind = entry.file_type().unwrap();
         if kind.is_file() {
             found.push(path);
         } else if kind.is_dir() && !path.ends_with("target") && !path.ends_with("__pycache__") {

@@ -6,7 +6,8 @@ use super::{product_source, read};
 
 #[test]
 fn troubleshooting_quotes_real_messages() {
-    let (page, source) = (read("docs/how-to/troubleshooting.md"), product_source());
+    let page = read("docs/how-to/troubleshooting.md");
+    let source = product_source();
     let mut messages: Vec<&str> = page.lines().filter_map(|line| line.strip_prefix("> ")).collect();
     assert!(!messages.is_empty());
     let strings: Vec<&str> = source.lines().filter(|line| line.contains('"')).collect();
@@ -18,7 +19,8 @@ fn troubleshooting_quotes_real_messages() {
 
 #[test]
 fn every_alert_has_an_action() {
-    let (rules, page) = (read("tools/monitoring/alerts.yaml"), read("docs/how-to/alerts.md"));
+    let rules = read("tools/monitoring/alerts.yaml");
+    let page = read("docs/how-to/alerts.md");
     let alerts: Vec<&str> =
         rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
     let sections = page.split("\n## ").skip(1).filter(|section| section.contains("\n**Action:** "));

@@ -30,7 +30,8 @@ struct Audited {
 impl Audited {
     fn start() -> Audited {
         let directory = Directory::new();
-        let (policy, log) = (directory.path().join("policy"), directory.path().join("audit.log"));
+        let policy = directory.path().join("policy");
+        let log = directory.path().join("audit.log");
         std::fs::write(&policy, POLICY).unwrap();
         let flags = [
             "--cores=1",
@@ -45,7 +46,8 @@ impl Audited {
 
     /// The annotations of a request's event, which is written before the response is sent.
     fn of(&self, response: &Response) -> Value {
-        let (id, text) = (response.header("audit-id").unwrap(), std::fs::read_to_string(&self.log));
+        let id = response.header("audit-id").unwrap();
+        let text = std::fs::read_to_string(&self.log);
         let line = text.as_ref().unwrap().lines().find(|line| line.contains(&id)).unwrap();
         serde_json::from_str::<Value>(line).unwrap()["annotations"].take()
     }
@@ -84,7 +86,8 @@ fn policies_annotate_every_kind_of_write_even_if_it_is_denied() {
         ("POST", "serviceaccounts/a/token", json!({}), "CREATE"),
         ("POST", "bindings", binding, "CREATE"),
     ] {
-        let (path, lines) = (format!("{CORE}/{path}"), "Content-Type: application/json\r\n");
+        let path = format!("{CORE}/{path}");
+        let lines = "Content-Type: application/json\r\n";
         let response = audited.client.ask(method, &path, lines, Some(body.to_string()));
         assert_eq!(response.status, 422, "{}", response.text());
         let annotations = audited.of(&response);
@@ -174,7 +177,8 @@ fn a_mutating_webhook_that_denies_is_recorded_in_the_text_of_kube_apiserver() {
     let mut audited = Audited::start();
     let webhook = Webhook::start(&["127.0.0.1"], |_, review| verdict(review, false, &json!({})));
     register(&mut audited.client, "mutating", &webhook, &["configmaps"]);
-    let (path, map) = (format!("{CORE}/configmaps?dryRun=All"), json!({"metadata": {"name": "m"}}));
+    let path = format!("{CORE}/configmaps?dryRun=All");
+    let map = json!({"metadata": {"name": "m"}});
     wait_for("the webhook is called", || audited.client.post(&path, &map).status != 201);
     assert_eq!(
         audited.post(&path, &map).1["mutation.webhook.admission.k8s.io/round_0_index_0"],
@@ -198,7 +202,8 @@ fn a_slow_webhook_is_named_in_the_log_and_timed_in_the_event() {
             let seconds = time.as_str().and_then(|time| time.strip_suffix('s')?.parse().ok());
             assert!(seconds >= Some(1.0), "{name}: {time}");
         }
-        let (id, process) = (response.header("audit-id").unwrap(), &audited.server.process);
+        let id = response.header("audit-id").unwrap();
+        let process = &audited.server.process;
         process.wait_for_log(&id);
         let log = process.stderr();
         let line = log.lines().find(|line| line.contains(&id)).unwrap();

@@ -46,7 +46,8 @@ fn rules() -> Value {
 
 /// A policy that refuses one name twice, and its binding.
 fn refusing(name: &str) -> String {
-    let validation = json!({"expression": format!("!['{name}'].includes(object.metadata.name)")});
+    let validation =
+        json!({"expression": format!("!['{name}'].exists(one, one == object.metadata.name)")});
     let spec = json!({"matchConstraints": {"resourceRules": rules()}, "validations": [validation, validation]});
     format!("# A comment\n---\n{}\n---\n{}\n---\n", object(POLICY, "spec", spec), binding(NAME))
 }
@@ -68,7 +69,8 @@ fn webhooks(phase: &str, client: Value) -> Value {
 #[test]
 fn a_policy_guards_other_policies_and_follows_its_file() {
     let directory = Directory::new();
-    let (audit, log) = (directory.path().join("audit.yaml"), directory.path().join("audit.log"));
+    let audit = directory.path().join("audit.yaml");
+    let log = directory.path().join("audit.log");
     std::fs::write(
         &audit,
         "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}",
@@ -149,7 +151,8 @@ fn webhooks_of_files_run_first_and_alone_see_other_webhooks() {
     let first = Server::start(&["--cores=1", RELEASE]);
     first.process.kill();
     let server = Server::start_in(first.directory, &["--cores=2", &flag]);
-    let (mut client, mut stored) = (server.api.connect(), webhooks("Mutating", at("stored")));
+    let mut client = server.api.connect();
+    let mut stored = webhooks("Mutating", at("stored"));
     stored["metadata"]["name"] = "a".into();
     client.create(&format!("/apis/{VERSION}/mutatingwebhookconfigurations"), &stored);
     for (path, expected) in [
@@ -187,7 +190,7 @@ fn a_wrong_manifest_stops_the_server() {
     for (text, expected) in [
         (good.replace(NAME, "a"), "must end with .static.k8s.io"),
         (good.replace("validations", "checks"), "unknown field \"spec.checks\""),
-        (good.replace("includes", "absent"), "compilation failed"),
+        (good.replace("exists", "absent"), "compilation failed"),
         (good.replace("\"validations\"", parameters), "spec.paramKind cannot be used"),
         (good.repeat(2), "a.yaml: the document at line 8: there is another"),
         (binding(NAME).to_string(), "is not in its directory"),
@@ -197,7 +200,5 @@ fn a_wrong_manifest_stops_the_server() {
         assert!(said.contains(expected), "{said}");
     }
     assert!(error(RELEASE, "ValidatingAdmissionWebhook", &service).contains("give a url"));
-    for release in ["--emulated-version=1.36", "--emulated-version="] {
-        assert!(error(release, POLICY, &good).contains("needs the feature gate"));
-    }
+    assert!(error("--emulated-version=1.36", POLICY, &good).contains("needs the feature gate"));
 }

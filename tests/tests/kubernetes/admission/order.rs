@@ -58,7 +58,8 @@ fn a_write_that_times_out_is_not_to_be_repeated() {
 #[test]
 fn the_wait_for_other_writers_webhooks_is_contention_and_not_the_store() {
     let server = Server::start(&["--cores=1", "--controllers=-*"]);
-    let (mut client, maps) = (server.api.connect(), "/api/v1/namespaces/default/configmaps");
+    let mut client = server.api.connect();
+    let maps = "/api/v1/namespaces/default/configmaps";
     client.create(maps, &json!({"metadata": {"name": "m"}}));
     let webhook = Webhook::start(&["127.0.0.1"], |_, review| {
         std::thread::sleep(Duration::from_millis(200));
@@ -73,11 +74,13 @@ fn the_wait_for_other_writers_webhooks_is_contention_and_not_the_store() {
     let before: f64 = seconds_in("store");
     std::thread::scope(|threads| {
         for (key, mut client) in ["a", "b", "c", "d"].map(|key| (key, server.api.connect())) {
-            let (path, change) = (format!("{maps}/m"), json!({"data": {key: ""}}));
+            let path = format!("{maps}/m");
+            let change = json!({"data": {key: ""}});
             threads
                 .spawn(move || assert_eq!(patch(&mut client, &path, MERGE, &change).status, 200));
         }
     });
-    let (store, contention) = (seconds_in("store") - before, seconds_in("contention"));
+    let store = seconds_in("store") - before;
+    let contention = seconds_in("contention");
     assert!(store < contention / 3.0, "{store} s in the store, {contention} s of contention");
 }

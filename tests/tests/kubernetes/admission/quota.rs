@@ -109,7 +109,8 @@ fn a_pod_counts_with_what_it_has_until_its_deletion_is_overdue() {
         let container = json!({"name": "c", "image": "i", "resources": cpu(amount)});
         json!({"metadata": {"name": name}, "spec": {"nodeName": "lost", "containers": [container]}})
     };
-    let (pods, first) = (format!("{CORE}/pods"), format!("{CORE}/pods/a"));
+    let pods = format!("{CORE}/pods");
+    let first = format!("{CORE}/pods/a");
     client.create(&pods, &pod("a", "1"));
     // As after a resize from 2 that the node has not carried out.
     let status = json!({"status": {"containerStatuses": [{"name": "c", "resources": cpu("2")}]}});
@@ -126,7 +127,8 @@ fn a_pod_counts_with_what_it_has_until_its_deletion_is_overdue() {
 
 /// Each refusal follows a change of a counted pod, as in a namespace whose pods are running.
 fn refusals_cost_the_same_beside_many_pods(server: &Mainstay, api: &ApiServer) {
-    let (mut client, pods) = (api.connect(), format!("{CORE}/pods"));
+    let mut client = api.connect();
+    let pods = format!("{CORE}/pods");
     let pod = |n: usize| {
         let env = Vec::from_iter((0..40).map(|m| json!({"name": format!("V{m}")})));
         let container = json!({"name": "c", "image": "i", "env": env});

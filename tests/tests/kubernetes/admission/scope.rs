@@ -88,7 +88,12 @@ fn policies_guard_webhook_configurations_but_not_reviews_or_themselves() {
 
 #[test]
 fn webhooks_see_reviews_and_bindings_and_their_warnings_arrive() {
-    let server = Server::start(&["--cores=1", "--disable-admission-plugins=ServiceAccount"]);
+    // From 1.37 on, webhooks do not see reviews.
+    let server = Server::start(&[
+        "--cores=1",
+        "--emulated-version=1.36",
+        "--disable-admission-plugins=ServiceAccount",
+    ]);
     let mut client = server.api.connect();
     let pod =
         json!({"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "i"}]}});

@@ -247,7 +247,8 @@ fn image_policy_webhook() {
 #[test]
 fn a_webhook_gets_the_credentials_for_its_host() {
     let files = Directory::new();
-    let (kubeconfig, admission) = (files.path().join("kubeconfig"), files.path().join("admission"));
+    let kubeconfig = files.path().join("kubeconfig");
+    let admission = files.path().join("admission");
     let user = |name: &str, token: &str| json!({"name": name, "user": {"token": token}});
     let users = json!({"users": [user("other.example.com", "wrong"), user("*", "right")]});
     std::fs::write(&kubeconfig, users.to_string()).unwrap();

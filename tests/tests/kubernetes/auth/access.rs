@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use mainstay_gate::signer::Signer;
-use mainstay_gate::{discovery, jwt};
+use mainstay_credentials::signer::Signer;
+use mainstay_credentials::{discovery, jwt};
 use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::Directory;
 use mainstay_tests::tls;

@@ -42,7 +42,8 @@ fn events(log: &Path, uri: &str, count: usize) -> Vec<Value> {
 #[test]
 fn requests_leave_events() {
     let directory = Directory::new();
-    let (policy, log) = (directory.path().join("policy.yaml"), directory.path().join("audit.log"));
+    let policy = directory.path().join("policy.yaml");
+    let log = directory.path().join("audit.log");
     std::fs::write(&policy, POLICY).expect("a file");
     let flags = [
         "--cores=1".to_owned(),
@@ -120,7 +121,8 @@ fn requests_leave_events() {
 #[test]
 fn the_event_of_a_write_has_the_response_that_was_sent() {
     let directory = Directory::new();
-    let (policy, log) = (directory.path().join("policy.yaml"), directory.path().join("audit.log"));
+    let policy = directory.path().join("policy.yaml");
+    let log = directory.path().join("audit.log");
     std::fs::write(
         &policy,
         POLICY.replace("omitManagedFields: true", "omitStages: [RequestReceived]"),
@@ -148,7 +150,8 @@ fn the_event_of_a_write_has_the_response_that_was_sent() {
     ] {
         let map =
             json!({"metadata": {"name": "c", "finalizers": ["a.example/b"]}, "data": {"k": value}});
-        let (uri, body) = (format!("{MAPS}{path}"), (method != "DELETE").then(|| map.to_string()));
+        let uri = format!("{MAPS}{path}");
+        let body = (method != "DELETE").then(|| map.to_string());
         let response = client.ask(method, &uri, headers, body);
         assert_eq!(response.status, code, "{uri}");
         assert_eq!(events(&log, &uri, 1)[0]["responseObject"], response.json(), "{uri}");
@@ -279,11 +282,13 @@ fn batches_are_retried_until_accepted() {
 
 #[test]
 fn blocking_mode_waits_for_the_webhook() {
-    let webhook =
-        Webhook::start(&["127.0.0.1"], |_, list| match list.to_string().contains("unwanted") {
-            true => Act::Say(403, String::new(), String::new()),
-            false => Act::Say(200, String::new(), String::new()),
-        });
+    let webhook = Webhook::start(&["127.0.0.1"], |_, list| {
+        if list.to_string().contains("unwanted") {
+            Act::Say(403, String::new(), String::new())
+        } else {
+            Act::Say(200, String::new(), String::new())
+        }
+    });
     let (directory, server) = sending(&webhook, &["--audit-webhook-mode=blocking"]);
     let mut administrator = ApiServer::of(&server, &directory.path().join("data")).connect();
     for name in ["a", "b"] {
@@ -321,7 +326,8 @@ fn hanging_webhook_does_not_block_requests() {
 #[test]
 fn delete_options_in_protobuf_are_recorded() {
     let directory = Directory::new();
-    let (policy, log) = (directory.path().join("policy.yaml"), directory.path().join("audit.log"));
+    let policy = directory.path().join("policy.yaml");
+    let log = directory.path().join("audit.log");
     std::fs::write(&policy, POLICY).expect("a file");
     let policy = format!("--audit-policy-file={}", policy.display());
     let path = format!("--audit-log-path={}", log.display());

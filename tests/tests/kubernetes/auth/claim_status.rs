@@ -71,7 +71,8 @@ fn a_driver_writes_only_its_devices_on_its_node() {
 
     let devices =
         |driver: &str| json!({"devices": [{"driver": driver, "pool": "p", "device": "d"}]});
-    let (own, foreign) = (devices("a.example.com"), devices("b.example.com"));
+    let own = devices("a.example.com");
+    let foreign = devices("b.example.com");
     assert_invalid(&patch_status(&server, &on("m"), &own), "[arbitrary-node:patch]");
     assert_invalid(&patch_status(&server, &on("n"), &foreign), "resourceclaims/driver");
     let accepted = patch_status(&server, &on("n"), &own);

@@ -84,6 +84,12 @@ fn a_kubelet_writes_only_what_it_reports() {
     let claimed =
         json!({"status": {"resourceClaimStatuses": [{"name": "x", "resourceClaimName": "y"}]}});
     assert_forbidden(cluster.patch(&format!("{CORE}/pods/p/status"), claimed), "resource claim");
+    let allocated =
+        json!({"status": {"nodeAllocatableResourceClaimStatuses": [{"resourceClaimName": "y"}]}});
+    assert_forbidden(
+        cluster.patch(&format!("{CORE}/pods/p/status"), allocated),
+        "node allocatable",
+    );
 
     let slice = |node: &str| {
         let pool = json!({"name": "p", "generation": 1, "resourceSliceCount": 1});
@@ -199,7 +205,7 @@ fn a_kubelet_gets_tokens_for_the_audiences_of_its_pods() {
     for audiences in [&[][..], &["projected"], &["csi"]] {
         assert_eq!(request(audiences).code, 201, "{audiences:?}");
     }
-    assert_forbidden(request(&["vault"]), "not found in pod spec volume");
+    assert_forbidden(request(&["vault"]), "is not authorized to request tokens for audience");
     assert_forbidden(request(&["projected", "csi"]), "0 or 1 audiences");
     let verb = "request-serviceaccounts-token-audience";
     server.allow(

@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use mainstay_gate::signer::Signer;
-use mainstay_gate::{discovery, jwt};
+use mainstay_credentials::signer::Signer;
+use mainstay_credentials::{discovery, jwt};
 use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::Directory;
 use mainstay_tests::tls::Authority;
@@ -79,7 +79,8 @@ fn serve(issuer: &Issuer, directory: &Directory) -> TestServer {
 
 #[test]
 fn a_token_is_refused_in_the_second_of_its_expiry() {
-    let (issuer, directory) = (Issuer::start(), Directory::new());
+    let issuer = Issuer::start();
+    let directory = Directory::new();
     let server = serve(&issuer, &directory);
     assert_eq!(server.get(&issuer.caller(600), "/apis").code, 200);
     for _ in 0..3 {
@@ -92,7 +93,9 @@ fn a_token_is_refused_in_the_second_of_its_expiry() {
 
 #[test]
 fn a_new_issuer_replaces_the_old_one_only_once_it_responds() {
-    let (old, new, directory) = (Issuer::start(), Issuer::start(), Directory::new());
+    let old = Issuer::start();
+    let new = Issuer::start();
+    let directory = Directory::new();
     let server = serve(&old, &directory);
     assert_eq!(server.get(&old.caller(600), "/apis").code, 200);
     assert_eq!(samples(&server, KEY_SETS, ""), [1.0]);

@@ -75,7 +75,7 @@ fn reported(status: &Value) -> Rights {
 fn default_roles_allow_what_they_should() {
     const ROLES: [&str; 4] = ["cluster-admin", "admin", "edit", "view"];
     let directory = Directory::new();
-    let server = Mainstay::serve(directory.path(), &["--cores=1"]);
+    let server = Mainstay::serve(directory.path(), &["--cores=1", "--emulated-version=1.36"]);
     let api = ApiServer::of(&server, directory.path());
     let mut administrator = api.connect();
     administrator.create("/api/v1/namespaces", &json!({"metadata": {"name": NAMESPACE}}));

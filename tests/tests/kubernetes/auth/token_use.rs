@@ -2,8 +2,8 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use mainstay_gate::jwt;
-use mainstay_gate::signer::Signer;
+use mainstay_credentials::jwt;
+use mainstay_credentials::signer::Signer;
 use mainstay_tests::kube::{Caller, TestServer};
 use mainstay_tests::process::Directory;
 use mainstay_tests::wait::wait_for;
@@ -17,7 +17,8 @@ const POLICY: &str = "{apiVersion: audit.k8s.io/v1, kind: Policy, omitStages: [R
 #[test]
 fn secret_based_and_stale_tokens_are_marked() {
     let directory = Directory::new();
-    let (policy, log) = (directory.path().join("policy"), directory.path().join("log"));
+    let policy = directory.path().join("policy");
+    let log = directory.path().join("log");
     std::fs::write(&policy, POLICY).unwrap();
     let server = TestServer::open(&[
         "--controllers=-*",

@@ -106,7 +106,8 @@ fn a_user_is_no_front_proxy() {
     assert!(error.contains("--requestheader-allowed-names"), "{error}");
 
     // The file comes to share a CA while the server runs.
-    let (first, second) = (Authority::new("first"), Authority::new("second"));
+    let first = Authority::new("first");
+    let second = Authority::new("second");
     let api = TestServer::open(&[&of_proxy(&first.pem), HEADERS[0], HEADERS[1]]);
     let as_master = |caller: Caller| {
         let caller =

@@ -64,7 +64,8 @@ fn credentials(
 
 /// Starts the control plane. Returns its programs, the API server last, and a kubelet's client.
 fn start_kubernetes(programs: &Path, directory: &Path, etcd: &Etcd) -> (Vec<Program>, ApiServer) {
-    let (authority, port) = (Authority::new("audit"), free_port());
+    let authority = Authority::new("audit");
+    let port = free_port();
     let api = credentials(directory, &authority, port, ["admin", "system:masters"]);
     let node = ["system:node:pretended", "system:nodes"];
     let kubelet = credentials(&directory.join("kubelet"), &authority, port, node);
@@ -144,8 +145,9 @@ fn run_workloads(api: &ApiServer, kubelet: &ApiServer) {
 
 /// Replays `log` against the server in `directory`, and checks what that server logged of it.
 fn replay(log: &Path, directory: &Path) {
-    let (api, json, before) =
-        (ApiServer::new(directory), log.with_extension("json"), events(directory).len());
+    let api = ApiServer::new(directory);
+    let json = log.with_extension("json");
+    let before = events(directory).len();
     let output = Command::new(mainstay_bench())
         .args(["replay", "--speed=10", "--kubeconfig"])
         .args([&directory.join("admin.kubeconfig"), log, Path::new("--json"), &json])
@@ -165,10 +167,12 @@ fn replay(log: &Path, directory: &Path) {
         assert!(skipped.contains(row), "{row}: {skipped}");
     }
 
-    let (prefix, mut sent) = (result["replay"]["name_prefix"].as_str().unwrap(), BTreeSet::new());
+    let prefix = result["replay"]["name_prefix"].as_str().unwrap();
+    let mut sent = BTreeSet::new();
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     for event in &events(directory)[before..] {
-        let (verb, object) = (text(&event["verb"]), &event["objectRef"]);
+        let verb = text(&event["verb"]);
+        let object = &event["objectRef"];
         if event["userAgent"] != "mainstay-bench" || event["stage"] != "ResponseComplete" {
             continue;
         }
@@ -220,7 +224,8 @@ fn a_real_audit_log_replays_without_failures_and_writes_only_its_own_objects() {
     if !etcd::is_present(WHAT) {
         return;
     }
-    let (source, target) = (Directory::new(), Directory::new());
+    let source = Directory::new();
+    let target = Directory::new();
     let etcd = Etcd::start(&source.path().join("etcd"));
     let (_programs, kubelet) = start_kubernetes(&programs, source.path(), &etcd);
     run_workloads(&ApiServer::new(source.path()), &kubelet);

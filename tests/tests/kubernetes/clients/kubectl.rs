@@ -77,7 +77,7 @@ fn all_that_kubectl_can_do() {
     let (_server, kubeconfig) = match std::env::var_os("MAINSTAY_TEST_KUBECONFIG") {
         Some(kubeconfig) => (None, PathBuf::from(kubeconfig)),
         None => {
-            let flags = ["--cores=2", "--controllers=-*"];
+            let flags = ["--cores=2", "--controllers=-*", "--emulated-version=1.36"];
             let server = Mainstay::serve(directory.path(), &flags);
             (Some(server), directory.path().join("admin.kubeconfig"))
         }

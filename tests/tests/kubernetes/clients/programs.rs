@@ -110,7 +110,8 @@ impl Node {
         let ready = api.merge("/api/v1/nodes/pretended/status", &status);
         assert_eq!(ready.status, 200, "{}", ready.message());
         let stopping = Arc::new(AtomicBool::new(false));
-        let (api, stop) = (api.clone(), stopping.clone());
+        let api = api.clone();
+        let stop = stopping.clone();
         let thread = thread::spawn(move || {
             let mut started = 0;
             while !stop.load(Ordering::Relaxed) {
@@ -127,7 +128,8 @@ impl Node {
     fn sync_pod(api: &ApiServer, pod: &Value, started: &mut u32) {
         let metadata = &pod["metadata"];
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        let (namespace, name) = (text(&metadata["namespace"]), text(&metadata["name"]));
+        let namespace = text(&metadata["namespace"]);
+        let name = text(&metadata["name"]);
         let path = format!("/api/v1/namespaces/{namespace}/pods/{name}");
         if !metadata["deletionTimestamp"].is_null() {
             // It may be gone already.
@@ -135,9 +137,10 @@ impl Node {
         } else if pod["status"]["phase"] == "Pending" {
             *started += 1;
             let is_job = metadata["ownerReferences"][0]["kind"] == "Job";
-            let state = match is_job {
-                true => json!({"terminated": {"exitCode": 0, "reason": "Completed"}}),
-                false => json!({"running": {}}),
+            let state = if is_job {
+                json!({"terminated": {"exitCode": 0, "reason": "Completed"}})
+            } else {
+                json!({"running": {}})
             };
             let containers = pod["spec"]["containers"].as_array().into_iter().flatten();
             let containers: Vec<Value> = containers

@@ -98,6 +98,7 @@ fn start(directory: &Path, certificates: &Path) -> Mainstay {
     let file = |flag: &str, name: &str| format!("{flag}={}", certificates.join(name).display());
     let flags = [
         "--cores=2".to_owned(),
+        "--emulated-version=1.36".to_owned(),
         "--controllers=-*".to_owned(),
         "--bind-address=127.0.0.1".to_owned(),
         "--advertise-address=192.0.2.10".to_owned(),
@@ -145,7 +146,9 @@ fn replay(
 }
 
 fn replay_on_a_new_server(recordings: &Path) -> BTreeMap<String, Outcome> {
-    let (directory, certificates, results) = (Directory::new(), Directory::new(), Directory::new());
+    let directory = Directory::new();
+    let certificates = Directory::new();
+    let results = Directory::new();
     make_certificates(recordings, certificates.path());
     let mut server = start(directory.path(), certificates.path());
     let results = results.path().join("results.json");

@@ -19,7 +19,8 @@ impl Object {
     }
 
     fn apply(&mut self, version: &str, manager: &str, spec: Value) -> Response {
-        let (path, [group, _, kind]) = (self.path(version), self.1);
+        let path = self.path(version);
+        let [group, _, kind] = self.1;
         let body = json!({
             "apiVersion": format!("{group}/{version}"), "kind": kind, "metadata": {"name": "x"}, "spec": spec,
         });
@@ -177,8 +178,8 @@ fn number_or(default: u32) -> Value {
 
 #[test]
 fn a_conversion_webhook_relates_the_fields_of_managers() {
-    let (server, webhook) =
-        (Server::start(&["--cores=1"]), Webhook::start(&["127.0.0.1"], convert));
+    let server = Server::start(&["--cores=1"]);
+    let webhook = Webhook::start(&["127.0.0.1"], convert);
     let fields = ["watts", "power"].map(|name| json!({name: number(), "room": number()}));
     let mut lamp = lamp(&server, fields, Some(&webhook));
     ok(lamp.apply("v1", "a", json!({"watts": 40, "room": 1})));
@@ -250,14 +251,15 @@ fn a_status_write_adds_no_defaults_to_the_spec() {
 
 #[test]
 fn an_object_of_a_former_storage_version_gets_the_defaults_of_that_version() {
-    let (server, webhook) =
-        (Server::start(&["--cores=1"]), Webhook::start(&["127.0.0.1"], convert));
+    let server = Server::start(&["--cores=1"]);
+    let webhook = Webhook::start(&["127.0.0.1"], convert);
     let mut lamp =
         lamp(&server, ["watts", "power"].map(|name| json!({name: number()})), Some(&webhook));
     ok(lamp.apply("v2", "a", json!({})));
     let path = format!("{DEFINITIONS}/lamps.example.com");
     let mut versions = lamp.0.get(&path).json()["spec"]["versions"].take();
-    (versions[0]["storage"], versions[1]["storage"]) = (true.into(), false.into());
+    versions[0]["storage"] = true.into();
+    versions[1]["storage"] = false.into();
     versions[1]["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["power"] =
         number_or(25);
     ok(patch(&mut lamp.0, &path, MERGE, &json!({"spec": {"versions": versions}})));
@@ -266,8 +268,8 @@ fn an_object_of_a_former_storage_version_gets_the_defaults_of_that_version() {
 
 #[test]
 fn a_definition_with_a_bad_ca_bundle_is_established_once_that_is_replaced() {
-    let (server, webhook) =
-        (Server::start(&["--cores=1"]), Webhook::start(&["127.0.0.1"], convert));
+    let server = Server::start(&["--cores=1"]);
+    let webhook = Webhook::start(&["127.0.0.1"], convert);
     let mut client = server.api.connect();
     let url = format!("https://127.0.0.1:{}/", webhook.port);
     client.create(DEFINITIONS, &definition([json!({}), json!({})], by_webhook(&url, "\n")));
@@ -315,8 +317,8 @@ fn the_labels_in_a_status_write_are_not_stored_and_conflict_only_in_1_34() {
 
 #[test]
 fn an_object_gets_no_defaults_when_it_is_converted_for_admission() {
-    let (server, converter) =
-        (Server::start(&["--cores=1"]), Webhook::start(&["127.0.0.1"], convert));
+    let server = Server::start(&["--cores=1"]);
+    let converter = Webhook::start(&["127.0.0.1"], convert);
     let fields = [json!({"watts": number()}), json!({"power": number_or(25)})];
     let mut lamp = lamp(&server, fields, Some(&converter));
     let webhook = Webhook::start(&["127.0.0.1"], |_, review| verdict(review, true, &json!({})));
@@ -357,8 +359,8 @@ fn unknown_fields_in_embedded_metadata_are_reported_last() {
 
 #[test]
 fn a_scale_finds_the_managers_of_the_replicas_in_each_version() {
-    let (server, webhook) =
-        (Server::start(&["--cores=1"]), Webhook::start(&["127.0.0.1"], convert));
+    let server = Server::start(&["--cores=1"]);
+    let webhook = Webhook::start(&["127.0.0.1"], convert);
     let names = ["watts", "power"];
     let mut lamp = lamp(&server, names.map(|name| json!({name: number()})), Some(&webhook));
     let scales = names.iter().enumerate().map(|(index, name)| {

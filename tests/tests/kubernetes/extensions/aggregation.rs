@@ -1,5 +1,6 @@
 //! An aggregated API server, reached through Mainstay with the real kubectl.
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::extension::{self, GROUP};
 use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::process::{Directory, Mainstay};
@@ -73,7 +74,8 @@ fn aggregated_api_server_is_proxied() {
     let explained = kubectl.until(&["explain", "thing.askedBy"], |output| output.success).stdout;
     assert!(explained.contains("Who asked for it."), "{explained}");
 
-    let (scrape, owned) = (["get", "--raw", "/metrics"], "{owner=\"aggregated_openapi\"} ");
+    let scrape = ["get", "--raw", "/metrics"];
+    let owned = "{owner=\"aggregated_openapi\"} ";
     assert!(!kubectl.ok(&scrape).split_once(owned).unwrap().1.starts_with('0'));
     kubectl.ok(&["delete", "apiservice", &name]);
     kubectl.until(&scrape, |output| output.stdout.contains(&format!("{owned}0")));
@@ -81,4 +83,29 @@ fn aggregated_api_server_is_proxied() {
     let table = kubectl.ok(&["get", "apiservices", "--no-headers"]);
     let apps = table.lines().find(|line| line.starts_with("v1.apps ")).expect("it is there");
     assert_eq!(apps.split_whitespace().collect::<Vec<_>>()[..3], ["v1.apps", "Local", "True"]);
+}
+
+#[test]
+fn the_api_service_of_a_definition_outlasts_restarts() {
+    const SERVICES: &str = "/apis/apiregistration.k8s.io/v1/apiservices";
+    let directory = Directory::new();
+    let mut uids = Vec::new();
+    for start in 0..4 {
+        let server = Mainstay::serve(directory.path(), &["--cores=1"]);
+        let api = ApiServer::new(directory.path());
+        // Its APIService shows that the controller has finished a round.
+        let group = format!("g{start}.example.com");
+        let version = json!({"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": {"type": "object"}}});
+        let definition = json!({"metadata": {"name": format!("things.{group}")}, "spec": {
+            "group": group, "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"}, "versions": [version],
+        }});
+        let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+        api.until(|reply| reply.status == 201, |api| api.post(definitions, &definition));
+        api.until(|reply| reply.status == 200, |api| api.get(&format!("{SERVICES}/v1.{group}")));
+        let first = api.get(&format!("{SERVICES}/v1.g0.example.com"));
+        assert_eq!(first.status, 200);
+        uids.push(first.json()["metadata"]["uid"].clone());
+        assert!(server.stop().success());
+    }
+    assert!(uids.iter().all(|uid| *uid == uids[0]), "{uids:?}");
 }

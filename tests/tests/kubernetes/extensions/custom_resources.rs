@@ -150,9 +150,10 @@ impl Session {
 
     /// Adds type and name to the text of an object, which need not be valid JSON.
     fn object(&self, name: &str, fields: &str) -> String {
-        let metadata = match fields.starts_with("{\"metadata\"") {
-            true => String::new(),
-            false => format!(r#""metadata":{{"name":"{name}"}},"#),
+        let metadata = if fields.starts_with("{\"metadata\"") {
+            String::new()
+        } else {
+            format!(r#""metadata":{{"name":"{name}"}},"#)
         };
         let Session { group, version, .. } = self;
         format!(r#"{{"apiVersion":"{group}/{version}","kind":"Thing",{metadata}{}"#, &fields[1..])

@@ -50,13 +50,15 @@ pub(crate) fn start(directory: &Directory) -> (Mainstay, ApiServer) {
 
 #[test]
 fn an_update_without_changes_moves_an_object_to_the_storage_version() {
-    let (directory, spec) = (Directory::new(), json!({"type": "string"}));
+    let directory = Directory::new();
+    let spec = json!({"type": "string"});
     let (_server, api) = start(&directory);
     define(&api, &[version("v1", true, &spec), version("v2", false, &spec)]);
     let created = api.post(THINGS, &thing("a", &json!("x"))).json();
     define(&api, &[version("v1", false, &spec), version("v2", true, &spec)]);
     let patch = || api.merge("/apis/example.com/v2/things/a", &json!({})).json();
-    let (first, second) = (patch(), patch());
+    let first = patch();
+    let second = patch();
     assert_eq!(first["apiVersion"], "example.com/v2", "{first}");
     assert_ne!(first["metadata"]["resourceVersion"], created["metadata"]["resourceVersion"]);
     assert_eq!(first, second);
@@ -105,7 +107,8 @@ fn an_idle_watch_ends_when_its_definition_is_changed_or_deleted() {
 
 #[test]
 fn deleting_a_definition_deletes_objects_that_are_not_served() {
-    let (directory, spec) = (Directory::new(), json!({"type": "string"}));
+    let directory = Directory::new();
+    let spec = json!({"type": "string"});
     let (_server, api) = start(&directory);
     let mut only = version("v1", true, &spec);
     define(&api, &[only.clone()]);
@@ -137,8 +140,8 @@ fn expensive_objects_do_not_stall_other_clients() {
     let set: Vec<String> = (0..40_000).map(|number| format!("s{number}")).collect();
     for (name, spec) in [("set", json!({"set": set})), ("rules", json!({"numbers": vec![1; 300]}))]
     {
-        let (path, object) =
-            (format!("{THINGS}/{name}?fieldManager=m&dryRun=All"), thing(name, &spec));
+        let path = format!("{THINGS}/{name}?fieldManager=m&dryRun=All");
+        let object = thing(name, &spec);
         assert_no_stall(&api, &path, &object);
     }
 }
@@ -164,11 +167,12 @@ fn creating_by_apply_or_put_needs_the_verb_create() {
     let server = TestServer::open(&["--authorization-mode=RBAC"]);
     let rules = json!([{"apiGroups": ["coordination.k8s.io"], "resources": ["leases"], "verbs": ["get", "patch", "update"]}]);
     server.allow("editor", "default", rules);
-    let (editor, leases) =
-        (server.user("editor", &[]), "/apis/coordination.k8s.io/v1/namespaces/default/leases");
+    let editor = server.user("editor", &[]);
+    let leases = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
     let lease =
         json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "a"}});
-    let (path, body) = (format!("{leases}/a?fieldManager=m"), lease.to_string());
+    let path = format!("{leases}/a?fieldManager=m");
+    let body = lease.to_string();
     let applier = editor.clone().saying("Content-Type", APPLY);
     wait_for("the role has effect", || server.get(&editor, &path).code == 404);
     assert_eq!(server.ask(&applier, "PATCH", &path, &body).code, 403);

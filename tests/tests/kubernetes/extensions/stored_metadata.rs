@@ -40,8 +40,8 @@ fn a_schema_that_is_not_structural_cannot_gain_rules() {
         "status": {"storedVersions": ["v1"]},
     });
     store(&server.process, &format!("/registry/apiextensions.k8s.io/{NAME}"), &stored);
-    let (mut client, path) =
-        (server.api.connect(), format!("/apis/apiextensions.k8s.io/v1/{NAME}"));
+    let mut client = server.api.connect();
+    let path = format!("/apis/apiextensions.k8s.io/v1/{NAME}");
     for (root, status) in [
         (json!({"type": "object", "description": "d"}), 200),
         (json!({"type": "object", "x-kubernetes-validations": [{"rule": "true"}]}), 422),

@@ -41,9 +41,11 @@ fn a_write_that_waits_for_a_webhook_ends_with_its_request() {
         ("DELETE", "", "", json!({})),
     ] {
         for query in ["?timeout=500ms", ""] {
-            let (before, calls, delayed) =
-                (stopped(), webhook.asked().len(), delay.lock().unwrap());
-            let (mut writer, body) = (server.api.connect(), body.to_string());
+            let before = stopped();
+            let calls = webhook.asked().len();
+            let delayed = delay.lock().unwrap();
+            let mut writer = server.api.connect();
+            let body = body.to_string();
             writer.begin(method, &format!("{MAPS}{name}{query}"), lines, body.len()).unwrap();
             writer.send(body).unwrap();
             if query.is_empty() {

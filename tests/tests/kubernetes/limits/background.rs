@@ -88,11 +88,10 @@ fn a_write_that_moves_calls_no_webhook_again_and_stores_what_they_saw() {
     let webhook = Webhook::start(&["127.0.0.1"], |path, review| {
         let is_last = path.starts_with("/last");
         std::thread::sleep(std::time::Duration::from_millis(if is_last { 0 } else { 1100 }));
-        let patch = match is_last {
-            true => json!([{"op": "add", "path": "/metadata/labels", "value": wide()}]),
-            false => {
-                json!([{"op": "add", "path": "/metadata/annotations", "value": {"volume": review["request"]["object"]["spec"]["volumes"][0]["name"]}}])
-            }
+        let patch = if is_last {
+            json!([{"op": "add", "path": "/metadata/labels", "value": wide()}])
+        } else {
+            json!([{"op": "add", "path": "/metadata/annotations", "value": {"volume": review["request"]["object"]["spec"]["volumes"][0]["name"]}}])
         };
         verdict(
             review,

@@ -35,7 +35,8 @@ fn check_burst(query: &str, requests: usize) {
     let path = format!("{MAPS}/wide?{query}");
     block_on(async {
         let mut clients = join_all((0..101).map(|_| server.api.connect_http2())).await;
-        let (other, mut burst) = (clients.pop().unwrap(), Vec::new());
+        let other = clients.pop().unwrap();
+        let mut burst = Vec::new();
         for client in clients.iter().cycle().take(requests) {
             let status = get_as("tenant", client, &path).await.map(|done| done.unwrap().status());
             burst.push(tokio::spawn(status));

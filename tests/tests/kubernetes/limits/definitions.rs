@@ -53,7 +53,8 @@ fn cores_share_what_a_definition_holds_until_it_is_deleted() {
         wait_for(&name, || metric(&server, &name) > 0.0);
     }
 
-    let (client, known) = (&mut clients[0], format!("If-None-Match: {}\r\n", seen[0].0));
+    let client = &mut clients[0];
+    let known = format!("If-None-Match: {}\r\n", seen[0].0);
     assert_eq!(client.ask("GET", DOCUMENT, &known, None).status, 304);
     assert!(client.get("/metrics").text().contains("a.example.com"));
     assert_eq!(server.api.delete(&format!("{DEFINITIONS}/things.a.example.com")).status, 200);

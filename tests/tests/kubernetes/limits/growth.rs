@@ -20,7 +20,8 @@ fn assert_linear(
     mut step: impl FnMut(&Server, &mut Connection, usize),
 ) {
     let server = Server::start(&["--cores=1"]);
-    let (mut client, pid) = (server.api.connect(), server.process.pid());
+    let mut client = server.api.connect();
+    let pid = server.process.pid();
     let mut next = 0..;
     let [small, large] = [few, 9 * few].map(|count| {
         next.by_ref().take(count).for_each(|number| add(&server, &mut client, number));

@@ -174,7 +174,8 @@ fn the_selectors_of_watches_are_charged_to_their_user() {
 
 #[test]
 fn the_copy_of_an_external_etcd_stays_within_the_budget() {
-    let (store_directory, directory) = (Directory::new(), Directory::new());
+    let store_directory = Directory::new();
+    let directory = Directory::new();
     let store = Mainstay::store(store_directory.path(), &[]);
     let flags = ["--cores=1", "--max-memory-bytes=134217728", "--controllers=-*"];
     let server = Mainstay::apiserver(directory.path(), &format!("http://{}", store.etcd), &flags);
@@ -190,7 +191,8 @@ fn the_copy_of_an_external_etcd_stays_within_the_budget() {
 #[test]
 fn a_list_of_an_external_etcd_may_be_larger_than_the_budget() {
     const BUDGET_KIB: usize = 128 << 10;
-    let (store_directory, directory) = (Directory::new(), Directory::new());
+    let store_directory = Directory::new();
+    let directory = Directory::new();
     let store = Mainstay::store(store_directory.path(), &[]);
     let budget = format!("--max-memory-bytes={}", BUDGET_KIB << 10);
     let flags = ["--cores=1", &budget, "--controllers=-*"];

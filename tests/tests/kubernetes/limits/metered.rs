@@ -150,7 +150,8 @@ fn a_transaction_whose_ranges_do_not_fit_changes_nothing() {
 #[test]
 fn a_deletion_at_the_gateway_returns_values_that_are_as_large_as_the_clients_memory() {
     let server = Server::start(&["--cores=1", "--max-held-bytes=33554432"]);
-    let (address, value) = (&server.process.etcd, base64(&"x".repeat(1_000_000)));
+    let address = &server.process.etcd;
+    let value = base64(&"x".repeat(1_000_000));
     for number in 0..30 {
         let body = format!(r#"{{"key": "{}", "value": "{value}"}}"#, base64(&format!("a{number}")));
         assert_eq!(http::post(address, "/v3/kv/put", &body).status, 200);
@@ -163,7 +164,8 @@ fn a_deletion_at_the_gateway_returns_values_that_are_as_large_as_the_clients_mem
 #[test]
 fn slow_downloads_at_the_gateway_leave_room_for_other_clients() {
     let server = Server::start(&["--cores=1", "--max-held-bytes=67108864"]);
-    let (address, value) = (&server.process.etcd, base64(&"x".repeat(1_000_000)));
+    let address = &server.process.etcd;
+    let value = base64(&"x".repeat(1_000_000));
     for number in 0..30 {
         let body = format!(r#"{{"key": "{}", "value": "{value}"}}"#, base64(&format!("a{number}")));
         assert_eq!(http::post(address, "/v3/kv/put", &body).status, 200);
@@ -219,7 +221,8 @@ fn simultaneous_writes_share_the_room_for_their_responses() {
 fn a_long_count_for_a_quota_moves_once() {
     let server = start_with_tenants();
     let mut client = server.api.connect().patiently();
-    let (quotas, hard) = ("/api/v1/namespaces/default/resourcequotas", json!({"pods": "1"}));
+    let quotas = "/api/v1/namespaces/default/resourcequotas";
+    let hard = json!({"pods": "1"});
     client.create(quotas, &json!({"metadata": {"name": "a"}, "spec": {"hard": hard}}));
     let status = json!({"status": {"hard": hard, "used": {"pods": "0"}}});
     assert_eq!(patch(&mut client, &format!("{quotas}/a/status"), MERGE, &status).status, 200);
@@ -262,10 +265,8 @@ fn a_watch_sends_events_that_defaults_enlarge_a_few_at_a_time() {
     };
     define(&mut client, &definition(json!({"type": "string"})));
     let version = client.get(THINGS).json()["metadata"]["resourceVersion"].take();
-    let (mut object, names) = (
-        thing(vec![json!({}); 50].into()),
-        Vec::from_iter((0..200).map(|number| format!("a{number}"))),
-    );
+    let mut object = thing(vec![json!({}); 50].into());
+    let names = Vec::from_iter((0..200).map(|number| format!("a{number}")));
     for name in &names {
         object["metadata"]["name"] = name.clone().into();
         client.create(THINGS, &object);

@@ -4,6 +4,7 @@ mod abandoned;
 mod background;
 mod bursts;
 mod definitions;
+mod derived;
 mod enlarged;
 mod generated;
 mod growth;
@@ -82,8 +83,9 @@ fn definition_of_things(spec: &Value, version: &Value) -> Value {
         let mut version = version.clone();
         version["schema"] =
             json!({"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}});
-        (version["name"], version["served"], version["storage"]) =
-            (json!(name), json!(true), json!(name == "v1"));
+        version["name"] = json!(name);
+        version["served"] = json!(true);
+        version["storage"] = json!(name == "v1");
         version
     });
     let names = json!({"plural": "things", "kind": "Thing"});

@@ -18,7 +18,8 @@ const CONVERTED: &str = "/apis/example.com/v2/things";
 /// Serves things in two versions, through a webhook that changes only the version.
 fn define_converted_things(client: &mut Connection) -> Webhook {
     let webhook = Webhook::start(&["127.0.0.1"], |_, review| {
-        let (request, mut objects) = (&review["request"], review["request"]["objects"].clone());
+        let request = &review["request"];
+        let mut objects = review["request"]["objects"].clone();
         for object in objects.as_array_mut().unwrap() {
             object["apiVersion"] = request["desiredAPIVersion"].clone();
         }
@@ -75,7 +76,8 @@ fn what_was_stored_is_listed_converted_updated_and_deleted() {
     let chosen = std::env::var("MAINSTAY_TEST_SEED").ok().map(|text| text.parse().unwrap());
     let (seed, rounds) = chosen.map_or((1, 4), |seed| (seed, 24));
     eprintln!("MAINSTAY_TEST_SEED={seed}");
-    let (server, mut random) = (start_with_tenants(), Random::new(seed));
+    let server = start_with_tenants();
+    let mut random = Random::new(seed);
     let mut client = server.api.connect_as("tenant", &[]).patiently();
     let webhook = define_converted_things(&mut client);
     let members = [
@@ -104,7 +106,8 @@ fn what_was_stored_is_listed_converted_updated_and_deleted() {
         {
             assert!(send("GET", collection, accept, None).contains("example.com/a"));
         }
-        let (own, converted) = (format!("{THINGS}/a"), format!("{CONVERTED}/a"));
+        let own = format!("{THINGS}/a");
+        let converted = format!("{CONVERTED}/a");
         let read = send("GET", &converted, "", None);
         send("PUT", &converted, "", Some(read.replace("example.com/a", "example.com/b")));
         let applied = thing(json!({"added": 1})).to_string();

@@ -118,7 +118,8 @@ fn a_loop_over_the_variables_visits_their_values() {
 #[test]
 fn a_presence_test_hides_no_error() {
     let (_server, mut client) = start();
-    let (of_variable, of_list) = ("no such key: absent", "unsupported index type 'string' in list");
+    let of_variable = "no such key: absent";
+    let of_list = "unsupported index type 'string' in list";
     for (name, rule, reason) in [
         ("has", "!has(variables.v0)", of_variable),
         ("field", "!variables.?v0.hasValue()", of_variable),

@@ -27,7 +27,8 @@ fn many(prefix: &str, count: usize) -> Vec<String> {
 #[test]
 fn a_wide_role_is_judged_quickly() {
     let server = Server::start(&["--cores=1"]);
-    let (mut admin, mut tenant) = (server.api.connect(), server.api.connect_as("tenant", &[]));
+    let mut admin = server.api.connect();
+    let mut tenant = server.api.connect_as("tenant", &[]);
     let roles = format!("{RBAC}/namespaces/default/roles");
     let role = |name: &str, rules: Value| json!({"metadata": {"name": name}, "rules": rules});
     let wide = |verbs: &[String]| json!({"apiGroups": many("g", 300), "resources": many("r", 300), "verbs": verbs});
@@ -99,7 +100,8 @@ fn a_long_field_selector_costs_a_large_object_no_more_than_a_short_one() {
             assert_eq!(list.json()["items"], json!([]), "{}", list.status);
         })
     };
-    let (short, long) = (cost_of(10), cost_of(1400));
+    let short = cost_of(10);
+    let long = cost_of(1400);
     assert!(long < 10 * short + Duration::from_millis(100), "{long:?} against {short:?}");
 }
 
@@ -150,8 +152,12 @@ fn many_compares_of_many_keys_are_evaluated_one_at_a_time() {
 #[test]
 fn wide_metadata_is_processed_off_the_executor() {
     const CORE: &str = "/api/v1/namespaces/default";
-    let server = Server::start(&["--cores=1", "--disable-admission-plugins=ServiceAccount"]);
-    let (pid, mut admin) = (server.process.pid(), server.api.connect().patiently());
+    // From 1.37 on, the metadata of a scale is not validated.
+    let release = "--emulated-version=1.36";
+    let server =
+        Server::start(&["--cores=1", release, "--disable-admission-plugins=ServiceAccount"]);
+    let pid = server.process.pid();
+    let mut admin = server.api.connect().patiently();
     let metadata = json!({"name": "a", "labels": {"a": "b"}});
     let pod = json!({"metadata": metadata, "spec": {"containers": [{"name": "c", "image": "i"}]}});
     admin.create(&format!("{CORE}/pods"), &pod);

@@ -45,7 +45,8 @@ fn a_stored_object_that_is_too_deep_is_listed_and_deleted() {
     let named = r#""name":"a","namespace":"default","uid":"1""#;
     // As this server orders the metadata, and as another writer does.
     for (metadata, levels) in [([created, named], 300), ([named, created], 9000)] {
-        let (metadata, data) = (metadata.join(","), nested(levels, "1").replace(' ', ""));
+        let metadata = metadata.join(",");
+        let data = nested(levels, "1").replace(' ', "");
         let value = format!(
             "{{\"kind\":\"ControllerRevision\",\"apiVersion\":\"apps/v1\",\"metadata\":{{{metadata}}},\"data\":{data},\"revision\":1}}\n"
         );

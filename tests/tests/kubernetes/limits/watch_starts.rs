@@ -34,7 +34,8 @@ impl Client {
 /// path that `path_of_user` makes of theirs. Returns how many watches started before the user's last.
 fn started_before(user: &str, path_of_user: impl Fn(&str) -> String) -> usize {
     let directory = Directory::new();
-    let (policy, log) = (directory.path().join("policy"), directory.path().join("audit.log"));
+    let policy = directory.path().join("policy");
+    let log = directory.path().join("audit.log");
     let rule = json!({"level": "Metadata", "verbs": ["watch"], "omitStages": ["RequestReceived"]});
     let rules = json!({"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [rule]});
     std::fs::write(&policy, rules.to_string()).unwrap();
@@ -50,7 +51,8 @@ fn started_before(user: &str, path_of_user: impl Fn(&str) -> String) -> usize {
     let resuming = format!("{MAPS}?watch=1&resourceVersion={version}");
 
     block_on(async {
-        let (mut clients, mut watches) = (Vec::new(), Vec::new());
+        let mut clients = Vec::new();
+        let mut watches = Vec::new();
         for user in (0..NODES).map(|node| format!("system:node:n{node}")).chain([user.into()]) {
             let client = Client { user, sender: server.api.connect_http2().await };
             assert_eq!(client.get(MAPS).await.await.unwrap().status(), 200);

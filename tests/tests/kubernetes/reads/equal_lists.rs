@@ -16,7 +16,8 @@ const GZIP: &str = "Accept-Encoding: gzip\r\n";
 /// Every tenth object has the label that the lists exclude. Their data hardly compresses.
 fn start() -> (Server, Connection) {
     let server = Server::start(&["--cores=2", "--controllers=-*"]);
-    let (mut client, mut random) = (server.api.connect(), Random::new(1));
+    let mut client = server.api.connect();
+    let mut random = Random::new(1);
     for n in 0..OBJECTS {
         let text: String = (0..5000).map(|_| char::from(b'a' + random.below(26) as u8)).collect();
         let labels = json!({if n % 10 == 0 { "skip" } else { "other" }: ""});
@@ -63,7 +64,8 @@ fn a_shared_list_has_the_bytes_of_the_first_one_in_every_format() {
         (format!("{exact}&limit=90"), "Accept: application/yaml\r\n"),
         ("watch=1&timeoutSeconds=1".to_owned(), PROTOBUF),
     ] {
-        let (reused, first) = (work(&mut client)[2], list(&mut client, &query, headers));
+        let reused = work(&mut client)[2];
+        let first = list(&mut client, &query, headers);
         // A sweep makes the server forget that the list was requested.
         let is_shared = (0..4).any(|_| {
             assert!(list(&mut client, &query, headers) == first, "{query} {headers}");

@@ -191,7 +191,8 @@ impl User<'_> {
     }
 
     fn write_once(&mut self) {
-        let ((namespace, name), color) = (self.pick(), COLORS[self.random.below(3)]);
+        let (namespace, name) = self.pick();
+        let color = COLORS[self.random.below(3)];
         let url = format!("/api/v1/namespaces/{namespace}/podtemplates/{name}");
         match self.random.below(8) {
             0 => drop(self.write("DELETE", &url, None)),
@@ -211,7 +212,8 @@ impl User<'_> {
     }
 
     fn read_once(&mut self) -> Option<()> {
-        let (scope, least) = (Scope::random(&mut self.random), self.run.acknowledged.load(SeqCst));
+        let scope = Scope::random(&mut self.random);
+        let least = self.run.acknowledged.load(SeqCst);
         match self.random.below(6) {
             0 | 1 => {
                 let (namespace, name) = self.pick();
@@ -236,7 +238,9 @@ impl User<'_> {
     fn list(&mut self, scope: Scope, query: &str, least: i64) -> Option<i64> {
         let limit = [0, 15, 50][self.random.below(3)];
         let mut page = self.get(&scope.url(&format!("limit={limit}&{query}")))?;
-        let (revision, mut items, mut totals) = (revision_of(&page), Vec::new(), Vec::new());
+        let revision = revision_of(&page);
+        let mut items = Vec::new();
+        let mut totals = Vec::new();
         loop {
             assert_eq!(revision_of(&page), revision, "all pages are of one revision");
             items.extend(page["items"].as_array().unwrap().iter().map(Version::served));
@@ -270,11 +274,13 @@ impl User<'_> {
             );
             let Some(response) = self.send("GET", &scope.url(&query), None) else { continue };
             assert_eq!(response.status, 200, "{}", response.text());
-            let (mut events, mut until) = (Vec::new(), after);
+            let mut events = Vec::new();
+            let mut until = after;
             position = Some(after);
             for event in serde_json::Deserializer::from_slice(&response.body).into_iter::<Value>() {
                 let event = event.unwrap();
-                let (kind, object) = (event["type"].as_str().unwrap(), &event["object"]);
+                let kind = event["type"].as_str().unwrap();
+                let object = &event["object"];
                 if kind == "ERROR" {
                     position = position.filter(|_| object["code"] != 410);
                     break;
@@ -348,7 +354,8 @@ impl History {
                 assert_eq!(*items, expected, "{scope:?} at {revision}");
             }
             Seen::Watch { scope, after, until, events } => {
-                let (mut state, mut expected) = (self.at(*after), Vec::new());
+                let mut state = self.at(*after);
+                let mut expected = Vec::new();
                 for (revision, path, new) in self.after(*after).take_while(|one| one.0 <= *until) {
                     let old = state.insert(path, new.as_ref()).flatten();
                     let [old, new] =
@@ -393,7 +400,8 @@ fn check(
             threads.spawn(move || {
                 let mut user = user(100 + part as u64);
                 for number in (part..2 * NAMES).step_by(10) {
-                    let (namespace, name) = (NAMESPACES[number % 2], format!("t{}", number / 2));
+                    let namespace = NAMESPACES[number % 2];
+                    let name = format!("t{}", number / 2);
                     wait_for("it is created", || user.create(namespace, &name, COLORS[number % 3]));
                 }
             });

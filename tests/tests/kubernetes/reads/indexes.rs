@@ -89,7 +89,8 @@ fn a_write_at_one_member_is_in_the_next_list_of_another() {
                 model.insert(path, (node, revision));
             }
             let (scope, prefix) = [("", ""), ("namespaces/default/", "default/")][random.below(2)];
-            let (api, node) = (&mut apis[random.below(3)], ["a", "ab"][random.below(2)]);
+            let api = &mut apis[random.below(3)];
+            let node = ["a", "ab"][random.below(2)];
             let selector = match random.below(3) {
                 0 => format!("fieldSelector=spec.nodeName%3D{node}"),
                 1 => format!("labelSelector=node%3D{node}"),

@@ -5,6 +5,7 @@ mod history;
 mod indexes;
 mod pages;
 mod quiet_watches;
+mod shards;
 mod watch_cache;
 mod watch_gzip;
 mod watch_websocket;

@@ -61,7 +61,8 @@ fn expect_updates(watch: &mut Connection, first: usize) {
 fn change_is_read_once_and_encoded_once_per_format_on_four_cores() {
     let server = Server::start(&FLAGS);
     let mut client = server.api.connect();
-    let (mut watches, mut in_protobuf) = (Vec::new(), Vec::new());
+    let mut watches = Vec::new();
+    let mut in_protobuf = Vec::new();
     write(&mut client, |version| {
         let path = |selector| format!("{MAPS}?watch=1&resourceVersion={version}&{selector}");
         let selectors = ["", "labelSelector=a%3Db", "fieldSelector=metadata.name%3Dm"];

@@ -46,8 +46,8 @@ fn go_clients_get_each_compressed_event_without_waiting_for_the_next() {
         return kubectl::skipped("compressed watches");
     }
     let server = Server::start(&["--cores=1", "--emulated-version=1.37", "--controllers=-*"]);
-    let (kubectl, path) =
-        (Kubectl::new(server.directory.path()), format!("{MAPS}?watch=1&{STREAMED}"));
+    let kubectl = Kubectl::new(server.directory.path());
+    let path = format!("{MAPS}?watch=1&{STREAMED}");
     let start = |number| {
         kubectl.start(&[
             "get",

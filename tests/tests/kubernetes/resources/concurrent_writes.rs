@@ -16,7 +16,8 @@ fn at_once(
     servers: &[ApiServer],
     request: impl Fn(&mut Connection, usize) -> Response + Sync,
 ) -> Vec<u16> {
-    let (barrier, request) = (&std::sync::Barrier::new(CLIENTS), &request);
+    let barrier = &std::sync::Barrier::new(CLIENTS);
+    let request = &request;
     let mut codes: Vec<u16> = std::thread::scope(|threads| {
         let spawn = |client: usize| {
             let mut connection = servers[client % servers.len()].connect();
@@ -163,7 +164,8 @@ fn collections_and_dependents_of_several_pages_are_deleted() {
     const EACH: usize = 25;
     let server = Server::start(&[]);
     let mut client = server.api.connect();
-    let (maps, secrets) = (format!("{DEFAULT}/configmaps"), format!("{DEFAULT}/secrets"));
+    let maps = format!("{DEFAULT}/configmaps");
+    let secrets = format!("{DEFAULT}/secrets");
     let uid =
         client.create(&maps, &json!({"metadata": {"name": "owner"}}))["metadata"]["uid"].clone();
     let owners = json!([{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": uid, "blockOwnerDeletion": true}]);

@@ -1,11 +1,14 @@
 //! The server deletes nothing that Kubernetes would keep, and leaves nothing that it would delete.
 
 use std::process::Command;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 
 use mainstay_tests::api::Connection;
+use mainstay_tests::extension;
+use mainstay_tests::kubelet::Head;
 use mainstay_tests::process::{self, Directory};
+use mainstay_tests::tls::Authority;
 use mainstay_tests::wait::wait_for;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Value, json};
@@ -164,6 +167,50 @@ fn owners_and_namespaces_wait_for_an_aggregated_server_and_say_so() {
     delete(&mut client, &format!("{SERVICES}/v1.example.com"));
     until_gone(&mut client, &format!("{OWNERS}/o"));
     until_gone(&mut client, &format!("{NAMESPACES}/a"));
+}
+
+#[test]
+fn an_orphan_deletion_waits_for_the_dependents_in_an_aggregated_server_that_has_just_returned() {
+    // The test takes the part of a controller manager that has not discovered the server yet.
+    let (_server, mut client) = start(&["--controllers=-*"]);
+    let uid = client.create(SECRETS, &named("o"))["metadata"]["uid"].clone();
+    let owners = json!([{"apiVersion": "v1", "kind": "Secret", "name": "o", "uid": uid}]);
+    let owners = Arc::new(Mutex::new(owners));
+    let served = owners.clone();
+    let document = move |head: &Head| match head.target.split('?').next()? {
+        "/apis/things.test/v1" => Some(json!({
+            "kind": "APIResourceList", "apiVersion": "v1", "groupVersion": "things.test/v1",
+            "resources": [{"name": "things", "namespaced": true, "kind": "Thing", "verbs": ["list", "watch", "delete"]}],
+        })),
+        "/apis/things.test/v1/namespaces/a/things" => Some(json!({
+            "items": [{"metadata": {"name": "one", "ownerReferences": *served.lock().unwrap()}}],
+        })),
+        _ => None,
+    };
+    let trust = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication";
+    let trust = client.get(trust).json()["data"]["requestheader-client-ca-file"].take();
+    let authority = Authority::new("things");
+    let identity = authority.sign("things", &["things.a.svc"], 2);
+    let address = extension::start_with(&identity, trust.as_str().unwrap(), document);
+    client.create("/api/v1/namespaces/a/services", &json!({
+        "metadata": {"name": "things"}, "spec": {"type": "ExternalName", "externalName": "localhost"},
+    }));
+    client.create("/apis/apiregistration.k8s.io/v1/apiservices", &json!({"metadata": {"name": "v1.things.test"}, "spec": {
+        "group": "things.test", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1,
+        "service": {"namespace": "a", "name": "things", "port": address.port()}, "caBundle": base64(&authority.pem),
+    }}));
+    wait_for("it is served", || client.get("/apis/things.test/v1").status == 200);
+
+    let owner = format!("{SECRETS}/o");
+    delete(&mut client, &format!("{owner}?propagationPolicy=Orphan"));
+    let finish = json!({"metadata": {"finalizers": null}});
+    let refusal = wait_for("its resources are known", || {
+        Some(patch(&mut client, &owner, MERGE, &finish)).filter(|response| response.status != 429)
+    });
+    assert!(refusal.message().contains("\"one\" is not orphaned"), "{}", refusal.text());
+    *owners.lock().unwrap() = json!([]);
+    assert_eq!(patch(&mut client, &owner, MERGE, &finish).status, 200);
+    assert_eq!(client.get(&owner).status, 404);
 }
 
 #[test]

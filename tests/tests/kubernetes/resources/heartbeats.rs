@@ -27,7 +27,8 @@ fn create(connection: &mut Connection) -> Value {
 fn one_of_concurrent_heartbeats_wins() {
     let processors = std::thread::available_parallelism().unwrap().get();
     for cores in 1..=processors.min(2) {
-        let (directory, cores) = (Directory::new(), format!("--cores={cores}"));
+        let directory = Directory::new();
+        let cores = format!("--cores={cores}");
         let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1", &cores]);
         let api = ApiServer::of(&server, directory.path());
         let mut connections = [(); 4].map(|()| api.connect());
@@ -65,8 +66,10 @@ fn revoked_permission_applies_to_open_connections() {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
     let api = ApiServer::of(&server, directory.path());
-    let (mut admin, mut holder) = (api.connect(), api.connect_as("holder", &[]));
-    let (mut lease, mut micros) = (create(&mut admin), 0..);
+    let mut admin = api.connect();
+    let mut holder = api.connect_as("holder", &[]);
+    let mut lease = create(&mut admin);
+    let mut micros = 0..;
     let mut renew_until = |status: u16| {
         wait_for(&format!("a renewal gets {status}"), || {
             let response = holder.put(LEASE, &renewed(&lease, micros.next().unwrap()));
@@ -90,7 +93,8 @@ fn heartbeat_racing_a_deletion_gets_a_conflict_and_creates_nothing() {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
     let api = ApiServer::of(&server, directory.path());
-    let (mut node, mut admin) = (api.connect(), api.connect());
+    let mut node = api.connect();
+    let mut admin = api.connect();
     for round in 0..100 {
         let first = create(&mut node);
         let lease =

@@ -16,4 +16,5 @@ mod resource_rules;
 mod service_ranges;
 mod sizes;
 mod subresources;
+mod upstream_rules;
 mod versions;

@@ -265,17 +265,16 @@ fn pods_and_services_are_reached_and_this_machine_is_not() {
         "apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"},
         "spec": {"ports": [{"name": "http", "port": 80}]},
     });
-    let endpoints = json!({
-        "apiVersion": "v1", "kind": "Endpoints", "metadata": {"name": "web"},
-        "subsets": [{
-            "addresses": [{
-                "ip": address,
-                "targetRef": {"kind": "Pod", "namespace": "default", "name": "web"},
-            }],
-            "ports": [{"name": "http", "port": port}],
+    let slice = json!({
+        "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4",
+        "metadata": {"name": "web-1", "labels": {"kubernetes.io/service-name": "web"}},
+        "endpoints": [{
+            "addresses": [address],
+            "targetRef": {"kind": "Pod", "namespace": "default", "name": "web"},
         }],
+        "ports": [{"name": "http", "port": port}],
     });
-    let all = json!({"apiVersion": "v1", "kind": "List", "items": [service, endpoints]});
+    let all = json!({"apiVersion": "v1", "kind": "List", "items": [service, slice]});
     kubectl.ok_with(&["create", "-f", "-"], &all.to_string());
     let of_pod = format!("/api/v1/namespaces/default/pods/web:{port}/proxy");
     for base in [
@@ -289,8 +288,8 @@ fn pods_and_services_are_reached_and_this_machine_is_not() {
     }
     for (path, expected) in [
         ("services/web:81/proxy/", "no service port 81 found for service \"web\""),
-        ("services/web:none/proxy/", "no endpoints available for service \"web:none\""),
-        ("services/none/proxy/", "services \"none\" not found"),
+        ("services/web:none/proxy/", "no endpoints available for service \"web\""),
+        ("services/none:80/proxy/", "services \"none\" not found"),
         ("pods/web/proxy/?dryRun=All", "dryRun is not supported"),
         ("pods/web:1/proxy/", "error trying to reach service: dial tcp"),
         ("pods/ftp:web:1/proxy/", "invalid pod request \"ftp:web:1\""),

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, patch};
+use crate::support::{MERGE, Server, patch, read_events};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
@@ -48,12 +48,40 @@ fn a_pod_group_gets_its_finalizer_only_with_the_feature_gate() {
         let gate = format!("--feature-gates=GenericWorkload={is_on}");
         let server = Server::start(&[
             "--cores=1",
+            "--emulated-version=1.36",
             "--runtime-config=scheduling.k8s.io/v1alpha2=true",
             &gate,
         ]);
         let group = json!({"metadata": {"name": "g"}, "spec": {"schedulingPolicy": {"basic": {}}}});
         let created = server.api.connect().create(GROUPS, &group);
         assert_eq!(created["metadata"]["finalizers"].is_array(), is_on);
+    }
+}
+
+#[test]
+fn the_release_decides_on_the_versions_of_removals_and_of_gets() {
+    let revision = |object: &Value| object["metadata"]["resourceVersion"].clone();
+    for (release, has_revisions, refusal) in [("1.37", false, 400), ("1.38", true, 422)] {
+        let flag = format!("--emulated-version={release}");
+        let server = Server::start(&["--cores=1", "--controllers=-*", &flag]);
+        let mut client = server.api.connect();
+        let created = client.create(MAPS, &json!({"metadata": {"name": "a"}}));
+        assert_eq!(client.get(&format!("{MAPS}/a?resourceVersion=x")).status, refusal);
+        let status = client.ask("DELETE", &format!("{MAPS}/a"), "", None).json();
+        client.create(MAPS, &json!({"metadata": {"name": "b", "finalizers": ["example.com/f"]}}));
+        let path = format!("{MAPS}/b");
+        let marked = client.ask("DELETE", &path, "", None).json();
+        let finished = json!({"metadata": {"finalizers": null}});
+        let removed = patch(&mut client, &path, MERGE, &finished).json();
+        let after = created["metadata"]["resourceVersion"].as_str().unwrap();
+        client.begin("GET", &format!("{MAPS}?watch=1&resourceVersion={after}"), "", 0).unwrap();
+        let events = read_events(&mut client, 4);
+        let expected = if has_revisions {
+            [revision(&events[0]["object"]), revision(&events[3]["object"])]
+        } else {
+            [Value::Null, revision(&marked)]
+        };
+        assert_eq!([revision(&status), revision(&removed)], expected, "{release}");
     }
 }
 

@@ -21,7 +21,8 @@ fn every_advertised_path_method_and_media_type_is_served() {
     let scale = json!({"specReplicasPath": ".spec.n", "statusReplicasPath": ".status.n"});
     custom["subresources"] = json!({"status": {}, "scale": scale});
     define(&api, &[custom]);
-    let (mut count, mut failures) = (0, Vec::new());
+    let mut count = 0;
+    let mut failures = Vec::new();
     for entry in api.get("/openapi/v3").json()["paths"].as_object().unwrap().values() {
         let document = api.get(entry["serverRelativeURL"].as_str().unwrap()).json();
         for (path, method, operation) in operations(&document) {

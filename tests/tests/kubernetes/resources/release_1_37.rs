@@ -61,7 +61,8 @@ fn rules_have_the_functions_and_estimated_costs_of_the_release() {
             ("self.inner.metadata.name.contains(self.metadata.name)", is_new),
             ("self.text.contains(self.text)", false),
             ("matches(self.text, self.text)", !is_new),
-            ("[1].includes(1)", is_new),
+            ("[1].includes(1)", false),
+            ("self.`text` == ''", is_new),
         ] {
             let response = client
                 .post(&format!("{DEFINITIONS}?dryRun=All"), &definition(properties.clone(), rule));
@@ -81,10 +82,10 @@ fn rules_run_as_in_the_release() {
 }
 
 #[test]
-fn a_stored_rule_with_includes_still_runs_after_a_downgrade() {
+fn a_stored_rule_with_new_syntax_still_runs_after_a_downgrade() {
     let mut server = Server::start(&["--cores=1", "--emulated-version=1.37"]);
     let set = json!({"type": "array", "maxItems": 9, "x-kubernetes-list-type": "set", "items": {"type": "integer"}});
-    let rule = "self.a.includes(2) && !'ab'.includes('a') && 'a'.includes('a') && self.a != [2, 2] && self.a + [3] + [3] == [3, 2, 1]";
+    let rule = "2 in self.`a` && self.a != [2, 2] && self.a + [3] + [3] == [3, 2, 1]";
     define(&mut server.api.connect(), json!({"a": set}), rule);
     for release in ["--emulated-version=1.37", "--emulated-version=1.36"] {
         server.process.kill();
@@ -111,7 +112,19 @@ fn a_new_set_of_objects_gets_a_warning() {
 
 #[test]
 fn an_apply_can_set_a_structure_to_null() {
-    at_both(|client, is_new| {
+    at_both(|client, _| {
+        let ingress = "/apis/networking.k8s.io/v1/namespaces/default/ingresses/i?fieldManager=m";
+        let service = json!({"service": {"name": "s", "port": {"number": 1}}});
+        for (backend, expected) in [(service.clone(), service), (json!({}), Value::Null)] {
+            let body = json!({
+                "apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "i"},
+                "spec": {"defaultBackend": backend, "rules": [{"host": "a"}]},
+            });
+            let response = patch(client, ingress, APPLY, &body);
+            assert!(response.status < 300, "{}", response.text());
+            assert_eq!(response.json()["spec"]["defaultBackend"], expected);
+        }
+
         let text = json!({"type": "string"});
         let inner = json!({"type": "object", "nullable": true, "required": ["c"], "properties": {"c": text}});
         let list = json!({
@@ -129,12 +142,60 @@ fn an_apply_can_set_a_structure_to_null() {
         };
         assert_eq!(apply(json!({"c": "d"})).status, 201);
         let response = apply(Value::Null);
-        assert_eq!(
-            response.json()["a"] == json!([{"k": "1", "b": null}]),
-            is_new,
-            "{}",
-            response.text()
-        );
+        assert_eq!(response.json()["a"], json!([{"k": "1", "b": null}]), "{}", response.text());
+    });
+}
+
+#[test]
+fn the_proxy_of_a_service_follows_the_endpoints_of_the_release() {
+    at_both(|client, is_new| {
+        client.create(&format!("{DEFAULT}/pods"), &pod("p", json!([])));
+        let addresses = json!({"podIP": "10.1.1.1", "podIPs": [{"ip": "10.1.1.1"}]});
+        set_status(client, &format!("{DEFAULT}/pods/p"), addresses);
+        // No pod has this address, so nothing is dialed.
+        let pod = json!({"kind": "Pod", "namespace": "default", "name": "p"});
+        let slice = json!({
+            "metadata": {"name": "s-1", "labels": {"kubernetes.io/service-name": "s"}}, "addressType": "IPv4",
+            "ports": [{"port": 80}], "endpoints": [{"addresses": ["10.1.1.2"], "targetRef": pod}],
+        });
+        client.create("/apis/discovery.k8s.io/v1/namespaces/default/endpointslices", &slice);
+        let response = client.get(&format!("{DEFAULT}/services/s/proxy/"));
+        let expected = if is_new { "no endpoints available for service" } else { "not found" };
+        assert!(response.text().contains(expected), "{}", response.text());
+    });
+}
+
+#[test]
+fn a_malformed_patch_has_the_error_of_the_release() {
+    at_both(|client, is_new| {
+        for (content_type, body, message) in [
+            ("merge-patch+json", "{", "invalid JSON patch"),
+            ("apply-patch+yaml", "a: [", "error encoding patch: yaml"),
+            ("apply-patch+yaml", "1", "error decoding patch: error unmarshaling JSON"),
+        ] {
+            let header = format!("Content-Type: application/{content_type}\r\n");
+            let path = format!("{DEFAULT}?fieldManager=m");
+            let response = client.ask("PATCH", &path, &header, Some(body.to_owned()));
+            assert_eq!(
+                (response.status, response.text().contains(message)),
+                (400, is_new),
+                "{body}"
+            );
+        }
+    });
+}
+
+#[test]
+fn the_reason_of_a_refusal_names_its_authorizer() {
+    at_both(|client, is_new| {
+        let secret =
+            json!({"verb": "get", "resource": "secrets", "namespace": "default", "name": "s"});
+        let spec = json!({"user": "system:node:n", "groups": ["system:nodes"], "resourceAttributes": secret});
+        let reviews = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
+        let review = client.create(reviews, &json!({"spec": spec}));
+        let name = if is_new { "node: " } else { "" };
+        let reason = format!("{name}no relationship found between node 'n' and this object");
+        assert_eq!(review["status"]["reason"], reason);
     });
 }
 
@@ -163,10 +224,8 @@ fn nodes_report_user_namespaces_and_csi_nodes_have_a_status() {
 #[test]
 fn a_forbidden_eviction_names_its_budget() {
     at_both(|client, is_new| {
-        let (budgets, path) = (
-            "/apis/policy/v1/namespaces/default/poddisruptionbudgets",
-            format!("{DEFAULT}/pods/p"),
-        );
+        let budgets = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
+        let path = format!("{DEFAULT}/pods/p");
         client.create(&format!("{DEFAULT}/pods"), &pod("p", json!([])));
         set_status(
             client,
@@ -210,10 +269,9 @@ fn only_the_effective_storage_class_is_shown_as_the_default() {
 }
 
 #[test]
-fn a_capacity_range_is_not_negative() {
+fn a_capacity_range_with_a_step_is_not_negative() {
     at_both(|client, is_new| {
-        let capacity =
-            json!({"value": "4", "requestPolicy": {"default": "1", "validRange": {"min": "-1"}}});
+        let capacity = json!({"value": "4", "requestPolicy": {"default": "1", "validRange": {"min": "-1", "step": "1"}}});
         let slice = json!({"metadata": {"name": "s"}, "spec": {
             "driver": "example.com", "nodeName": "n", "pool": {"name": "p", "resourceSliceCount": 1},
             "devices": [{"name": "d", "allowMultipleAllocations": true, "capacity": {"c": capacity}}],
@@ -251,7 +309,8 @@ fn moving_cpu_between_containers_takes_no_quota() {
 fn a_bound_claim_says_whether_a_pod_uses_it() {
     let server = Server::start(&["--cores=1", "--emulated-version=1.37"]);
     let client = &mut server.api.connect();
-    let (claims, pods) = (format!("{DEFAULT}/persistentvolumeclaims"), format!("{DEFAULT}/pods"));
+    let claims = format!("{DEFAULT}/persistentvolumeclaims");
+    let pods = format!("{DEFAULT}/pods");
     let spec =
         json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}});
     let ephemeral =
@@ -284,4 +343,79 @@ fn a_bound_claim_says_whether_a_pod_uses_it() {
     expect(client, json!([null, "False", "True", "True"]));
     client.ask("DELETE", &format!("{pods}/p"), "", None);
     expect(client, json!([null, "True", "True", "True"]));
+}
+
+#[test]
+fn only_its_signer_answers_a_pod_certificate_request() {
+    const REQUESTS: &str = "/apis/certificates.k8s.io/v1/namespaces/default/podcertificaterequests";
+    const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
+    let server = Server::start(&["--cores=1"]);
+    let mut admin = server.api.connect();
+    let lines = include_str!("../../../differential/pod_request.pem").lines();
+    let request: String = lines.filter(|line| !line.starts_with('-')).collect();
+    admin.create(
+        REQUESTS,
+        &json!({"metadata": {"name": "a"}, "spec": {
+            "signerName": "example.com/a", "podName": "a", "podUID": "a", "serviceAccountName": "a",
+            "serviceAccountUID": "a", "nodeName": "a", "nodeUID": "a", "stubPKCS10Request": request,
+        }}),
+    );
+    let mut grant = |name: &str, verb: &str, resource: &str| {
+        let rule =
+            json!({"verbs": [verb], "apiGroups": ["certificates.k8s.io"], "resources": [resource]});
+        admin.create(
+            &format!("{RBAC}/clusterroles"),
+            &json!({"metadata": {"name": name}, "rules": [rule]}),
+        );
+        admin.create(
+            &format!("{RBAC}/clusterrolebindings"),
+            &json!({
+                "metadata": {"name": name}, "roleRef": {"kind": "ClusterRole", "name": name},
+                "subjects": [{"kind": "User", "name": "u"}],
+            }),
+        );
+    };
+    let denied = json!({"type": "Denied", "status": "True", "reason": "A", "lastTransitionTime": "2020-01-02T03:04:05Z"});
+    let deny = || {
+        let status = json!({"status": {"conditions": [denied]}});
+        patch(&mut server.api.connect_as("u", &[]), &format!("{REQUESTS}/a/status"), MERGE, &status)
+    };
+    grant("status", "patch", "podcertificaterequests/status");
+    let refusal = deny();
+    let expected = r#"spec.signerName: Forbidden: User "u" is not permitted to "sign" for signer "example.com/a""#;
+    assert!(refusal.message().ends_with(expected), "{}", refusal.text());
+    grant("sign", "sign", "signers");
+    assert_eq!(deny().status, 200);
+}
+
+#[test]
+fn reviews_scales_and_csi_nodes_follow_the_release() {
+    at_both(|client, is_new| {
+        let review = json!({"spec": {"user": "a"}});
+        let refusal =
+            client.post("/apis/authorization.k8s.io/v1/subjectaccessreviews", &review).json();
+        let field = if is_new { "spec" } else { "spec.resourceAttributes" };
+        assert_eq!(refusal["details"]["causes"][0]["field"], field);
+
+        const CONTROLLERS: &str = "/api/v1/namespaces/default/replicationcontrollers";
+        let mut template = pod("a", json!([]));
+        template["metadata"] = json!({"labels": {"a": "a"}});
+        client.create(
+            CONTROLLERS,
+            &json!({"metadata": {"name": "a"}, "spec": {"template": template}}),
+        );
+        for metadata in [json!({"labels": {"!": ""}}), json!({"finalizers": ["plain"]})] {
+            let scaled = patch(
+                client,
+                &format!("{CONTROLLERS}/a/scale"),
+                MERGE,
+                &json!({"metadata": metadata}),
+            );
+            assert_eq!(scaled.status, if is_new { 200 } else { 422 }, "{metadata}");
+        }
+
+        let node =
+            client.create("/apis/storage.k8s.io/v1/csinodes", &json!({"metadata": {"name": "a"}}));
+        assert_eq!(node.get("status"), is_new.then_some(&json!({})));
+    });
 }

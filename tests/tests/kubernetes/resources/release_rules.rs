@@ -11,8 +11,8 @@ const PODS: &str = "/api/v1/namespaces/default/pods";
 const TEMPLATES: &str = "/api/v1/namespaces/default/podtemplates";
 
 fn start(minor: u8, gates: &str) -> TestServer {
-    let (release, gates) =
-        (format!("--emulated-version=1.{minor}"), format!("--feature-gates={gates}"));
+    let release = format!("--emulated-version=1.{minor}");
+    let gates = format!("--feature-gates={gates}");
     TestServer::open(&[
         "--cores=1",
         "--disable-admission-plugins=ServiceAccount",
@@ -31,7 +31,8 @@ fn send(server: &TestServer, method: &str, path: &str, body: &Value) -> (u16, Va
 
 /// A pod with one container. `spec` and `container` add to it.
 fn pod(name: &str, mut spec: Value, mut container: Value) -> Value {
-    (container["name"], container["image"]) = (json!("c"), json!("i"));
+    container["name"] = json!("c");
+    container["image"] = json!("i");
     spec["containers"] = json!([container]);
     json!({"metadata": {"name": name}, "spec": spec})
 }
@@ -165,7 +166,8 @@ fn certificate_signers(server: &TestServer, is_new: bool) {
     let node = server.user("system:node:a", &["system:nodes"]);
     // It lacks its key, so validation refuses what admission lets through.
     let code = |signer: &str| {
-        let (mut request, group) = (request.clone(), "/apis/certificates.k8s.io/v1beta1");
+        let mut request = request.clone();
+        let group = "/apis/certificates.k8s.io/v1beta1";
         request["spec"]["signerName"] = signer.into();
         let path = format!("{group}/namespaces/default/podcertificaterequests");
         server.ask(&node, "POST", &path, &request.to_string()).code
@@ -194,18 +196,10 @@ fn definitions_table(server: &TestServer, is_new: bool) {
         }}),
     );
     let time = &created["metadata"]["creationTimestamp"];
-    let expected = match is_new {
-        true => json!([
-            "boxes.a.example",
-            "Cluster",
-            "v1,v2(storage)",
-            time,
-            "a.example",
-            "Box",
-            "b",
-            true
-        ]),
-        false => json!(["boxes.a.example", time]),
+    let expected = if is_new {
+        json!(["boxes.a.example", "Cluster", "v1,v2(storage)", time, "a.example", "Box", "b", true])
+    } else {
+        json!(["boxes.a.example", time])
     };
     let admin =
         server.admin().clone().saying("Accept", "application/json;as=Table;v=v1;g=meta.k8s.io");
@@ -224,8 +218,8 @@ fn reviews(server: &TestServer, is_new: bool) {
     });
     let hooks = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
     server.create(hooks, json!({"metadata": {"name": "a"}, "webhooks": [hook]}));
-    let (secrets, secret) =
-        ("/api/v1/namespaces/default/secrets", json!({"metadata": {"generateName": "a"}}));
+    let secrets = "/api/v1/namespaces/default/secrets";
+    let secret = json!({"metadata": {"generateName": "a"}});
     wait_for("the webhook is called", || send(server, "POST", secrets, &secret).0 != 201);
     let review = json!({"spec": {"token": "a"}});
     let (code, _) = send(server, "POST", "/apis/authentication.k8s.io/v1/tokenreviews", &review);

@@ -40,18 +40,25 @@ fn each_release_has_its_own_api() {
     for (flag, minor, policies, bundles, fields) in [
         ("--emulated-version=kube=1.34", "34", 404, 404, json!([null, null])),
         ("--emulated-version=1.35", "35", 404, 404, json!(["host", null])),
-        ("--feature-gates=HostnameOverride=false", "36", 200, 404, json!([null, null])),
-        ("--emulated-version=1.37", "37", 200, 200, json!(["host", null])),
+        (
+            "--emulated-version=1.36 --feature-gates=HostnameOverride=false",
+            "36",
+            200,
+            404,
+            json!([null, null]),
+        ),
+        ("--emulated-version=", "37", 200, 200, json!(["host", null])),
+        ("--emulated-version=1.38", "38", 200, 200, json!(["host", null])),
     ] {
         let directory = Directory::new();
-        let (_server, api) = start(&directory, &[flag]);
+        let (_server, api) = start(&directory, &Vec::from_iter(flag.split(' ')));
         let version = api.get("/version").json();
         assert_eq!([&version["minor"], &version["emulationMinor"]], [minor; 2]);
         assert_eq!([api.get(POLICIES).status, api.get(BUNDLES).status], [policies, bundles]);
 
         let created = api.post(TEMPLATES, &template("t"));
         assert_eq!(new_fields(&created.json()), fields, "{flag}: {}", created.text());
-        let knows_mode = minor == "37";
+        let knows_mode = minor >= "37";
         assert_eq!(created.warnings().len(), usize::from(!knows_mode), "{:?}", created.warnings());
         let strict = api.post(&format!("{TEMPLATES}?fieldValidation=Strict"), &template("u"));
         let unknown = r#"unknown field "template.spec.volumes[0].emptyDir.mode""#;
@@ -62,14 +69,18 @@ fn each_release_has_its_own_api() {
         let driver = &document["components"]["schemas"]["io.k8s.api.storage.v1.CSIDriverSpec"];
         let is_described = driver["properties"]["serviceAccountTokenInSecrets"].is_object();
         assert_eq!(is_described, minor != "34");
+        let document = api.get("/openapi/v3/apis/batch/v1").json();
+        let rule = &document["components"]["schemas"]["io.k8s.api.batch.v1.PodFailurePolicyRule"];
+        assert_eq!(rule["properties"]["name"].is_object(), minor == "38");
     }
 }
 
 #[test]
 fn every_kind_of_write_treats_a_later_field_as_unknown() {
     let directory = Directory::new();
-    let (_server, api) = start(&directory, &[]);
-    let (path, sent) = (format!("{TEMPLATES}/t"), template("t"));
+    let (_server, api) = start(&directory, &["--emulated-version=1.36"]);
+    let path = format!("{TEMPLATES}/t");
+    let sent = template("t");
     assert_eq!(api.post(TEMPLATES, &sent).status, 201);
     let strict = format!("{path}?fieldValidation=Strict&fieldManager=m");
     assert_eq!(api.put(&strict, &sent).status, 400);
@@ -93,7 +104,8 @@ fn every_kind_of_write_treats_a_later_field_as_unknown() {
 #[test]
 fn objects_survive_moves_between_releases() {
     let directory = Directory::new();
-    let (path, class) = (format!("{TEMPLATES}/t"), format!("{CLASSES}/c"));
+    let path = format!("{TEMPLATES}/t");
+    let class = format!("{CLASSES}/c");
     let newest = ["--emulated-version=1.37", "--feature-gates=EmptyDirVolumeMode=true"];
     let (server, api) = start(&directory, &newest);
     let rule = json!({"taint": {"key": "k", "effect": "NoSchedule"}});
@@ -134,4 +146,82 @@ fn objects_survive_moves_between_releases() {
     assert_eq!(listed["spec"]["extendedResourceName"], "a.b/c");
     assert_eq!(listed["metadata"]["labels"]["a"], "b");
     assert_eq!(api.get(&class).json()["apiVersion"], "resource.k8s.io/v1");
+}
+
+#[test]
+fn stored_objects_get_the_defaults_of_a_later_release_without_a_change() {
+    let directory = Directory::new();
+    let (server, api) = start(&directory, &["--emulated-version=1.36"]);
+    let labels = json!({"a": "b"});
+    let pod = json!({"containers": [{"name": "c", "image": "i"}]});
+    let template = json!({"metadata": {"labels": labels}, "spec": pod});
+    let kinds = [
+        (
+            "/apis/apps/v1/namespaces/default/statefulsets",
+            json!({"selector": {"matchLabels": labels}, "template": template}),
+            "/spec/updateStrategy/rollingUpdate/maxUnavailable",
+            json!(1),
+        ),
+        (
+            "/apis/storage.k8s.io/v1/csidrivers",
+            json!({}),
+            "/spec/preventPodSchedulingIfMissing",
+            json!(false),
+        ),
+    ];
+    let generations = kinds.each_ref().map(|(collection, spec, field, _)| {
+        let created = api.post(collection, &json!({"metadata": {"name": "a"}, "spec": spec}));
+        assert_eq!(created.status, 201, "{}", created.text());
+        assert_eq!(created.json().pointer(field), None);
+        created.json()["metadata"]["generation"].clone()
+    });
+    assert!(server.stop().success());
+
+    let (_server, api) = start(&directory, &["--emulated-version=1.37"]);
+    for ((collection, _, field, default), generation) in kinds.iter().zip(generations) {
+        assert_eq!(api.get(collection).json()["items"][0].pointer(field), Some(default));
+        let label = json!({"metadata": {"labels": labels}});
+        let labelled = api.merge(&format!("{collection}/a"), &label).json();
+        assert_eq!(labelled["metadata"]["generation"], generation, "{collection}");
+    }
+}
+
+#[test]
+fn an_equal_quantity_in_another_notation_is_no_change_of_an_immutable_field() {
+    let directory = Directory::new();
+    let (_server, api) = start(&directory, &[]);
+    let claims = "/api/v1/namespaces/default/persistentvolumeclaims";
+    let claim = |storage: &str| {
+        let resources = json!({"requests": {"storage": storage}});
+        json!({"metadata": {"name": "a"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": resources}})
+    };
+    assert_eq!(api.post(claims, &claim("1Ki")).status, 201);
+    for (storage, status) in [("1024", 200), ("1025", 422)] {
+        let reply = api.merge(&format!("{claims}/a"), &claim(storage));
+        assert_eq!(reply.status, status, "{}", reply.text());
+    }
+}
+
+#[test]
+fn a_consumed_counter_has_a_value_or_takes_one_from_the_claim() {
+    let gates = "--feature-gates=DRAPartitionableDevices=true,DRASharedConsumableCapacity=true";
+    for (flags, sent, stored) in [
+        (&["--emulated-version=1.37"][..], json!({}), json!({"value": "0"})),
+        (
+            &["--emulated-version=1.38", gates],
+            json!({"valueFrom": {"capacityName": "a"}}),
+            json!({"valueFrom": {"capacityName": "a"}}),
+        ),
+    ] {
+        let directory = Directory::new();
+        let (_server, api) = start(&directory, flags);
+        let consumed = json!([{"counterSet": "s", "counters": {"c": sent}}]);
+        let slice = json!({"metadata": {"name": "a"}, "spec": {
+            "driver": "a.example.com", "nodeName": "n", "pool": {"name": "p", "resourceSliceCount": 1},
+            "devices": [{"name": "d", "consumesCounters": consumed}],
+        }});
+        let reply = api.post("/apis/resource.k8s.io/v1/resourceslices", &slice);
+        let counter = &reply.json()["spec"]["devices"][0]["consumesCounters"][0]["counters"]["c"];
+        assert_eq!(counter, &stored, "{}", reply.text());
+    }
 }

@@ -9,7 +9,8 @@ const CORE: &str = "/api/v1/namespaces/default";
 #[test]
 fn a_watch_without_initial_events_starts_at_the_present() {
     let server = Server::start(&["--cores=1"]);
-    let (mut client, path) = (server.api.connect(), format!("{CORE}/secrets"));
+    let mut client = server.api.connect();
+    let path = format!("{CORE}/secrets");
     client.create(&path, &json!({"metadata": {"name": "earlier"}}));
     for version in ["", "0"] {
         let query = "watch=1&sendInitialEvents=false&resourceVersionMatch=NotOlderThan";
@@ -34,7 +35,8 @@ fn malformed_patches_get_400() {
     client.create(&format!("{CORE}/services"), &service);
     for spec in [json!({"ports": [{"$patch": "delete"}]}), json!({"ports": [{"name": "no-port"}]})]
     {
-        let (path, body) = (format!("{CORE}/services/s"), json!({"spec": spec}));
+        let path = format!("{CORE}/services/s");
+        let body = json!({"spec": spec});
         let response = patch(&mut client, &path, "application/strategic-merge-patch+json", &body);
         assert_eq!(response.status, 400, "{}", response.text());
     }
@@ -67,8 +69,8 @@ fn deprecated_options_have_the_codes_of_kube_apiserver() {
     ] {
         let map = json!({"metadata": {"name": name, "finalizers": finalizers}});
         client.create(&format!("{CORE}/configmaps"), &map);
-        let (path, lines) =
-            (format!("{CORE}/configmaps/{name}"), "Content-Type: application/json\r\n");
+        let path = format!("{CORE}/configmaps/{name}");
+        let lines = "Content-Type: application/json\r\n";
         assert_eq!(
             client.ask("DELETE", &path, lines, Some(options.to_string())).status,
             code,
@@ -81,8 +83,8 @@ fn deprecated_options_have_the_codes_of_kube_apiserver() {
 fn unknown_fields_of_a_json_patch_are_reported() {
     let server = Server::start(&["--cores=1"]);
     let body = r#"[{"op":"test","path":"/kind","value":"Namespace","foo":1},{"op":"remove","path":"/a","path":"/spec"}]"#;
-    let (path, lines) =
-        (format!("{CORE}?fieldValidation=Strict"), "Content-Type: application/json-patch+json\r\n");
+    let path = format!("{CORE}?fieldValidation=Strict");
+    let lines = "Content-Type: application/json-patch+json\r\n";
     let refused = server.api.connect().ask("PATCH", &path, lines, Some(body.to_owned())).json();
     let expected = r#"json patch unknown field "[0].foo", json patch duplicate field "[1].path""#;
     assert!(refused["message"].as_str().unwrap().ends_with(expected), "{refused}");

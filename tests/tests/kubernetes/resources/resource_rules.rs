@@ -116,7 +116,8 @@ fn job_rules_report_only_the_fields_at_fault() {
     let response = patch(&mut client, &format!("{jobs}/j/status"), MERGE, &status);
     assert_refused(&response, 422, "status.ready: Invalid value: 2: cannot set more ready pods");
 
-    (job["spec"]["completionMode"], job["spec"]["completions"]) = ("Indexed".into(), (-1).into());
+    job["spec"]["completionMode"] = "Indexed".into();
+    job["spec"]["completions"] = (-1).into();
     let response = client.post(jobs, &job);
     assert_refused(&response, 422, "spec.completions: Invalid value: -1");
     assert!(!response.text().contains("maxFailedIndexes"), "{}", response.text());

@@ -52,7 +52,9 @@ fn an_address_with_leading_zeros_is_allocated_where_it_is_accepted() {
 
 #[test]
 fn a_range_that_cannot_work_is_named_at_startup() {
-    let (family, overlap, v4) = ("IP family", "an address of this server", "203.0.113.1");
+    let family = "IP family";
+    let overlap = "an address of this server";
+    let v4 = "203.0.113.1";
     // The ranges at the first start and at the second, when the stored ones count.
     for (ranges, addresses, expected) in [
         (["198.51.100.0/24", "2001:db8:1::/112"], [v4, "2001:db8::1"], [None, Some(family)]),
@@ -81,7 +83,8 @@ fn the_stored_range_can_be_replaced() {
     process.kill();
     let server =
         Server::start_in(directory, &["--cores=1", "--service-cluster-ip-range=fd00::/112"]);
-    let (mut api, own) = (server.api.connect(), format!("{SERVICES}/kubernetes"));
+    let mut api = server.api.connect();
+    let own = format!("{SERVICES}/kubernetes");
     for path in ["/apis/networking.k8s.io/v1/servicecidrs/kubernetes", &own] {
         assert_eq!(api.ask("DELETE", path, "", None).status, 200);
     }

@@ -31,7 +31,8 @@ fn define_widgets(client: &mut Connection) {
 
 fn widget(metadata: Value, rest: Value) -> Value {
     let mut widget = rest;
-    (widget["apiVersion"], widget["kind"]) = ("example.com/v1".into(), "Widget".into());
+    widget["apiVersion"] = "example.com/v1".into();
+    widget["kind"] = "Widget".into();
     widget["metadata"] = metadata;
     widget
 }
@@ -44,7 +45,8 @@ fn create_pod(client: &mut Connection, name: &str) -> Value {
     let account = "/api/v1/namespaces/default/serviceaccounts/default";
     wait_for("the service account exists", || client.get(account).status == 200);
     let mut pod = template();
-    (pod["metadata"]["name"], pod["spec"]["nodeName"]) = (name.into(), "n".into());
+    pod["metadata"]["name"] = name.into();
+    pod["spec"]["nodeName"] = "n".into();
     client.create(PODS, &pod)
 }
 
@@ -100,7 +102,8 @@ fn scale_is_decoded_validated_and_tracked_like_any_object() {
         &format!("{DEPLOYMENTS}?fieldManager=creator"),
         &json!({"metadata": {"name": "d"}, "spec": spec}),
     );
-    let (deployment, scale) = (format!("{DEPLOYMENTS}/d"), format!("{DEPLOYMENTS}/d/scale"));
+    let deployment = format!("{DEPLOYMENTS}/d");
+    let scale = format!("{DEPLOYMENTS}/d/scale");
     let replicas = |count: Value| json!({"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "d"}, "spec": {"replicas": count}});
     let mut other_uid = replicas(3.into());
     other_uid["metadata"]["uid"] = "other".into();
@@ -186,7 +189,8 @@ fn eviction_marks_the_pod_unless_it_is_refused_or_a_dry_run() {
     }
     let mut older =
         with(json!({"preconditions": {"resourceVersion": pod["metadata"]["resourceVersion"]}}));
-    (older["apiVersion"], older["kind"]) = ("policy/v1beta1".into(), "Eviction".into());
+    older["apiVersion"] = "policy/v1beta1".into();
+    older["kind"] = "Eviction".into();
     let response = client.post(&eviction, &older);
     assert_eq!(response.status, 201, "{}", response.text());
     let pod = client.get(&format!("{PODS}/p")).json();
@@ -200,12 +204,13 @@ fn eviction_marks_the_pod_unless_it_is_refused_or_a_dry_run() {
 
 #[test]
 fn eviction_validates_the_pod_that_it_marks() {
-    let server = Server::start(&[]);
+    let server = Server::start(&["--emulated-version=1.36"]);
     let mut client = server.api.connect();
     let mut pod = create_pod(&mut client, "bound");
-    (pod["metadata"], pod["spec"]["nodeName"]) = (json!({"name": "p"}), Value::Null);
+    pod["metadata"] = json!({"name": "p"});
+    pod["spec"]["nodeName"] = Value::Null;
     client.create(PODS, &pod);
-    // A binding's annotations reach the pod without the pod's validation.
+    // Before 1.37, a binding's annotations reach the pod without the pod's validation.
     let annotations = json!({"scheduler.alpha.kubernetes.io/tolerations": r#"[{"key":"a b"}]"#});
     let binding =
         json!({"metadata": {"name": "p", "annotations": annotations}, "target": {"name": "n"}});
@@ -228,7 +233,8 @@ fn unacceptable_response_is_refused_before_the_write() {
     assert_eq!(post(reviews, table, json!({})).status, 406);
     let fallback = post(reviews, &format!("{table},application/json"), json!({}));
     assert_eq!(fallback.json()["kind"], "SelfSubjectReview");
-    let (maps, map) = ("/api/v1/namespaces/default/configmaps", json!({"metadata": {"name": "m"}}));
+    let maps = "/api/v1/namespaces/default/configmaps";
+    let map = json!({"metadata": {"name": "m"}});
     assert_eq!(post(maps, "text/html", map.clone()).status, 406);
     assert_eq!(post(maps, table, map).status, 201, "the refused request created nothing");
 }

@@ -21,7 +21,7 @@ fn wait_for_object(api: &TestServer, path: &str, condition: impl Fn(&Value) -> b
 #[test]
 fn disabled_versions_can_be_enabled() {
     let gate = "--feature-gates=CBORServingAndStorage=true";
-    let api = TestServer::open(&["--runtime-config=api/all=true", gate]);
+    let api = TestServer::open(&["--emulated-version=1.36", "--runtime-config=api/all=true", gate]);
     let gang = json!({"gang": {"minCount": 2}});
     for (version, plural, namespaced, name, spec) in [
         (

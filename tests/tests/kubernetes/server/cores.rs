@@ -54,9 +54,12 @@ fn an_acknowledged_grant_or_revocation_applies_on_every_core() {
     let reference = json!({"kind": "ClusterRole", "name": "r"});
     let binding = json!({"metadata": {"name": "b"}, "roleRef": reference, "subjects": subjects});
     let bindings = format!("{RBAC}/clusterrolebindings");
-    let switch = |writer: &mut Connection, on| match on {
-        true => drop(writer.create(&bindings, &binding)),
-        false => assert_eq!(writer.ask("DELETE", &format!("{bindings}/b"), "", None).status, 200),
+    let switch = |writer: &mut Connection, on| {
+        if on {
+            drop(writer.create(&bindings, &binding))
+        } else {
+            assert_eq!(writer.ask("DELETE", &format!("{bindings}/b"), "", None).status, 200)
+        }
     };
     let mut readers = on_each_core(|| server.api.connect_as("u7", &["system:authenticated"]));
     alternate(&server, &mut readers, switch, |reader| reader.get(MAPS).status == 200);
@@ -73,9 +76,12 @@ fn an_acknowledged_policy_or_definition_applies_on_every_core() {
     let bindings = format!("{ADMISSION}/validatingadmissionpolicybindings");
     let spec = json!({"policyName": "p", "validationActions": ["Deny"]});
     let binding = json!({"metadata": {"name": "b"}, "spec": spec});
-    let switch = |writer: &mut Connection, on| match on {
-        true => drop(writer.create(&bindings, &binding)),
-        false => assert_eq!(writer.ask("DELETE", &format!("{bindings}/b"), "", None).status, 200),
+    let switch = |writer: &mut Connection, on| {
+        if on {
+            drop(writer.create(&bindings, &binding))
+        } else {
+            assert_eq!(writer.ask("DELETE", &format!("{bindings}/b"), "", None).status, 200)
+        }
     };
     let map = json!({"metadata": {"name": "o"}});
     let is_refused = |client: &mut Connection, path: &str, object: &Value| {
@@ -89,8 +95,8 @@ fn an_acknowledged_policy_or_definition_applies_on_every_core() {
         let schema = json!({"type": "object", "required": required, "properties": {"a": {"type": "string"}}});
         json!([{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": schema}}])
     };
-    let (definitions, things) =
-        ("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", "/apis/a.example/v1/things");
+    let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    let things = "/apis/a.example/v1/things";
     let names = json!({"plural": "things", "kind": "Thing"});
     let spec = json!({"group": "a.example", "scope": "Cluster", "names": names, "versions": versions(&[])});
     clients[0]
@@ -108,7 +114,8 @@ fn an_acknowledged_policy_or_definition_applies_on_every_core() {
 #[test]
 fn the_writes_of_one_busy_connection_use_other_cores_and_are_audited_once() {
     let directory = Directory::new();
-    let (policy, log) = (directory.path().join("policy.yaml"), directory.path().join("audit.log"));
+    let policy = directory.path().join("policy.yaml");
+    let log = directory.path().join("audit.log");
     let rules = "[{level: Request, verbs: [create], resources: [{resources: [pods]}]}]";
     let text = format!("{{apiVersion: audit.k8s.io/v1, kind: Policy, rules: {rules}}}");
     std::fs::write(&policy, text).unwrap();

@@ -26,7 +26,8 @@ fn is_in(span: &Span, trace: u32) -> bool {
 
 #[test]
 fn an_administrators_trace_continues_through_webhooks_and_the_store() {
-    let (collector, directory) = (Collector::start(), Directory::new());
+    let collector = Collector::start();
+    let directory = Directory::new();
     let file = directory.path().join("tracing.yaml");
     let content = format!("kind: TracingConfiguration\nendpoint: 127.0.0.1:{}\n", collector.port);
     std::fs::write(&file, content).unwrap();
@@ -57,7 +58,8 @@ fn an_administrators_trace_continues_through_webhooks_and_the_store() {
     });
     let find = |name: &str| collector.find(|span| is_in(span, trace) && span.name == name);
     let request = find("POST /api/v1/namespaces/{:namespace}/configmaps");
-    let (call, commit) = (find("HTTP POST"), find("Commit"));
+    let call = find("HTTP POST");
+    let commit = find("Commit");
     assert_eq!(hex(&request.parent_id), PARENT_ID);
     assert_eq!((&call.parent_id, &commit.parent_id), (&request.id, &request.id));
     assert_eq!(request.attribute("audit-id").len(), 36);
@@ -75,7 +77,8 @@ fn an_administrators_trace_continues_through_webhooks_and_the_store() {
 
 #[test]
 fn etcd_calls_are_traced() {
-    let (collector, directory) = (Collector::start(), Directory::new());
+    let collector = Collector::start();
+    let directory = Directory::new();
     let address = format!("--distributed-tracing-address=127.0.0.1:{}", collector.port);
     let flags = [
         "--experimental-enable-distributed-tracing",
@@ -88,7 +91,8 @@ fn etcd_calls_are_traced() {
     command.env("OTEL_EXPORTER_OTLP_HEADERS", "authorization=Bearer%20a,tenant=b");
     let store = Mainstay::spawn(command);
     grpc::block_on(async {
-        let (client, parent) = (Client::connect(&store.etcd).await, traceparent(7));
+        let client = Client::connect(&store.etcd).await;
+        let parent = traceparent(7);
         let headers = [("content-type", "application/grpc"), ("traceparent", parent.as_str())];
         // A range without a key is invalid.
         client.raw("/etcdserverpb.KV/Range", &headers, grpc::frame(&())).await;
@@ -140,7 +144,7 @@ fn status_and_flags_are_served_without_secrets() {
     );
     assert_eq!(
         (&status["binaryVersion"], &status["emulationVersion"]),
-        (&json!("1.36.2"), &json!("1.36"))
+        (&json!("1.37.3"), &json!("1.37"))
     );
     assert!(status["uptimeSeconds"].is_u64() && status["paths"][0] == "/flagz", "{status}");
     let flags =
@@ -220,7 +224,7 @@ fn the_metrics_of_objects_and_the_version_are_as_clusterloader2_queries_them() {
     let labels = "{group=\"\",resource=\"secrets\"}";
     assert_eq!(value(&format!("apiserver_resource_objects{labels}")), 1.0);
     assert!(value(&format!("apiserver_resource_size_estimate_bytes{labels}")) > 50.0);
-    assert!(page.contains(",major=\"1\",minor=\"36\"} 1\n"));
+    assert!(page.contains(",major=\"1\",minor=\"37\"} 1\n"));
     assert!(page.contains("\napiserver_request_sli_duration_seconds_bucket{"));
     assert!(!page.contains("apiserver_request_duration_seconds"));
 }

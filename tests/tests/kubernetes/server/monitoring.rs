@@ -68,7 +68,7 @@ fn rules_and_dashboards_find_their_metrics() {
     };
     assert!(value("etcd_mvcc_db_total_size_in_bytes") < value("etcd_server_quota_backend_bytes"));
     assert_eq!(value(r#"apiserver_storage_objects{resource="namespaces"}"#), 4.0);
-    assert_eq!(value(r#"etcd_cluster_version{cluster_version="3.6"}"#), 1.0);
+    assert_eq!(value(r#"etcd_cluster_version{cluster_version="3.7"}"#), 1.0);
     if is_installed("promtool", "the format of /metrics") {
         let mut check = Command::new("promtool");
         let check = check.args(["check", "metrics"]).stdin(Stdio::piped()).stderr(Stdio::piped());
@@ -130,6 +130,35 @@ fn the_status_page_is_authorized_like_the_metrics() {
 }
 
 #[test]
+fn a_newer_program_is_named_in_the_log_and_on_every_status_page() {
+    let api = TestServer::open(&["--emulated-version=1.36"]);
+    for (caller, agent) in [
+        (Caller::nobody(), "kubelet/v1.37.0"),
+        (api.user("a", &[]), "kubectl/v1.37.0"),
+        (api.user("a", &[]), "kube-proxy/v1.36.9"),
+        (api.user("a", &[]), "kube-scheduler/v1.37.3 (linux/amd64) kubernetes/<b>/scheduler"),
+        (api.user("b", &[]), "kube-scheduler/v1.37.4 (linux/amd64) kubernetes/a/leader-election"),
+        (api.user("a", &[]), "kube-proxy/v1.37.0"),
+    ] {
+        api.get(&caller.saying("User-Agent", agent), "/api/v1/pods");
+    }
+    let expected = ["kube-proxy", "kube-scheduler"].map(|program| {
+        format!(
+            "{program} 1.37 is newer than this server, which serves Kubernetes 1.36. Unless the program \
+             emulates 1.36, it may wait for ever for an API that is missing. Start the server with \
+             --emulated-version=1.37, or run {program} 1.36"
+        )
+    });
+    expected.iter().for_each(|warning| api.server.wait_for_log(warning));
+    assert_eq!(api.server.stderr().matches("is newer than this server").count(), 2);
+    let path = "/metrics?view=summary";
+    for summary in [api.get(api.admin(), path).text, http::get(&api.server.etcd, path).body] {
+        let summary: serde_json::Value = serde_json::from_str(&summary).unwrap();
+        assert_eq!(summary["warnings"], json!(expected));
+    }
+}
+
+#[test]
 fn the_status_page_shows_live_figures() {
     if !is_installed("chromium", "the status page") {
         return;
@@ -145,6 +174,7 @@ fn the_status_page_shows_live_figures() {
         !api.get(api.admin(), "/metrics").text.contains("backup_last_success_timestamp_seconds 0")
     });
     http::get_as(&api.server.etcd, "/version", "User-Agent: <i>agent\r\n");
+    api.get(&api.admin().clone().saying("User-Agent", "kubelet/v1.45.0"), "/version");
     let output = Command::new("timeout")
         .args(["100", "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--dump-dom"])
         .args([
@@ -164,7 +194,7 @@ fn the_status_page_shows_live_figures() {
     {
         assert!(shown.contains(text), "{text} is missing in {shown}");
     }
-    for text in [" of 3 GiB<", " of 100 MiB<", ">lag 0<", " s ago<"] {
+    for text in [" of 3 GiB<", " of 100 MiB<", ">lag 0<", " s ago<", ">kubelet 1.45 is newer"] {
         assert!(shown.contains(text), "{text} is missing in {shown}");
     }
     for text in ["<td class=\"\">etcd:127.0.0.1<", ">&lt;i&gt;agent<", ">configmaps<", ">Stored<"] {

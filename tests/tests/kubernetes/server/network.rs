@@ -8,8 +8,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
-use mainstay_gate::discovery;
-use mainstay_gate::signer::Signer;
+use mainstay_credentials::discovery;
+use mainstay_credentials::signer::Signer;
 use mainstay_tests::kube::{Caller, GOOD_YEAR, TestServer};
 use mainstay_tests::process::{Directory, Mainstay, binary};
 use mainstay_tests::tls::{self, Authority};

@@ -54,7 +54,8 @@ fn stacks(compressed: &[u8]) -> Vec<Vec<String>> {
 #[test]
 fn a_profile_names_the_callers_of_busy_code_and_disturbs_no_request() {
     let server = Server::start(&["--cores=2"]);
-    let (mut admin, mut load) = (server.api.connect(), server.api.connect());
+    let mut admin = server.api.connect();
+    let mut load = server.api.connect();
     let map = json!({"metadata": {"generateName": "a"}, "data": {"a": "b"}});
     // A busy machine may give the server too little CPU time for one to have a sample.
     wait_for("a profile shows a request", || {

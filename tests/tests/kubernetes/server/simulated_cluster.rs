@@ -106,12 +106,13 @@ fn a_pod_that_someone_else_removes_does_not_hold_up_its_deployment() {
     let mut run = Command::new(mainstay_bench());
     run.args(load.split(' ')).current_dir(directory.path());
     let mut run = run.env("KUBECONFIG", directory.path().join("admin.kubeconfig")).spawn().unwrap();
-    let (pods, mut connection) =
-        ("/api/v1/namespaces/mainstay-bench-cluster-1/pods", api.connect());
+    let pods = "/api/v1/namespaces/mainstay-bench-cluster-1/pods";
+    let mut connection = api.connect();
     // The setup is over when a Deployment beyond its own appears.
     let deployments = "/apis/apps/v1/namespaces/mainstay-bench-cluster-1/deployments";
     api.until(|list| list.text().contains("bench-app-1000"), |api| api.get(deployments));
-    let (began, mut removed) = (Instant::now(), 0);
+    let began = Instant::now();
+    let mut removed = 0;
     while began.elapsed() < Duration::from_secs(6) {
         let starting =
             connection.get(&format!("{pods}?fieldSelector=status.phase%3DPending")).json();
@@ -133,7 +134,8 @@ fn merged_shards_check_every_delivery() {
     let directory = Directory::new();
     let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
     // Each shard has one Deployment, so every pod is behind a Service.
-    let (path, cluster) = (directory.path(), "cluster --nodes=4 --pods-per-node=2");
+    let path = directory.path();
+    let cluster = "cluster --nodes=4 --pods-per-node=2";
     for shard in 1..=2 {
         bench(path, &format!("{cluster} --shard={shard}/2 --prepare-only"));
     }

@@ -52,10 +52,12 @@ fn custom_resources_are_never_missing_after_a_restart() {
 #[test]
 fn no_user_is_refused_while_the_roles_are_read() {
     const BINDINGS: &str = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings";
-    let (store_directory, directory) = (Directory::new(), Directory::new());
+    let store_directory = Directory::new();
+    let directory = Directory::new();
     let store = Mainstay::store(store_directory.path(), &[]);
     let port = format!("--secure-port={}", mainstay_tests::cluster::free_port());
-    let (flags, etcd) = (["--cores=2", &port], format!("http://{}", store.etcd));
+    let flags = ["--cores=2", &port];
+    let etcd = format!("http://{}", store.etcd);
     let embedded = || Mainstay::serve(directory.path(), &flags);
     let external = || Mainstay::apiserver(directory.path(), &etcd, &flags);
     for start in [&embedded as &dyn Fn() -> Mainstay, &external] {

@@ -16,8 +16,10 @@ const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
 #[test]
 fn early_readiness_check_waits_for_startup() {
-    let (directory, port) = (Directory::new(), free_port());
-    let (address, flag) = (format!("127.0.0.1:{port}"), format!("--secure-port={port}"));
+    let directory = Directory::new();
+    let port = free_port();
+    let address = format!("127.0.0.1:{port}");
+    let flag = format!("--secure-port={port}");
     std::thread::scope(|scope| {
         let starting = scope.spawn(|| Mainstay::serve(directory.path(), &["--cores=1", &flag]));
         let has_certificates = || directory.path().join("admin.kubeconfig").exists();
@@ -39,7 +41,8 @@ fn graceful_shutdown_drains_requests() {
     let flags = ["--cores=1", "--shutdown-delay-duration=5s", "--shutdown-send-retry-after"];
     let server = Mainstay::serve(directory.path(), &flags);
     let api = ApiServer::of(&server, directory.path());
-    let (mut writer, mut reader) = (api.connect(), api.connect());
+    let mut writer = api.connect();
+    let mut reader = api.connect();
     // A request in flight, whose body is incomplete.
     let map = json!({"metadata": {"name": "slow"}}).to_string();
     let (first, rest) = map.split_at(10);
@@ -71,7 +74,8 @@ fn graceful_shutdown_drains_requests() {
 
 /// Stops a server while a request waits for the rest of its body.
 fn assert_running_request_finishes(server: Mainstay, api: &ApiServer) {
-    let (mut writer, mut reader) = (api.connect(), api.connect());
+    let mut writer = api.connect();
+    let mut reader = api.connect();
     let map = json!({"metadata": {"name": "slow"}}).to_string();
     let lines = "Content-Type: application/json\r\nExpect: 100-continue\r\n";
     writer.begin("POST", MAPS, lines, map.len()).unwrap();
@@ -99,7 +103,8 @@ fn a_stop_signal_lets_running_requests_finish() {
 
 #[test]
 fn a_server_on_an_external_etcd_lets_running_requests_finish() {
-    let (data, directory) = (Directory::new(), Directory::new());
+    let data = Directory::new();
+    let directory = Directory::new();
     let store = Mainstay::store(data.path(), &["--cores=1"]);
     let server = Mainstay::apiserver(directory.path(), &store.etcd, &["--cores=1"]);
     let api = ApiServer::of(&server, directory.path());

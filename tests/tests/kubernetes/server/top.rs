@@ -90,7 +90,8 @@ fn requests_bytes_watches_and_stored_size_go_to_their_user_agent_and_resource() 
 #[test]
 fn a_user_pays_for_work_on_other_threads() {
     let server = Server::start(&[]);
-    let (mut admin, mut heavy) = (server.api.connect(), server.api.connect_as("heavy", MASTERS));
+    let mut admin = server.api.connect();
+    let mut heavy = server.api.connect_as("heavy", MASTERS);
     let data: serde_json::Map<_, _> =
         (0..20_000).map(|key| (format!("k{key}"), "".into())).collect();
     let before = report(&mut admin, "by=user");
@@ -144,7 +145,10 @@ fn the_command_needs_permission_and_escapes_names() {
     let token = api.create(&path, json!({"spec": {}}))["status"]["token"].clone();
     let cluster = json!({"server": format!("https://{}", api.address()), "certificate-authority": "data/pki/ca.crt"});
     let file = api.directory.path().join("viewer.kubeconfig");
-    let config = json!({"clusters": [{"cluster": cluster}], "users": [{"user": {"token": token}}]});
+    let config = json!({
+        "current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
+        "clusters": [{"name": "c", "cluster": cluster}], "users": [{"name": "u", "user": {"token": token}}],
+    });
     std::fs::write(&file, config.to_string()).unwrap();
     let viewer = format!("--kubeconfig={} --total -o json", file.display());
     wait_for("it is refused", || {
@@ -216,4 +220,22 @@ fn a_streamed_range_is_one_request_of_its_prefix() {
     let all: Value = serde_json::from_str(&top(&flags).unwrap()).unwrap();
     assert!(figure(row(&all, json!({"resource": "/streamed/", "requests": 1})), "sentBytes") > 0.0);
     assert!(rows(&all).iter().all(|row| row["resource"] != "etcdserverpb.KV"), "{all}");
+}
+
+#[test]
+fn a_data_directory_stands_for_its_own_server_whatever_kubectl_has_merged() {
+    let [own, other] = [(); 2].map(|()| Server::start(&["--cores=1"]));
+    let [file, other_file] =
+        [&own, &other].map(|server| server.directory.path().join("admin.kubeconfig"));
+    let [text, other_text] =
+        [&file, &other_file].map(|file| std::fs::read_to_string(file).unwrap());
+    let listed = format!("--total --kubeconfig=absent:{}:{}", file.display(), other_file.display());
+    assert_eq!(top(&listed).err(), None);
+
+    let data_dir = format!("--total --data-dir={}", own.directory.path().display());
+    std::fs::write(&file, text.replace("current-context: ", "current-context: other #")).unwrap();
+    assert_eq!(top(&data_dir).err(), None);
+    std::fs::write(&file, other_text).unwrap();
+    let error = top(&data_dir).unwrap_err();
+    assert!(error.contains("is another cluster's"), "{error}");
 }

@@ -68,13 +68,15 @@ async fn range(client: &Client, request: RangeRequest) -> RangeResponse {
 
 /// POST: a put if the key does not exist.
 async fn create(client: &Client, key: &str, value: &[u8]) -> TxnResponse {
-    let (compare, success) = (vec![unchanged_since(key, 0)], vec![put_of(key, value, 0)]);
+    let compare = vec![unchanged_since(key, 0)];
+    let success = vec![put_of(key, value, 0)];
     transact(client, TxnRequest { compare, success, failure: vec![] }).await
 }
 
 /// PUT and PATCH: a put if the key is unchanged, otherwise a read of its current value.
 async fn update(client: &Client, key: &str, value: &[u8], revision: i64) -> TxnResponse {
-    let (compare, success) = (vec![unchanged_since(key, revision)], vec![put_of(key, value, 0)]);
+    let compare = vec![unchanged_since(key, revision)];
+    let success = vec![put_of(key, value, 0)];
     let failure = vec![op(Request::Range(get_of(key)))];
     transact(client, TxnRequest { compare, success, failure }).await
 }
@@ -107,7 +109,8 @@ async fn fill(client: &Client, pods: usize) {
 }
 
 fn list(limit: i64) -> RangeRequest {
-    let (key, range_end) = (PODS.into(), PODS_END.into());
+    let key = PODS.into();
+    let range_end = PODS_END.into();
     RangeRequest { key, range_end, limit, ..RangeRequest::default() }
 }
 
@@ -137,7 +140,8 @@ fn b_a_list_goes_on_behind_its_last_key() {
         let revision = header(first.header);
         // A write during the list does not appear in later pages.
         assert!(create(&client, &format!("{PODS}default/0005x"), b"late").await.succeeded);
-        let (mut keys, mut page) = (Vec::new(), first);
+        let mut keys = Vec::new();
+        let mut page = first;
         let mut counts = Vec::new();
         loop {
             counts.push(page.count);
@@ -231,7 +235,8 @@ fn e_a_deletion_shows_what_is_deleted() {
                 events.extend(stream.next().await.expect("events").events);
             }
             let last = events.last().expect("a deletion");
-            let (kv, before) = (last.kv.as_ref().expect("a key"), last.prev_kv.as_ref());
+            let kv = last.kv.as_ref().expect("a key");
+            let before = last.prev_kv.as_ref();
             assert_eq!(
                 (last.kind(), kv.mod_revision, &kv.value[..]),
                 (EventType::Delete, 4, &b""[..])
@@ -398,8 +403,8 @@ fn a_lease_serves_many_events() {
         assert!(lease.id != 0 && lease.ttl == 3660 && lease.error.is_empty());
         for number in 0..100 {
             let key = format!("/registry/events/default/{number}");
-            let (compare, success) =
-                (vec![unchanged_since(&key, 0)], vec![put_of(&key, b"event", lease.id)]);
+            let compare = vec![unchanged_since(&key, 0)];
+            let success = vec![put_of(&key, b"event", lease.id)];
             let request = TxnRequest { compare, success, failure: vec![] };
             assert!(transact(&client, request).await.succeeded);
         }

@@ -69,7 +69,8 @@ fn assert_status(response: &Response, code: u16, reason: &str, text: &str) {
 
 /// Reads, updates, patches and deletes a Secret.
 fn each_verb(client: &mut Connection, name: &str) -> [Response; 4] {
-    let (path, secret) = (format!("{SECRETS}/{name}"), json!({"metadata": {"name": name}}));
+    let path = format!("{SECRETS}/{name}");
+    let secret = json!({"metadata": {"name": name}});
     [
         client.get(&path),
         client.put(&path, &secret),
@@ -80,7 +81,7 @@ fn each_verb(client: &mut Connection, name: &str) -> [Response; 4] {
 
 #[test]
 fn without_the_gate_unreadable_values_are_errors_and_stay() {
-    let server = start(&[]);
+    let server = start(&["--emulated-version=1.36"]);
     let mut client = server.api.connect();
     store(&server, "a", UNDECRYPTABLE);
     store(&server, "b", UNDECODABLE);
@@ -130,7 +131,8 @@ fn a_corrupt_object_is_deleted_with_a_verb_of_its_own() {
     const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
     // The gate is on by default.
     let server = start(&["--emulated-version=1.37", "--authorization-mode=RBAC"]);
-    let (mut admin, mut user) = (server.api.connect(), server.api.connect_as("ann", &[]));
+    let mut admin = server.api.connect();
+    let mut user = server.api.connect_as("ann", &[]);
     let grant = |admin: &mut Connection, verb: &str| {
         let rules = json!([{"apiGroups": [""], "resources": ["secrets"], "verbs": [verb]}]);
         admin
@@ -141,7 +143,9 @@ fn a_corrupt_object_is_deleted_with_a_verb_of_its_own() {
         });
         admin.create(&format!("{RBAC}/rolebindings"), &binding);
     };
-    let (a, b, options) = (format!("{SECRETS}/a"), format!("{SECRETS}/b"), json!({OPTION: true}));
+    let a = format!("{SECRETS}/a");
+    let b = format!("{SECRETS}/b");
+    let options = json!({OPTION: true});
     admin.create(SECRETS, &json!({"metadata": {"name": "a", "finalizers": ["example.com/f"]}}));
     store(&server, "a", UNDECRYPTABLE);
     store(&server, "b", UNDECODABLE);
@@ -171,10 +175,11 @@ fn a_corrupt_object_is_deleted_with_a_verb_of_its_own() {
 
 #[test]
 fn unsafe_deletion_is_for_one_corrupt_object_and_takes_no_other_option() {
-    let server = start(&[GATE]);
+    let server = start(&[GATE, "--emulated-version=1.36"]);
     let mut client = server.api.connect();
     client.create(SECRETS, &json!({"metadata": {"name": "whole"}}));
-    let (whole, corrupt) = (format!("{SECRETS}/whole"), format!("{SECRETS}/a"));
+    let whole = format!("{SECRETS}/whole");
+    let corrupt = format!("{SECRETS}/a");
     let options = json!({OPTION: true});
     for path in [&whole, &corrupt] {
         assert_status(&delete(&mut client, path, &options), 422, "Invalid", "is exclusively used");

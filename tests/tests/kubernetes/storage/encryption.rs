@@ -271,7 +271,8 @@ fn kms_v2_plugin() {
     assert_eq!(response.status, 500);
     let message = response.json()["message"].as_str().unwrap_or_default().to_owned();
     assert!(
-        message.contains("unable to transform key \"/registry/secrets/default/s1\""),
+        message.contains("Key: /registry/secrets/default/s1")
+            && message.contains("KMS provider vault"),
         "{message}"
     );
     assert!(message.contains("KMS provider vault"), "{message}");
@@ -348,7 +349,8 @@ fn a_kms_plugin_may_listen_on_an_abstract_socket() {
 
 #[test]
 fn a_hung_plugin_holds_up_only_the_requests_that_need_it() {
-    let (vault, sockets) = (Vault::new("a"), Directory::new());
+    let vault = Vault::new("a");
+    let sockets = Directory::new();
     let socket = sockets.path().join("kms");
     let _service = vault.serve(&socket);
     let config = with_service(&socket).replace(r#""name""#, r#""timeout":"300s","name""#);

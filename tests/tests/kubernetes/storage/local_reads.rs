@@ -37,7 +37,8 @@ fn writes_and_stale_reads_do_not_read_an_external_etcd() {
     let server =
         Mainstay::apiserver(directories[1].path(), &url, &["--cores=2", "--controllers=-*"]);
     let api = ApiServer::of(&server, directories[1].path());
-    let (mut client, mut number) = (api.connect(), 0);
+    let mut client = api.connect();
+    let mut number = 0;
     let mut round = |client: &mut Connection| {
         number += 1;
         let path = format!("{PODS}/p{number}");

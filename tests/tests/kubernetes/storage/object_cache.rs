@@ -99,10 +99,12 @@ fn consistent_lists_of_an_external_etcd_fetch_no_objects_and_have_their_cost() {
 fn a_get_notices_a_restored_etcd_that_has_passed_its_former_revision() {
     let mut cluster = Cluster::start(Options { members: 1, ..Options::three(Kind::Mainstay) });
     let server = Server::on_external(cluster.client(0));
-    let (mut client, path) = (server.api.connect(), format!("{MAPS}/a"));
+    let mut client = server.api.connect();
+    let path = format!("{MAPS}/a");
     let map = |state: &str| json!({"metadata": {"name": "a"}, "data": {"state": state}});
     client.create(MAPS, &map("restored"));
-    let (data, copy) = (cluster.data(0).to_owned(), cluster.data(0).with_extension("copy"));
+    let data = cluster.data(0).to_owned();
+    let copy = cluster.data(0).with_extension("copy");
     cluster.stop(0);
     assert!(Command::new("cp").arg("-a").args([&data, &copy]).status().unwrap().success());
     cluster.start_member(0);
@@ -110,6 +112,12 @@ fn a_get_notices_a_restored_etcd_that_has_passed_its_former_revision() {
     wait_for("it is cached", || {
         client.get(&format!("{MAPS}?resourceVersion=0")).text().contains("undone")
     });
+    let version = client.get(MAPS).json()["metadata"]["resourceVersion"].clone();
+    let mut watch = server.api.connect();
+    let version = version.as_str().unwrap();
+    watch.begin("GET", &format!("{MAPS}?watch=1&resourceVersion={version}"), "", 0).unwrap();
+    client.create(MAPS, &json!({"metadata": {"name": "watched"}}));
+    assert_eq!(read_events(&mut watch, 1)[0]["type"], "ADDED");
     server.process.signal("STOP");
     cluster.stop(0);
     std::fs::remove_dir_all(&data).unwrap();
@@ -121,6 +129,10 @@ fn a_get_notices_a_restored_etcd_that_has_passed_its_former_revision() {
     wait_for("etcd is reached", || client.get(&path).status == 200);
     assert_eq!(client.get(&path).json()["data"]["state"], "restored");
     assert!(client.get(MAPS).text().contains("restored"));
+    let mut rest = Vec::new();
+    while !rest.ends_with(br#""code":410"#) {
+        rest.extend(watch.receive(1).unwrap_or_else(|_| panic!("no 410: {}", rest.escape_ascii())));
+    }
 }
 
 #[test]
@@ -132,7 +144,8 @@ fn the_cache_is_dropped_when_an_external_etcd_is_restored() {
         let map = json!({"metadata": {"name": name, "labels": {"a": "b"}}});
         wait_for("it is created", || matches!(client.post(MAPS, &map).status, 201 | 409));
     };
-    let (data, copy) = (cluster.data(0).to_owned(), cluster.data(0).with_extension("copy"));
+    let data = cluster.data(0).to_owned();
+    let copy = cluster.data(0).with_extension("copy");
     let restart = |cluster: &mut Cluster, meanwhile: &dyn Fn()| {
         cluster.stop(0);
         meanwhile();

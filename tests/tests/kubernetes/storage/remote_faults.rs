@@ -109,18 +109,13 @@ fn silent_members_are_avoided_and_stale_reads_need_no_quorum() {
 
     let (leader, followers) = cluster.roles();
     let embedded = ApiServer::at(cluster.kubernetes(leader).unwrap(), cluster.data(leader));
-    let with_token = |mut client: Connection| {
-        let issued = client.create(&format!("{accounts}/pod/token"), &json!({"spec": {}}));
-        (issued["status"]["token"].as_str().unwrap().to_owned(), client)
-    };
-    let [remote, own] = [client, embedded.connect()].map(with_token);
+    let issued = client.create(&format!("{accounts}/pod/token"), &json!({"spec": {}}));
+    let mut clients = [client, embedded.connect()];
+    assert_eq!(clients[1].get(&format!("{MAPS}/kept")).status, 200);
     cluster.kill(followers[0]);
     cluster.kill(followers[1]);
-    for (token, mut client) in [remote, own] {
+    for client in &mut clients {
         wait_for("the server has lost its quorum", || client.get("/readyz").status == 500);
-        let review = json!({"spec": {"token": token}});
-        let reviewed = client.create("/apis/authentication.k8s.io/v1/tokenreviews", &review);
-        assert_eq!(reviewed["status"]["authenticated"], true, "{reviewed}");
         for path in [MAPS.to_owned(), format!("{MAPS}/kept")] {
             let response = client.get(&format!("{path}?resourceVersion=0"));
             assert!(
@@ -130,6 +125,10 @@ fn silent_members_are_avoided_and_stale_reads_need_no_quorum() {
             );
         }
     }
+    // A member refuses reviews then, as `losses::a_member_without_a_quorum_answers_no_review` shows.
+    let review = json!({"spec": {"token": issued["status"]["token"]}});
+    let reviewed = clients[0].create("/apis/authentication.k8s.io/v1/tokenreviews", &review);
+    assert_eq!(reviewed["status"]["authenticated"], true, "{reviewed}");
 }
 
 #[test]
@@ -137,7 +136,8 @@ fn renewed_client_certificate_is_used_for_the_next_connection() {
     if !etcd::is_present("a renewed etcd client certificate") {
         return;
     }
-    let (etcd_directory, files) = (Directory::new(), Directory::new());
+    let etcd_directory = Directory::new();
+    let files = Directory::new();
     let authority = Authority::new("etcd-ca");
     let identity = authority.sign("etcd", &["localhost", "127.0.0.1"], 1);
     let etcd = Etcd::start_with_tls(etcd_directory.path(), &authority, &identity);
@@ -193,7 +193,8 @@ fn an_object_whose_json_exceeds_the_request_limit_is_stored() {
     let directory = Directory::new();
     let store = Mainstay::store(directory.path(), &[]);
     let server = frontend(&format!("http://{}", store.etcd), &[]);
-    let (mut client, path) = (server.api.connect(), format!("{MAPS}/quotes"));
+    let mut client = server.api.connect();
+    let path = format!("{MAPS}/quotes");
     let mut map = json!({"metadata": {"name": "quotes"}, "data": {"a": "\"".repeat(900_000)}});
     client.create(MAPS, &map);
     map["data"]["b"] = "1".into();

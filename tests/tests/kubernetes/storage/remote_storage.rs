@@ -144,7 +144,8 @@ fn mutual_tls_with_external_etcd() {
         mainstay_tests::skip(WHAT, "there is no etcd");
         return;
     }
-    let (etcd_directory, directory) = (Directory::new(), Directory::new());
+    let etcd_directory = Directory::new();
+    let directory = Directory::new();
     let authority = Authority::new("etcd-ca");
     let server = authority.sign("etcd", &["localhost", "127.0.0.1"], 1);
     let client = authority.sign("apiserver", &[], 2);

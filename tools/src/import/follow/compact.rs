@@ -3,10 +3,10 @@
 use std::collections::HashMap;
 use std::path::Path;
 
+use mainstay_engine::driver::disk::DiskError;
+use mainstay_engine::driver::disk::offline::{DirectoryBuilder, IdleDirectory};
 use mainstay_engine::effect::{Control, Effect, Item};
 use mainstay_engine::log::replay::LogPosition;
-use mainstay_engine::runtime::disk::DiskError;
-use mainstay_engine::runtime::disk::offline::{DirectoryBuilder, IdleDirectory};
 
 use super::copy::Contents;
 
@@ -55,9 +55,10 @@ fn live_before(
     while let Some(batch) = batches.next_batch()?.filter(|one| one.revision_before < revision) {
         let older = batch.effects().filter(|effect| effect.revision < revision);
         for record in older.flat_map(|effect| &effect.changes).map(|change| &change.record) {
-            match record.is_tombstone() {
-                true => live.remove(record.key()),
-                false => live.insert(record.key().into(), record.mod_revision()),
+            if record.is_tombstone() {
+                live.remove(record.key())
+            } else {
+                live.insert(record.key().into(), record.mod_revision())
             };
         }
     }

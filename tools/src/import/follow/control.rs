@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::time::{Duration, Instant};
 
-use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
+use mainstay_engine::driver::disk::offline::STAGING_DIRECTORY;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 
 use mainstay_bbolt::etcd::{Auth, document};
+use mainstay_engine::driver::disk::DiskError;
+use mainstay_engine::driver::disk::offline::DirectoryBuilder;
 use mainstay_engine::effect::{Control, Effect, Item};
-use mainstay_engine::runtime::disk::DiskError;
-use mainstay_engine::runtime::disk::offline::DirectoryBuilder;
 use mainstay_engine::{Record, limits};
 use mainstay_proto::lease::LeaseTimeToLiveResponse;
 
@@ -50,7 +50,8 @@ impl Contents {
                 self.leases.remove(id);
             }
             Control::Compact { revision } => {
-                (self.compacted, self.bytes_at_compaction) = (*revision, self.bytes);
+                self.compacted = *revision;
+                self.bytes_at_compaction = self.bytes;
             }
             Control::Document { name, content } if name == document::NAME => {
                 self.auth = Some(content.clone());

@@ -85,7 +85,8 @@ impl Index {
     /// The page that begins at `start`. It has an end, because etcd counts all keys of a range
     /// whatever its limit.
     fn page(&self, start: &Bytes) -> Span {
-        let (mut keys, mut bytes) = (0, 0);
+        let mut keys = 0;
+        let mut bytes = 0;
         for (key, entry) in self.between(start, None) {
             if keys == PAGE_KEYS || bytes >= PAGE_BYTES {
                 return Span { start: start.clone(), end: Some(Bytes::copy_from_slice(key)), keys };
@@ -174,7 +175,8 @@ mod tests {
     use super::*;
 
     fn kv(key: &str) -> KeyValue {
-        let (key, value) = (key.to_owned().into(), "value".into());
+        let key = key.to_owned().into();
+        let value = "value".into();
         KeyValue { key, value, create_revision: 2, mod_revision: 5, version: 3, lease: 7 }
     }
 

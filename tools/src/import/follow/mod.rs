@@ -21,7 +21,7 @@ use clap::Args;
 use control::{Control, Finish};
 use copy::LiveCopy;
 use mainstay_engine::Record;
-use mainstay_engine::runtime::disk::DiskError;
+use mainstay_engine::driver::disk::DiskError;
 use session::{Next, Session, SessionOptions, Stop};
 use status::State;
 use workspace::Workspace;
@@ -29,6 +29,7 @@ use workspace::Workspace;
 use super::{Database, Import, LoadOptions, load};
 use crate::failure::Failure;
 use crate::remote::{self, Client};
+use crate::report::{Losses, note};
 
 #[derive(Args)]
 pub(super) struct FollowFlags {
@@ -62,10 +63,11 @@ impl FollowFlags {
     }
 }
 
-pub(super) fn run(import: &Import) -> Result<(), Failure> {
-    let (flags, target) = (&import.follow, &import.data_dir);
+pub(super) fn run(import: &Import, losses: &Losses) -> Result<(), Failure> {
+    let flags = &import.follow;
+    let target = &import.data_dir;
     let report = match &import.from.endpoints {
-        Some(endpoint) if flags.follow => follow(import, endpoint)?,
+        Some(endpoint) if flags.follow => follow(import, endpoint, losses)?,
         Some(_) => return Err(Failure::other("--finish takes --endpoints only with --follow")),
         None if import.without_auth || import.keys.is_given() => {
             return Err(Failure::other(
@@ -76,7 +78,7 @@ pub(super) fn run(import: &Import) -> Result<(), Failure> {
         None => {
             let status = control::request_status(target)?;
             if status.state != State::Ready {
-                eprintln!("waiting for the import, which is {status}");
+                note(format!("waiting for the import, which is {status}"));
             }
             control::request_finish(target, flags.quiet_period)?
         }
@@ -98,9 +100,9 @@ fn print_status(target: &Path, format: Option<&str>) -> Result<(), Failure> {
 }
 
 /// Follows until the copy is in place, and returns the report.
-fn follow(import: &Import, endpoint: &str) -> Result<String, Failure> {
+fn follow(import: &Import, endpoint: &str, losses: &Losses) -> Result<String, Failure> {
     let flags = &import.follow;
-    let workspace = Workspace::open(&import.data_dir, &import.keys)?;
+    let workspace = Workspace::open(&import.data_dir, &import.keys, losses)?;
     let finish = flags.finish.then(|| Finish::new(flags.quiet_period, None));
     let control = Control::listen(&import.data_dir, finish)?;
     let mut follower =
@@ -127,10 +129,7 @@ impl Follower<'_> {
         let mut unverified_copies = 0;
         self.control.enter(State::Copying, None);
         loop {
-            let step = match needs_copy {
-                true => self.copy_source().map(|()| None),
-                false => self.keep_up(),
-            };
+            let step = if needs_copy { self.copy_source().map(|()| None) } else { self.keep_up() };
             match step {
                 Ok(Some(report)) => return Ok(report),
                 Ok(None) => needs_copy = false,
@@ -147,7 +146,7 @@ impl Follower<'_> {
                              {reason}"
                         )));
                     }
-                    eprintln!("warning: {reason}; copying again");
+                    note(format!("{reason}; copying again"));
                     self.control.enter(State::Copying, Some(reason));
                     needs_copy = true;
                 }
@@ -174,9 +173,12 @@ impl Follower<'_> {
         let client = Client::connect(endpoint, &self.import.access).await;
         let client =
             client.map_err(|failure| Stop::Disconnected(query_failed(failure.to_string())))?;
-        let header = client.header().await.map_err(|error| match error.is_permanent() {
-            true => Stop::Failed(query_failed(error.to_string())),
-            false => Stop::Disconnected(query_failed(error.to_string())),
+        let header = client.header().await.map_err(|error| {
+            if error.is_permanent() {
+                Stop::Failed(query_failed(error.to_string()))
+            } else {
+                Stop::Disconnected(query_failed(error.to_string()))
+            }
         })?;
         self.has_connected = true;
         let revision = self.copy.as_ref().map_or(0, LiveCopy::revision);
@@ -200,21 +202,17 @@ impl Follower<'_> {
         let (member, cluster_id) = remote::block_on(self.connect())??;
         self.control.enter(State::Copying, None);
         let staging = self.workspace.staging();
-        let download = staging.scratch();
-        workspace::remove(&download)?;
+        workspace::remove(&staging.scratch())?;
         // A download is costly for the source, so a failed one counts as a copy.
-        let database = Database::fetch(member.url(), &self.import.access, &download)
-            .map_err(|failure| Stop::Outdated(format!("the download failed ({failure})")))?;
-        let options = LoadOptions {
-            without_auth: self.import.without_auth,
-            bump_revision: 0,
-            seen_revision: 0,
+        let database = match Database::fetch(member.url(), &self.import.access, staging) {
+            Ok(database) => database,
+            Err(Failure::Loss) => return Err(Stop::Failed(Failure::Loss)),
+            Err(failure) => return Err(Stop::Outdated(format!("the download failed ({failure})"))),
         };
-        let loaded =
-            self.workspace.replace_copy(cluster_id, || load(&database, staging, options))?;
-        for note in &loaded.notes {
-            eprintln!("warning: {note}");
-        }
+        let options = LoadOptions { without_auth: self.import.without_auth, history: None };
+        // A later process that continues the copy would not know of its losses.
+        let copy = || load(&database, staging, options).and_then(|_| staging.losses.check());
+        self.workspace.replace_copy(cluster_id, copy)?;
         Ok(())
     }
 
@@ -258,7 +256,8 @@ impl Follower<'_> {
         self.control.enter(State::Compacting, None);
         let revision = copy.revision();
         let (contents, verification) = copy.close()?;
-        let (data, next) = (self.workspace.staging().data(), self.workspace.next()?);
+        let data = self.workspace.staging().data();
+        let next = self.workspace.next()?;
         compact::rewrite((&data, &next), &contents, (compacted, revision))?;
         let rename = || std::fs::rename(&next, &data).map_err(Failure::file("moving", &next));
         self.workspace.replace_copy(cluster_id, rename)?;

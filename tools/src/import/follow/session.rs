@@ -4,8 +4,8 @@ use std::time::{Duration, Instant};
 
 use mainstay_bbolt::etcd::Auth;
 use mainstay_engine::Record;
+use mainstay_engine::driver::disk::DiskError;
 use mainstay_engine::effect::{Change, Effect};
-use mainstay_engine::runtime::disk::DiskError;
 use mainstay_proto::watch::WatchResponse;
 use mainstay_proto::{Event, EventType};
 use tokio::time::timeout;
@@ -43,9 +43,10 @@ pub(super) enum Stop {
 
 impl From<CallError> for Stop {
     fn from(error: CallError) -> Stop {
-        match error.is_permanent() {
-            true => Stop::Failed(error.into()),
-            false => Stop::Disconnected(error.into()),
+        if error.is_permanent() {
+            Stop::Failed(error.into())
+        } else {
+            Stop::Disconnected(error.into())
         }
     }
 }
@@ -116,7 +117,8 @@ impl<'a> Session<'a> {
     }
 
     pub(super) async fn run(mut self) -> Result<Next, Stop> {
-        let (mut poll_due, mut auth_due) = (Instant::now(), Instant::now());
+        let mut poll_due = Instant::now();
+        let mut auth_due = Instant::now();
         loop {
             if Instant::now() >= auth_due {
                 self.compare_auth().await?;
@@ -237,7 +239,8 @@ impl<'a> Session<'a> {
         let Some((effect, _)) = self.partial.take() else { return Ok(()) };
         self.progressed = Instant::now();
         if let Some(record) = self.copy.append(effect)? {
-            (self.last_write, self.quiet_since) = (Some(record), self.progressed);
+            self.last_write = Some(record);
+            self.quiet_since = self.progressed;
         }
         Ok(())
     }
@@ -254,7 +257,8 @@ impl<'a> Session<'a> {
 
     async fn compare(&mut self) -> Result<Result<(), String>, CallError> {
         let revision = self.copy.revision();
-        let (index, verification) = (&self.copy.contents.index, &mut self.copy.verification);
+        let index = &self.copy.contents.index;
+        let verification = &mut self.copy.verification;
         let differs = |difference| Ok(Err(format!("at revision {revision}, {difference}")));
         if let Some(page) = verification.next_page(index) {
             let source = self.client.range(&page.request(revision)).await?;
@@ -292,15 +296,18 @@ impl<'a> Session<'a> {
             None if self.client.is_signed_in() && !own.enabled => false,
             _ => without_root(self.client.grants().await?) == without_root(grants_of(own)),
         };
-        match is_equal {
-            true => Ok(()),
-            false => Err(Stop::Outdated("the source's users or roles have changed".to_owned())),
+        if is_equal {
+            Ok(())
+        } else {
+            Err(Stop::Outdated("the source's users or roles have changed".to_owned()))
         }
     }
 
     fn status(&self) -> Status {
-        let (revision, contents) = (self.copy.revision(), &self.copy.contents);
-        let (keys, verification) = (contents.index.len(), &self.copy.verification);
+        let revision = self.copy.revision();
+        let contents = &self.copy.contents;
+        let keys = contents.index.len();
+        let verification = &self.copy.verification;
         let lag = self.behind.map_or(Duration::ZERO, |(_, seen)| seen.elapsed());
         let source_revision = self.source_revision.max(revision);
         let (state, verified_keys) = match verification.has_passed() {

@@ -4,12 +4,13 @@ use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
+use mainstay_engine::driver::disk::offline::STAGING_DIRECTORY;
 use mainstay_net::atomic_file;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
 use crate::keys::KeySource;
+use crate::report::Losses;
 use crate::staging::Staging;
 
 /// Locked by the running follower. No other command leaves this file.
@@ -33,10 +34,14 @@ pub(super) struct Workspace {
 
 impl Workspace {
     /// Continues what an earlier follower left in `target`, or begins in an empty directory.
-    pub(super) fn open(target: &Path, keys: &KeySource) -> Result<Workspace, Failure> {
+    pub(super) fn open(
+        target: &Path,
+        keys: &KeySource,
+        losses: &Losses,
+    ) -> Result<Workspace, Failure> {
         let directory = target.join(STAGING_DIRECTORY);
         let path = directory.join(LOCK);
-        let begun = if path.exists() { None } else { Some(Staging::begin(target)?) };
+        let begun = if path.exists() { None } else { Some(Staging::begin(target, losses)?) };
         let lock = File::create(&path).map_err(Failure::file("creating", &path))?;
         match lock.try_lock() {
             Ok(()) => sync_parent(&path)?,
@@ -48,7 +53,8 @@ impl Workspace {
             }
             Err(TryLockError::Error(error)) => return Err(Failure::file("locking", &path)(error)),
         }
-        let staging = Some(begun.unwrap_or_else(|| Staging::resume(target)).with_keys(keys)?);
+        let staging =
+            Some(begun.unwrap_or_else(|| Staging::resume(target, losses)).with_keys(keys)?);
         let workspace = Workspace { directory, staging, _lock: lock };
         workspace.undo_move(target)?;
         Ok(workspace)
@@ -97,7 +103,8 @@ impl Workspace {
         let data = self.staging().data();
         fs::create_dir_all(&data).map_err(Failure::file("creating", &data))?;
         for name in MOVED.into_iter().filter(|name| target.join(name).exists()) {
-            let (from, to) = (target.join(name), data.join(name));
+            let from = target.join(name);
+            let to = data.join(name);
             fs::rename(&from, &to).map_err(Failure::file("moving", &from))?;
             sync_parent(&to).and_then(|()| sync_parent(&from))?;
         }

@@ -66,7 +66,8 @@ pub(super) unsafe fn isolate_thread(namespace: &File, files: [RawFd; 2]) -> io::
     // SAFETY: the caller uses no descriptor but those that are returned.
     unsafe { unshare_unsafe(UnshareFlags::FS | UnshareFlags::FILES) }?;
     move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Mount))?;
-    let (low, high) = (files[0].min(files[1]), files[0].max(files[1]));
+    let low = files[0].min(files[1]);
+    let high = files[0].max(files[1]);
     for (first, last) in [(3, low - 1), (low + 1, high - 1), (high + 1, RawFd::MAX)] {
         if first <= last {
             // SAFETY: these are this thread's copies, which it does not use.
@@ -84,7 +85,8 @@ pub(super) struct Mount(CString);
 impl Mount {
     pub(super) fn new(source: &Path, at: &Path, kind: &CStr, options: &str) -> io::Result<Self> {
         let source = CString::new(source.as_os_str().as_bytes())?;
-        let (at, options) = (CString::new(at.as_os_str().as_bytes())?, CString::new(options)?);
+        let at = CString::new(at.as_os_str().as_bytes())?;
+        let options = CString::new(options)?;
         let flags = libc::MS_NOSUID | libc::MS_NODEV;
         // SAFETY: all pointers are C strings that outlive the call.
         check(unsafe {
@@ -108,7 +110,8 @@ impl Drop for Mount {
 pub(super) fn attach_loop_device(image: &Path) -> io::Result<(File, PathBuf)> {
     let open =
         |path: &Path, flags| File::options().read(true).write(true).custom_flags(flags).open(path);
-    let (control, image) = (open(Path::new("/dev/loop-control"), 0)?, open(image, libc::O_DIRECT)?);
+    let control = open(Path::new("/dev/loop-control"), 0)?;
+    let image = open(image, libc::O_DIRECT)?;
     let config = LoopConfig {
         fd: image.as_raw_fd().unsigned_abs(),
         before_flags: [0; 14],

@@ -66,10 +66,11 @@ impl DelayedDisk {
         let failed = |step: &'static str| {
             move |error| format!("the delayed disk at {}: cannot {step}: {error}", path.display())
         };
-        let (image, counters) = (path.with_extension("image"), Arc::<DiskCounters>::default());
-        let (blocks, size) = make_blocks(&image).map_err(failed("store its blocks"))?;
+        let image = path.with_extension("image");
+        let counters = Arc::<DiskCounters>::default();
+        let blocks = make_blocks(&image).map_err(failed("store its blocks"))?;
         let throttle = throttle::Throttle::new(limits, std::time::Instant::now());
-        let device = fuse::Device { size, throttle, flush, counters: counters.clone() };
+        let device = fuse::Device { throttle, flush, counters: counters.clone() };
         let served = fuse::serve(&image, blocks, device).map_err(failed("use /dev/fuse"))?;
         let (_attached, device) = kernel::attach_loop_device(&image)
             .map_err(failed("attach a loop device (/dev/loop-control)"))?;
@@ -95,7 +96,7 @@ impl DelayedDisk {
 }
 
 /// A sparse file without a name, as large as the free space. Leaves an empty file at `path`.
-fn make_blocks(path: &Path) -> io::Result<(File, u64)> {
+fn make_blocks(path: &Path) -> io::Result<File> {
     let blocks = File::create_new(path)?;
     fs::remove_file(path)?;
     File::create_new(path)?;
@@ -103,7 +104,7 @@ fn make_blocks(path: &Path) -> io::Result<(File, u64)> {
     let free = space.f_bavail.saturating_mul(space.f_frsize);
     let size = free.min(limits::DELAYED_DISK_BYTES_MAX) >> 20 << 20;
     blocks.set_len(size)?;
-    Ok((blocks, size))
+    Ok(blocks)
 }
 
 fn format(device: &Path) -> io::Result<()> {
@@ -116,13 +117,14 @@ fn format(device: &Path) -> io::Result<()> {
         .arg(device)
         .stdin(Stdio::null())
         .output()?;
-    match output.status.success() {
-        true => Ok(()),
-        false => Err(io::Error::other(format!(
+    if output.status.success() {
+        Ok(())
+    } else {
+        Err(io::Error::other(format!(
             "{}: {}",
             output.status,
             String::from_utf8_lossy(&output.stderr).trim()
-        ))),
+        )))
     }
 }
 
@@ -140,7 +142,8 @@ mod tests {
             return mainstay_test_support::skip("a delayed disk", "not root");
         }
         let directory = ScratchDirectory::create(&std::env::temp_dir(), "test-disk").unwrap();
-        let (path, latency) = (directory.path().join("disk"), Duration::from_millis(5));
+        let path = directory.path().join("disk");
+        let latency = Duration::from_millis(5);
         let limits = DiskLimits { mebibytes_per_second: 20, operations_per_second: 3000 };
         let disk = DelayedDisk::mount(&path, Delay::of(latency), limits).unwrap();
         let memory = vec![7u8; 2 * 4096];
@@ -159,7 +162,8 @@ mod tests {
             let file = options.open(path.join(name)).unwrap();
             rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, 4 * 4096).unwrap();
             file.sync_all().unwrap();
-            let (before, began) = (disk.counters.flushes(), Instant::now());
+            let before = disk.counters.flushes();
+            let began = Instant::now();
             // Into allocated blocks, past the end, and over written ones.
             for number in (0..8).chain(0..4) {
                 file.write_all_at(block, number * 4096).unwrap();
@@ -169,7 +173,8 @@ mod tests {
             assert!(began.elapsed() >= latency * 12, "{name}");
             assert_eq!(fs::read(path.join(name)).unwrap(), [7; 8 * 4096], "{name}");
         }
-        let (file, began) = (File::create_new(path.join("large")).unwrap(), Instant::now());
+        let file = File::create_new(path.join("large")).unwrap();
+        let began = Instant::now();
         let before = disk.counters.written_bytes();
         file.write_all_at(&vec![7; 10 << 20], 0).and_then(|()| file.sync_data()).unwrap();
         assert!(began.elapsed() >= Duration::from_millis(480), "10 MiB at 20 MiB/s");

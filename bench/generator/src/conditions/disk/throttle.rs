@@ -89,7 +89,8 @@ mod tests {
         let limits = DiskLimits { mebibytes_per_second: 0, operations_per_second: 1 };
         for (step, flushes, expected) in [(4096, false, 4), (8192, false, 256), (4096, true, 256)] {
             let now = Instant::now();
-            let (mut throttle, mut wait) = (Throttle::new(limits, now), Duration::ZERO);
+            let mut throttle = Throttle::new(limits, now);
+            let mut wait = Duration::ZERO;
             for number in 0..256 {
                 wait = throttle.write(number * step, 4096, now);
                 if flushes {

@@ -93,11 +93,13 @@ impl ResourceLoad {
                 actions.entry(action).or_insert(0);
             }
         }
-        let (mut sets, mut operations) = (Vec::new(), Vec::new());
+        let mut sets = Vec::new();
+        let mut operations = Vec::new();
         for (action, weight) in actions {
             let mut part =
                 Self::parse("", &file_of(action, mix.protobuf)).expect("tested to be valid");
-            let (set, mut operation) = (part.sets.remove(0), part.operations.remove(0));
+            let set = part.sets.remove(0);
+            let mut operation = part.operations.remove(0);
             operation.weight = weight;
             operation.set = sets.iter().position(|known| *known == set).unwrap_or_else(|| {
                 sets.push(set);
@@ -149,7 +151,8 @@ mod tests {
             let is_time = |piece: &str| piece.ends_with('Z') && piece.contains(':');
             text.split('"').filter(|piece| !is_time(piece)).collect::<Vec<_>>().join("\"")
         };
-        let (node, pod) = (objects::node_name(61), "bench-0000061");
+        let node = objects::node_name(61);
+        let pod = "bench-0000061";
         let owner = objects::owner_reference("Node", &node, "5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11");
         let patch = objects::node_status_patch(OffsetDateTime::now_utc());
         let life = [expected::binding("x", &node), expected::pod_status_patch()];

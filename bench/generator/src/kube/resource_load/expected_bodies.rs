@@ -12,7 +12,8 @@ pub(super) fn node_of_pod(number: u64) -> String {
 
 /// A node as a kubelet registers it, but cordoned, so that a live cluster sends it no pods.
 pub(super) fn node(number: u64) -> String {
-    let (name, now) = (node_name(number), time(OffsetDateTime::now_utc()));
+    let name = node_name(number);
+    let now = time(OffsetDateTime::now_utc());
     let resources = r#"{"cpu":"8","ephemeral-storage":"100Gi","memory":"32Gi","pods":"110"}"#;
     format!(
         r#"{{"apiVersion":"v1","kind":"Node","metadata":{{"name":"{name}","labels":{{"kubernetes.io/hostname":"{name}","kubernetes.io/os":"linux","kubernetes.io/arch":"amd64"}}}},"spec":{{"unschedulable":true}},"status":{{"capacity":{resources},"allocatable":{resources},"addresses":[{{"type":"InternalIP","address":"10.1.0.1"}},{{"type":"Hostname","address":"{name}"}}],"conditions":[{}]}}}}"#,
@@ -37,7 +38,8 @@ pub(super) fn lease(number: u64) -> String {
 
 /// A node's Lease in any namespace. `owner` is the kind, name and UID of a core object.
 fn owned_lease(number: u64, namespace: &str, owner: Option<[&str; 3]>) -> String {
-    let (name, now) = (node_name(number), micro_time(OffsetDateTime::now_utc()));
+    let name = node_name(number);
+    let now = micro_time(OffsetDateTime::now_utc());
     let owner = owner.map_or_else(String::new, |[kind, name, uid]| {
         format!(r#"{{"apiVersion":"v1","kind":"{kind}","name":"{name}","uid":"{uid}"}}"#)
     });
@@ -64,7 +66,8 @@ fn stamp(nanoseconds: u64) -> String {
 /// node's name as the label `set`.
 pub(super) fn pod(name: &str, node: Option<&str>) -> String {
     let member = |name| node.map(|node| format!(r#""{name}":"{node}","#)).unwrap_or_default();
-    let (label, bound) = (member("set"), member("nodeName"));
+    let label = member("set");
+    let bound = member("nodeName");
     let container = |name: &str| {
         format!(
             r#"{{"name":"{name}","image":"registry.example/app/{name}:1.2.3","env":[{{"name":"MODE","value":"production"}}],"ports":[{{"containerPort":8080}}],"resources":{{"requests":{{"cpu":"100m","memory":"128Mi"}},"limits":{{"cpu":"500m","memory":"256Mi"}}}}}}"#

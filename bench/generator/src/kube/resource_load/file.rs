@@ -78,7 +78,7 @@ impl ResourceLoad {
         let Some((stem, _)) = name.rsplit_once('.').filter(|(_, end)| is_yaml(end)) else {
             return Ok(None);
         };
-        let text = crate::kube::yaml::read_text(name.as_ref(), limits::LOAD_FILE_BYTES_MAX)
+        let text = mainstay_text::read_at_most(name.as_ref(), limits::LOAD_FILE_BYTES_MAX)
             .map_err(|error| format!("cannot read {name}: {error}"))?;
         let stem = stem.rsplit('/').next().unwrap_or(stem);
         Self::parse(stem, &text).map(Some).map_err(|error| format!("{name}: {error}"))
@@ -139,7 +139,9 @@ impl ResourceLoad {
     }
 
     fn validate(&self) -> Result<(), String> {
-        let (set, watchers, watched) = (&self.sets[0], self.mix.watchers, &self.watched);
+        let set = &self.sets[0];
+        let watchers = self.mix.watchers;
+        let watched = &self.watched;
         let requests = || self.operations.iter().flat_map(|operation| &operation.requests);
         let writes = || requests().filter(|request| request.verb.writes());
         let is_timed =
@@ -188,7 +190,8 @@ impl ResourceLoad {
 /// A string is JSON text, which keeps its order of keys and may have placeholders outside strings.
 fn template(value: &Value) -> Result<Template, String> {
     let Value::String(text) = value else { return Template::parse(&value.to_string()) };
-    let (mut in_string, mut escaped) = (false, false);
+    let mut in_string = false;
+    let mut escaped = false;
     let mut compact = text.clone();
     compact.retain(|letter| {
         in_string ^= letter == '"' && !escaped;
@@ -218,7 +221,8 @@ fn object_template(mut object: Value) -> Result<(Template, (String, String)), St
     }
     let template = template(&object)?;
     let sample = sample(&template)?;
-    let (name, namespace) = (&sample["metadata"]["name"], &sample["metadata"]["namespace"]);
+    let name = &sample["metadata"]["name"];
+    let namespace = &sample["metadata"]["namespace"];
     if name != "{{name}}" || !(namespace.is_null() || namespace == "{{namespace}}") {
         return Err("metadata.name must be {{name}}, and metadata.namespace {{namespace}}".into());
     }
@@ -237,8 +241,8 @@ pub(super) fn type_of(object: &Value) -> Result<(String, String), String> {
 
 impl RequestEntry {
     fn operation(mut self, object: &Template) -> Result<Operation, String> {
-        let (weight, pick) =
-            (self.weight.take().unwrap_or(1), self.pick.take().unwrap_or_default());
+        let weight = self.weight.take().unwrap_or(1);
+        let pick = self.pick.take().unwrap_or_default();
         let mut entries = std::mem::take(&mut self.then);
         if weight == 0 {
             return Err("weight must be at least 1".to_owned());

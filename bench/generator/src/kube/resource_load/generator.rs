@@ -67,9 +67,10 @@ pub(crate) async fn run(
 
 async fn open(target: &Target, load: &ResourceLoad) -> Result<Client, CallError> {
     let accept = if load.mix.protobuf { PROTOBUF } else { JSON };
-    match load.http1 {
-        true => Client::open_http1(target, accept).await,
-        false => Client::open(target, accept).await,
+    if load.http1 {
+        Client::open_http1(target, accept).await
+    } else {
+        Client::open(target, accept).await
     }
 }
 
@@ -119,8 +120,8 @@ async fn measuring_watches(
     let watched = &load.watched;
     let open = async |number: usize, selector: &str| {
         let client = &connections[number % connections.len()];
-        let (collection, accept) =
-            (&locations.sets[watched.set].collection, watched.accept.header());
+        let collection = &locations.sets[watched.set].collection;
+        let accept = watched.accept.header();
         let watch = Watch::from_now(client, collection, selector, accept, plan.request_timeout);
         Ok::<_, CallError>(watch.await?.with_stamps(watched.stamp_marker.as_bytes(), origin_ns))
     };

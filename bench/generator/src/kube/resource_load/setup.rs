@@ -196,9 +196,10 @@ async fn release(
     for _ in 0..limits::GENERATORS_MAX {
         let is_held = |object: &Value| object["metadata"]["annotations"][HELD_BY] == holder;
         let Some(object) = client.get(path).await?.filter(is_held) else { break };
-        let users = match is_namespaced {
-            true => Some(Vec::new()),
-            false => setup_users(client, &setup_name(&object)).await?,
+        let users = if is_namespaced {
+            Some(Vec::new())
+        } else {
+            setup_users(client, &setup_name(&object)).await?
         };
         let Some(mut users) = users.filter(|users| !users.contains(&holder)) else { break };
         let Some(next) = users.pop() else {

@@ -129,8 +129,11 @@ impl Template {
     pub(super) fn render(&self, values: &Values<'_>, random: &mut Random) -> String {
         let Values { scope, number, due, origin_ns, .. } = *values;
         let stamp = origin_ns + due;
-        let (mut text, mut of_object) = (String::with_capacity(self.capacity), Random::new(number));
-        let (out, mut time, mut fast_time) = (&mut text, None, None);
+        let mut text = String::with_capacity(self.capacity);
+        let mut of_object = Random::new(number);
+        let out = &mut text;
+        let mut time = None;
+        let mut fast_time = None;
         let write = |out: &mut String, value: std::fmt::Arguments<'_>| {
             out.write_fmt(value).expect("a String takes any text");
         };
@@ -174,7 +177,8 @@ mod tests {
 
     #[test]
     fn unique_values_follow_the_object_and_random_ones_the_request() {
-        let (scope, mut random) = (Scope::default(), Random::new(1));
+        let scope = Scope::default();
+        let mut random = Random::new(1);
         let mut render = |text, number| {
             let values = Values { resource_version: "9", ..Values::of(&scope, number) };
             Template::parse(text).unwrap().render(&values, &mut random)

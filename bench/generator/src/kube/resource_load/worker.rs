@@ -67,7 +67,9 @@ impl Worker {
         origin_ns: u64,
     ) -> Self {
         let values = Random::new(origin_ns.wrapping_add(number));
-        let (shared, load, locations) = (shared.clone(), load.clone(), locations.clone());
+        let shared = shared.clone();
+        let load = load.clone();
+        let locations = locations.clone();
         Self {
             client,
             number,
@@ -83,8 +85,9 @@ impl Worker {
 
     /// Creates this client's share of the objects.
     pub(super) async fn prepare(mut self) -> Result<Self, CallError> {
-        let (load, locations, shared) =
-            (self.load.clone(), self.locations.clone(), self.shared.clone());
+        let load = self.load.clone();
+        let locations = self.locations.clone();
+        let shared = self.shared.clone();
         let plan = &shared.plan;
         for (index, set) in load.sets.iter().enumerate() {
             let mut owned = Owned::default();
@@ -106,7 +109,8 @@ impl Worker {
 
     /// Creates an object unless it exists as its template makes it, and returns it.
     async fn create(&mut self, subject: &Subject<'_>) -> Result<bytes::Bytes, CallError> {
-        let (set, path) = (subject.set, subject.path(""));
+        let set = subject.set;
+        let path = subject.path("");
         let session = Session::retrying(&self.client, &|| ());
         if self.locations.scope.outdated_kinds.contains(&set.kind) {
             let delete = ApiRequest::json(Method::DELETE, &path, objects::DELETE_NOW.to_owned());
@@ -114,19 +118,21 @@ impl Worker {
         }
         let object = set.object.render(&subject.values, &mut self.values);
         let apply = [&path, APPLY_QUERY].concat();
-        let create = match set.is_applied {
-            true => ApiRequest { content_type: APPLY, ..ApiRequest::patch(&apply, object) },
-            false => ApiRequest::json(Method::POST, &subject.location.collection, object),
+        let create = if set.is_applied {
+            ApiRequest { content_type: APPLY, ..ApiRequest::patch(&apply, object) }
+        } else {
+            ApiRequest::json(Method::POST, &subject.location.collection, object)
         };
         let stored = session.create_or_get(&create, &path).await?;
         let Some(status) = &set.status else { return Ok(stored) };
-        let (path, body) =
-            (subject.path("/status"), status.render(&subject.values, &mut self.values));
+        let path = subject.path("/status");
+        let body = status.render(&subject.values, &mut self.values);
         session.call(&ApiRequest { content_type: MERGE, ..ApiRequest::patch(&path, body) }).await
     }
 
     pub(super) async fn run(mut self, context: Rc<Context>, team: Arc<Team>) {
-        let (load, locations) = (self.load.clone(), self.locations.clone());
+        let load = self.load.clone();
+        let locations = self.locations.clone();
         let weights: Vec<u32> = load.operations.iter().map(|operation| operation.weight).collect();
         let mut choices = context.random(self.number as usize);
         while let Some(intended) = context.next_for(self.number as usize).await {
@@ -138,7 +144,8 @@ impl Worker {
                 .scope
                 .name(infix, if operation.creates() { self.new_number() } else { number });
             let mut subject = Subject::new(&load, &locations, operation.set, (number, &name));
-            (subject.values.count, subject.values.origin_ns) = (self.count, self.origin_ns);
+            subject.values.count = self.count;
+            subject.values.origin_ns = self.origin_ns;
             let mut retained = Vec::new();
             self.swap_retained(operation, turn, &mut retained);
             let result = self.operate(&context, operation, subject, &mut retained, intended).await;
@@ -160,7 +167,8 @@ impl Worker {
 
     /// The number of the operation's object, and its position if it is one of the client's own.
     fn pick(&mut self, operation: &Operation, choices: &mut Random) -> (u64, Option<usize>) {
-        let (plan, owned) = (&self.shared.plan, &mut self.owned[operation.set]);
+        let plan = &self.shared.plan;
+        let owned = &mut self.owned[operation.set];
         match operation.pick {
             Pick::Any if self.load.mix.as_nodes => (self.number, None),
             Pick::Any => (choices.below(plan.key_space), None),
@@ -307,7 +315,8 @@ impl<'a> Subject<'a> {
         (number, name): (u64, &'a str),
     ) -> Self {
         let location = &locations.sets[set];
-        let (namespace, owner) = (location.namespace.as_str(), locations.owner.as_str());
+        let namespace = location.namespace.as_str();
+        let owner = locations.owner.as_str();
         let values = Values { name, namespace, owner, ..Values::of(&locations.scope, number) };
         Self { set: &load.sets[set], location, values }
     }

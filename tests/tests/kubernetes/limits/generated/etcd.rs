@@ -133,7 +133,8 @@ async fn use_many_keys(callers: &Callers<'_>) {
     let watcher = watcher.with_token(&callers.all[1].1);
     let mut watch =
         watcher.stream::<WatchRequest, WatchResponse>("/etcdserverpb.Watch/Watch").await;
-    let (key, range_end) = (deletion.key.clone(), deletion.range_end.clone());
+    let key = deletion.key.clone();
+    let range_end = deletion.range_end.clone();
     let create =
         WatchCreateRequest { key, range_end, prev_kv: true, fragment: true, ..Default::default() };
     watch.send(&WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) });
@@ -150,7 +151,8 @@ fn no_call_holds_the_executor() {
         let (nobody, ..) = users::clients(&run.server.process).await;
         let mut callers = Callers { run: &run, all: log_in(&run, &nobody).await };
         use_many_keys(&callers).await;
-        let (tag, bytes) = (|| 1 + run.below(4) as u32, || (4 * run.bytes()).min(LARGEST_BYTES));
+        let tag = || 1 + run.below(4) as u32;
+        let bytes = || (4 * run.bytes()).min(LARGEST_BYTES);
         // A transaction whose first operation is a transaction.
         let deep = (0..2000).fold(Vec::new(), |inner, _| field(2, &field(4, &inner)));
         for &method in Method::ALL {

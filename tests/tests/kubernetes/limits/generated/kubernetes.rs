@@ -28,8 +28,10 @@ struct Tenant<'a> {
 
 impl<'a> Tenant<'a> {
     fn new(run: &'a Run, admin: &mut Connection, resource: &Resource, number: usize) -> Tenant<'a> {
-        let (name, plural) = (format!("tenant-{number}"), resource.plural());
-        let (metadata, is_namespaced) = (json!({"name": name}), resource.row["namespaced"] == true);
+        let name = format!("tenant-{number}");
+        let plural = resource.plural();
+        let metadata = json!({"name": name});
+        let is_namespaced = resource.row["namespaced"] == true;
         let scope = if is_namespaced { format!("/namespaces/{name}") } else { String::new() };
         if is_namespaced {
             admin.create("/api/v1/namespaces", &json!({"metadata": metadata}));
@@ -73,7 +75,8 @@ impl<'a> Tenant<'a> {
         types: [&str; 2],
         body: (String, String),
     ) -> Response {
-        let ([content_type, accept], (body, what)) = (types, body);
+        let [content_type, accept] = types;
+        let (body, what) = body;
         let lines = format!("Content-Type: {content_type}\r\nAccept: {accept}, {JSON}\r\n");
         let what = format!(
             "{method} {path:.90} {content_type} -> {accept:.28}, {} bytes, {what}",
@@ -159,8 +162,10 @@ impl<'a> Tenant<'a> {
         resource: &Resource,
         is_thorough: bool,
     ) {
-        let (run, object) = (self.run, self.object.clone());
-        let (collection, path) = (self.collection.clone(), self.path.clone());
+        let run = self.run;
+        let object = self.object.clone();
+        let collection = self.collection.clone();
+        let path = self.path.clone();
         let some =
             |all: &[&'static str]| if is_thorough { all.to_vec() } else { vec![run.pick(all)] };
         if !has(&resource.row, "get") {
@@ -219,7 +224,8 @@ impl<'a> Tenant<'a> {
             let query = numbered(30_000, "command=#&ports=1").replace(',', "&");
             return self.read(&format!("{}/absent/{name}?{query}", self.collection), JSON);
         }
-        let (path, mut object) = (format!("{}/{name}", self.path), self.object.clone());
+        let path = format!("{}/{name}", self.path);
+        let mut object = self.object.clone();
         if row["kind"] != object["kind"] {
             object = json!({"metadata": {"name": object["metadata"]["name"]}, "spec": {"audiences": ["a"]}});
         } else if name == "status" {
@@ -238,7 +244,8 @@ impl<'a> Tenant<'a> {
     /// Indentation would make this object hundreds of times as large.
     fn read_deep_and_wide_thing(&mut self) {
         let body = with(&self.object, "/spec/free", &nested(120, &list(400_000, "0")));
-        let (collection, path) = (self.collection.clone(), self.path.clone());
+        let collection = self.collection.clone();
+        let path = self.path.clone();
         let body = body.replace("\"name\":\"example-com-v1\"", "\"name\":\"deep\"");
         assert_eq!(self.write("POST", &collection, JSON, (body, "deep".into())).status, 201);
         let path = path.replace("example-com-v1", "deep");

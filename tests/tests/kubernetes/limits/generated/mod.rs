@@ -8,6 +8,7 @@ mod kubernetes;
 mod resources;
 mod search;
 mod shapes;
+mod stored;
 mod survival;
 
 use std::cell::{Cell, RefCell};
@@ -38,7 +39,8 @@ fn number(name: &str) -> Option<u64> {
 
 /// How many times slower a server is than a release build on the reference machine.
 fn slowdown_of(server: &Server) -> f64 {
-    let (pid, mut admin) = (server.process.pid(), server.api.connect().patiently());
+    let pid = server.process.pid();
+    let mut admin = server.api.connect().patiently();
     let labels = shapes::members(240_000, "\"\"");
     let body = format!(r#"{{"metadata":{{"name":"a","labels":{labels}}}}}"#);
     wait_until_idle(pid);
@@ -87,8 +89,10 @@ impl Run {
         let seed = chosen.unwrap_or(DEFAULT_SEED);
         eprintln!("seed {seed}; MAINSTAY_TEST_SEED chooses another, and larger input");
         let server = Server::start(&[&["--cores=1"], flags].concat());
-        let (pid, slowdown) = (server.process.pid(), slowdown_of(&server));
-        let (random, (requests, log_bytes)) = (Random::new(seed).into(), Default::default());
+        let pid = server.process.pid();
+        let slowdown = slowdown_of(&server);
+        let random = Random::new(seed).into();
+        let (requests, log_bytes) = Default::default();
         Run {
             server,
             started: Reading::of(pid),
@@ -129,8 +133,8 @@ impl Run {
         let requests = self.requests.get();
         self.sent("the end");
         let longest = metric(&self.server, "mainstay_executor_longest_stall_seconds");
-        let (longest, bound) =
-            (Duration::from_secs_f64(longest), LONGEST_STALL.mul_f64(self.slowdown));
+        let longest = Duration::from_secs_f64(longest);
+        let bound = LONGEST_STALL.mul_f64(self.slowdown);
         let used = self.started.used_since();
         eprintln!(
             "{requests} requests took {used:.1?} of CPU time; the longest stall above 50 ms: {longest:?}; the bound: {bound:?}"

@@ -69,7 +69,8 @@ pub(super) fn discover(admin: &mut Connection) -> Vec<Resource> {
         let name = |row: &Value| row["name"].as_str().unwrap().to_owned();
         for row in rows.iter().filter(|row| !name(row).contains('/')) {
             let own = rows.iter().filter(|other| name(other).starts_with(&(name(row) + "/")));
-            let (api_version, subresources) = (api_version.to_owned(), own.cloned().collect());
+            let api_version = api_version.to_owned();
+            let subresources = own.cloned().collect();
             resources.push(Resource { api_version, row: row.clone(), subresources });
         }
     }

@@ -78,6 +78,7 @@ imagePullSecrets:
   {{- end }}
 {{- end }}
 volumes:
+  - {name: temporary, emptyDir: {}}
   {{- with .Values.backup.existingClaim }}
   - name: backups
     persistentVolumeClaim: {claimName: {{ quote . }}}
@@ -105,6 +106,8 @@ envFrom:
 {{- end }}
 volumeMounts:
   - {name: data, mountPath: /var/lib/mainstay}
+  # The root is read-only, and mainstayctl unpacks backups here.
+  - {name: temporary, mountPath: /var/tmp}
   {{- if .Values.backup.existingClaim }}
   - {name: backups, mountPath: /backups}
   {{- end }}

@@ -40,7 +40,6 @@ spec:
       {{- include "mainstay.pod" $ | nindent 6 }}
         - name: data
           persistentVolumeClaim: {claimName: data-{{ $member }}}
-        - {name: temporary, emptyDir: {}}
         {{- with $.Values.restore.identitySecret }}
         - name: identity
           secret: {secretName: {{ quote . }}, defaultMode: 288}
@@ -57,7 +56,6 @@ spec:
       containers:
         - name: restore
           {{- include "mainstay.container" $ | nindent 10 }}
-            - {name: temporary, mountPath: /tmp}
             {{- if $.Values.restore.identitySecret }}
             - {name: identity, mountPath: /etc/mainstay/identity, readOnly: true}
             {{- end }}
@@ -70,8 +68,6 @@ spec:
             - --initial-advertise-peer-urls=https://{{ $member }}.{{ include "mainstay.domain" $ }}:2380
             - --initial-cluster={{ include "mainstay.initialCluster" $ }}
             - --initial-cluster-token={{ $.Values.persistence.directory }}
-            - --bump-revision=1000000000
-            - --mark-compacted
             {{- if and $isLocation (not $hasTarget) }}
             - --to-revision=latest
             {{- end }}

@@ -77,11 +77,13 @@ fn no_input_passes_the_budget_or_holds_an_executor() {
     }
     let seed = super::number("SEED").unwrap_or(1);
     eprintln!("MAINSTAY_TEST_SEED={seed}");
-    let (mut search, mut random) = (Search::start(), Random::new(seed));
+    let mut search = Search::start();
+    let mut random = Random::new(seed);
     let bound = LONGEST_STALL.mul_f64(super::slowdown_of(&search.server));
     let written: BTreeMap<String, Value> =
         serde_json::from_str(include_str!("inputs.json")).unwrap();
-    let (combined, served) = (written.len(), discover(&mut search.tenant));
+    let combined = written.len();
+    let served = discover(&mut search.tenant);
     define(&mut search.tenant, &definition_of_things(&any_fields(), &json!({})));
     let mut families =
         Vec::from_iter(written.into_iter().map(|(name, documents)| family(name, None, documents)));

@@ -33,7 +33,8 @@ fn numbered(value: &Value, number: usize) -> Value {
 /// Changes one value, and returns what was done to it.
 pub(super) fn mutate(document: &mut Value, random: &mut Random) -> String {
     let value = choose(document, random, 0);
-    let (wanted, before) = (2 << random.below(18), value.to_string());
+    let wanted = 2 << random.below(18);
+    let before = value.to_string();
     let copies = |of: &Value| 0..wanted.min(ADDED_BYTES / (of.to_string().len() + 8)).max(1);
     let how = random.below(6);
     match value {
@@ -46,7 +47,8 @@ pub(super) fn mutate(document: &mut Value, random: &mut Random) -> String {
         }
         Value::Object(map) if !map.is_empty() => {
             let (name, member) = map.iter().nth(random.below(map.len())).unwrap();
-            let (name, member) = (name.clone(), member.clone());
+            let name = name.clone();
+            let member = member.clone();
             if how == 2 && random.chance(50) {
                 map.remove(&name);
                 map.insert(name.repeat(copies(&json!(name)).end), member);

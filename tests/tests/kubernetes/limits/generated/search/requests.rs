@@ -157,8 +157,8 @@ impl Search {
         if !input["version"].is_object() {
             return;
         }
-        let (definition, object) =
-            (format!("{DEFINITIONS}/things.example.com"), thing(input["object"].clone()));
+        let definition = format!("{DEFINITIONS}/things.example.com");
+        let object = thing(input["object"].clone());
         self.patch(&definition, MERGE, &definition_of_things(&any_fields(), &json!({})));
         self.send("POST", THINGS, "", &object);
         self.patch(&definition, MERGE, &definition_of_things(&input["schema"], &input["version"]));
@@ -169,11 +169,13 @@ impl Search {
     }
 
     fn use_object(&mut self, resource: &Resource, input: &Value) {
-        let (valid, mut object) = (resource.valid_object(), input["object"].clone());
-        (object["apiVersion"], object["kind"]) =
-            (valid["apiVersion"].clone(), valid["kind"].clone());
+        let valid = resource.valid_object();
+        let mut object = input["object"].clone();
+        object["apiVersion"] = valid["apiVersion"].clone();
+        object["kind"] = valid["kind"].clone();
         object["metadata"]["name"] = valid["metadata"]["name"].clone();
-        let (root, plural) = (root_of(&resource.api_version), resource.plural());
+        let root = root_of(&resource.api_version);
+        let plural = resource.plural();
         // The others would configure the server, or make it connect to something.
         if resource.row["namespaced"] != true || !has(&resource.row, "delete") {
             let scope = if resource.row["namespaced"] == true { NAMESPACE } else { "" };

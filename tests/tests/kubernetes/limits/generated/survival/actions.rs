@@ -57,7 +57,8 @@ pub(super) fn deepening_patch(path: &str, steps: usize) -> String {
 fn routes(tenant: &Tenant<'_>) {
     for _ in 0..10 {
         let resource = &tenant.round.resources[tenant.below(tenant.round.resources.len())];
-        let (object, collection) = (resource.valid_object(), collection_of(resource));
+        let object = resource.valid_object();
+        let collection = collection_of(resource);
         let path = format!("{collection}/{}", object["metadata"]["name"].as_str().unwrap());
         // These two would refuse the other actions' objects.
         let is_stored = resource.row["namespaced"] == true
@@ -65,7 +66,8 @@ fn routes(tenant: &Tenant<'_>) {
         let query = if is_stored { "?fieldManager=m" } else { "?fieldManager=m&dryRun=All" };
         let body = || inflated(tenant, &object, tenant.bytes()).0;
         // The server is the encoder of the binary formats.
-        let (format, first) = (tenant.pick(&[JSON, YAML, PROTOBUF, "application/cbor"]), body());
+        let format = tenant.pick(&[JSON, YAML, PROTOBUF, "application/cbor"]);
+        let first = body();
         let encoded = tenant.send_at_once(
             1,
             "POST",
@@ -176,7 +178,8 @@ fn aliases(tenant: &Tenant<'_>) {
 /// Objects around the limit on depth, to which managed fields and lists add levels.
 fn depth(tenant: &Tenant<'_>) {
     for levels in (244..258).chain([120 + tenant.below(20), 9000]) {
-        let (name, tree) = (format!("deep-{levels}"), nested(levels, "1"));
+        let name = format!("deep-{levels}");
+        let tree = nested(levels, "1");
         for (collection, object) in objects_with_tree(&name, &tree) {
             tenant.write(1, "POST", collection, JSON, object);
         }

@@ -71,16 +71,15 @@ impl Round<'_> {
         assert!(!actions.is_empty(), "the actions are {:?}", ACTIONS.map(|(name, _)| name));
         let order = Tenant::new(round, "order", seed);
         actions.sort_by_cached_key(|_| order.below(1000));
-        let (actions, begun) = (Mutex::new(actions), Instant::now());
+        let actions = Mutex::new(actions);
+        let begun = Instant::now();
         let next = || actions.lock().unwrap().pop().filter(|_| round.goes_on());
         let (peak, slowest) = thread::scope(|threads| {
             let end = End(round);
             let mut bystander = servers.apis[0].connect_as("bystander", &[]).patiently();
             let lease = bystander.create(LEASES, &json!({"metadata": {"generateName": "a"}}));
-            let (peak, slowest) = (
-                threads.spawn(|| round.watch_memory()),
-                threads.spawn(|| round.stand_by(bystander, lease)),
-            );
+            let peak = threads.spawn(|| round.watch_memory());
+            let slowest = threads.spawn(|| round.stand_by(bystander, lease));
             let act = || {
                 while let Some((name, action)) = next() {
                     let from = begun.elapsed();
@@ -112,7 +111,8 @@ impl Round<'_> {
 
     /// Returns the most that a server has used.
     fn watch_memory(&self) -> usize {
-        let (_end, mut peak) = (End(self), 0);
+        let _end = End(self);
+        let mut peak = 0;
         while self.goes_on() {
             peak = peak.max(self.servers.resident_bytes().expect("the process has ended"));
             assert!(peak <= BUDGET_BYTES, "the budget is passed: {} MiB", peak >> 20);
@@ -123,11 +123,13 @@ impl Round<'_> {
 
     /// Renews a Lease and creates small objects. Returns the slowest renewal.
     fn stand_by(&self, mut client: Connection, mut lease: Value) -> Duration {
-        let (_end, mut slowest) = (End(self), Duration::ZERO);
+        let _end = End(self);
+        let mut slowest = Duration::ZERO;
         let path = format!("{LEASES}/{}", lease["metadata"]["name"].as_str().unwrap());
         for count in (0..).take_while(|_| self.goes_on()) {
             lease["spec"]["renewTime"] = format!("2030-01-01T00:00:00.{count:06}Z").into();
-            let (begun, response) = (Instant::now(), client.put(&path, &lease));
+            let begun = Instant::now();
+            let response = client.put(&path, &lease);
             slowest = slowest.max(begun.elapsed());
             assert!(
                 response.status == 200 && slowest < RENEWAL_TIMEOUT,

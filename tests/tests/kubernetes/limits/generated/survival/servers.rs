@@ -112,8 +112,10 @@ fn capped(files: &Directory) -> PathBuf {
 
 impl Servers {
     pub(super) fn one(settings: Settings) -> Servers {
-        let (files, mut processes) = (Directory::new(), Vec::new());
-        let (data, mut command) = (files.path().join("data"), Command::new(capped(&files)));
+        let files = Directory::new();
+        let mut processes = Vec::new();
+        let data = files.path().join("data");
+        let mut command = Command::new(capped(&files));
         if settings.has_external_etcd {
             processes.push(Mainstay::store(&files.path().join("store"), &["--cores=1"]));
             command.args(["apiserver", &format!("--etcd-servers=http://{}", processes[0].etcd)]);
@@ -125,9 +127,11 @@ impl Servers {
             .args(["--secure-port=0", "--data-dir"])
             .arg(&data);
         let server = Mainstay::spawn(command);
-        let (apis, pids) = (vec![ApiServer::of(&server, &data)], vec![server.pid()]);
+        let apis = vec![ApiServer::of(&server, &data)];
+        let pids = vec![server.pid()];
         processes.push(server);
-        let (etcd, kubeconfig) = (processes[0].etcd.clone(), data.join("admin.kubeconfig"));
+        let etcd = processes[0].etcd.clone();
+        let kubeconfig = data.join("admin.kubeconfig");
         Servers {
             apis,
             etcd,

@@ -1,0 +1,3 @@
+//! Pauses between retries.
+
+pub use mainstay_runtime::backoff::{Backoff, step};
