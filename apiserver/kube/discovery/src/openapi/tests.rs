@@ -7,13 +7,20 @@ use mainstay_test_support::recordings;
 
 use super::*;
 
-fn openapi() -> OpenApi {
-    OpenApi::new(Release::DEFAULT, Box::leak(Box::new(Schema::described(&Gates::default()))))
+/// The release of the recordings.
+const RECORDED: Release = Release::new(36);
+
+fn openapi_of(release: Release) -> OpenApi {
+    OpenApi::new(release, Box::leak(Box::new(Schema::described(&Gates::of(release)))))
 }
 
-/// The documents with every resource of 1.36 served, as in the recordings.
+fn openapi() -> OpenApi {
+    openapi_of(Release::DEFAULT)
+}
+
+/// The documents with every resource served, as in the recordings.
 fn everything() -> OpenApi {
-    let release = Release::new(36);
+    let release = RECORDED;
     let all =
         mainstay_machinery::schema::RuntimeConfig::parse(&["api/all=true".to_owned()]).unwrap();
     OpenApi::new(release, Box::leak(Box::new(all.apply(&Schema::described(&Gates::of(release))))))
@@ -107,7 +114,7 @@ fn sorted(value: &Value) -> Value {
 
 #[test]
 fn schemas_are_those_of_kubernetes() {
-    let openapi = openapi();
+    let openapi = openapi_of(RECORDED);
     let mut compared = 0;
     let mut differences: BTreeMap<String, usize> = BTreeMap::new();
     for (path, entry) in &openapi.entries {
@@ -156,7 +163,7 @@ fn schemas_are_those_of_kubernetes() {
 
 #[test]
 fn structures_held_by_value_are_those_of_kubernetes() {
-    let openapi = openapi();
+    let openapi = openapi_of(RECORDED);
     let mut compared = 0;
     let mut different = Vec::new();
     for (path, entry) in &openapi.entries {
