@@ -27,7 +27,7 @@ impl<'a> Merger<'a> {
             return Ok(merge_scalars(original, patch, deletes));
         }
         let Some(merge_key) = rule.merge_key else {
-            return Err(StrategicError::BadRequest(format!(
+            return Err(StrategicError::Internal(format!(
                 "cannot merge lists without merge key for {}",
                 super::go_kind(rule.element)
             )));
@@ -82,9 +82,7 @@ pub(super) enum ElementType {
 pub(super) fn element_type(lists: &[&Vec<Value>]) -> Result<ElementType, StrategicError> {
     let mut elements = lists.iter().flat_map(|list| list.iter());
     let Some(first) = elements.next() else {
-        return Err(StrategicError::BadRequest(
-            "no elements in any of the given slices".to_string(),
-        ));
+        return Err(StrategicError::Internal("no elements in any of the given slices".to_string()));
     };
     if first.is_array() {
         return Err(StrategicError::Unprocessable("lists of lists are not supported".to_string()));
@@ -92,7 +90,7 @@ pub(super) fn element_type(lists: &[&Vec<Value>]) -> Result<ElementType, Strateg
     if first.is_null() || elements.any(|element| go_type(element) != go_type(first)) {
         let printed: Vec<String> =
             lists.iter().map(|list| go_value(&Value::Array(list.to_vec()))).collect();
-        return Err(StrategicError::BadRequest(format!(
+        return Err(StrategicError::Internal(format!(
             "list element types are not identical: [{}]",
             printed.join(" ")
         )));
@@ -139,7 +137,7 @@ fn take_directives(
             },
             Some("replace") => replaces = true,
             Some("merge") => {
-                return Err(StrategicError::BadRequest(
+                return Err(StrategicError::Internal(
                     "merging lists cannot yet be specified in the patch".to_string(),
                 ));
             }

@@ -205,7 +205,7 @@ impl<'a> Merger<'a> {
 
     fn field(&self, kind: &'a FieldKind, name: &str) -> Result<&'a Field, StrategicError> {
         let FieldKind::Struct(type_id) = kind else {
-            return Err(StrategicError::BadRequest(format!(
+            return Err(StrategicError::Internal(format!(
                 "merging an object in json but data type is not struct, instead is: {}",
                 go_kind(kind)
             )));
@@ -214,7 +214,7 @@ impl<'a> Merger<'a> {
         let type_def = schema.type_def(*type_id);
         type_def.field(name).ok_or_else(|| {
             let struct_name = type_def.name.rsplit('.').next().unwrap_or_default();
-            StrategicError::BadRequest(format!(
+            StrategicError::Internal(format!(
                 "unable to find api field in struct {struct_name} for the json field {name:?}"
             ))
         })
@@ -224,14 +224,14 @@ impl<'a> Merger<'a> {
         let field = self.field(kind, name)?;
         match &field.kind {
             FieldKind::List(_, element) if matches!(**element, FieldKind::List(..)) => {
-                Err(StrategicError::BadRequest("unexpected slice of slice".to_string()))
+                Err(StrategicError::Internal("unexpected slice of slice".to_string()))
             }
             FieldKind::List(_, element) => Ok(ListRule {
                 element,
                 merges: field.patch_merge,
                 merge_key: field.patch_merge_key.as_deref(),
             }),
-            _ => Err(StrategicError::BadRequest(format!(
+            _ => Err(StrategicError::Internal(format!(
                 "expected slice or array type, but got: {}",
                 go_kind(kind)
             ))),
@@ -298,11 +298,11 @@ fn take_list(fields: &mut Map, name: &str) -> Result<Option<Vec<Value>>, Strateg
 }
 
 fn wrong_type(expected: &str, actual: &Value) -> StrategicError {
-    StrategicError::BadRequest(format!("expected a {expected}, but received a {}", go_type(actual)))
+    StrategicError::Internal(format!("expected a {expected}, but received a {}", go_type(actual)))
 }
 
 fn unknown_patch_type(directive: &Value, patch: &Map) -> StrategicError {
-    StrategicError::BadRequest(format!(
+    StrategicError::Internal(format!(
         "unknown patch type: {} in map: {}",
         go_string_verb(directive),
         go_value(&Value::Object(patch.clone()))
@@ -310,7 +310,7 @@ fn unknown_patch_type(directive: &Value, patch: &Map) -> StrategicError {
 }
 
 fn no_merge_key(element: &Value, merge_key: &str) -> StrategicError {
-    StrategicError::BadRequest(format!(
+    StrategicError::Internal(format!(
         "map: {} does not contain declared merge key: {merge_key}",
         go_value(element)
     ))

@@ -192,19 +192,19 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"$patch": "sideways"}),
-            BadRequest("unknown patch type: sideways in map: map[$patch:sideways]".into()),
+            Internal("unknown patch type: sideways in map: map[$patch:sideways]".into()),
         ),
         (
             json!({"spec": {"items": [{"image": "x"}]}}),
-            BadRequest("map: map[image:x] does not contain declared merge key: name".into()),
+            Internal("map: map[image:x] does not contain declared merge key: name".into()),
         ),
         (
             json!({"spec": {"items": [{"$patch": "delete"}]}}),
-            BadRequest("map: map[$patch:delete] does not contain declared merge key: name".into()),
+            Internal("map: map[$patch:delete] does not contain declared merge key: name".into()),
         ),
         (
             json!({"spec": {"items": [{"$patch": "merge", "name": "a"}]}}),
-            BadRequest("merging lists cannot yet be specified in the patch".into()),
+            Internal("merging lists cannot yet be specified in the patch".into()),
         ),
         (
             json!({"spec": {"$setElementOrder/items": [{"name": "a"}], "items": [{"name": "zz", "image": "z"}]}}),
@@ -215,7 +215,7 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"spec": {"$setElementOrder/items": {}}}),
-            BadRequest("expected a []interface {}, but received a map[string]interface {}".into()),
+            Internal("expected a []interface {}, but received a map[string]interface {}".into()),
         ),
         (
             json!({"spec": {"$setElementOrder": []}}),
@@ -235,19 +235,19 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"spec": {"items": ["a"]}}),
-            BadRequest("list element types are not identical: [[map[name:a]] [a]]".into()),
+            Internal("list element types are not identical: [[map[name:a]] [a]]".into()),
         ),
         (
             json!({"keyless": [{"name": "b"}]}),
-            BadRequest("cannot merge lists without merge key for struct".into()),
+            Internal("cannot merge lists without merge key for struct".into()),
         ),
         (
             json!({"metadata": {"nested": {"a": {"b": 2}}}}),
-            BadRequest("merging an object in json but data type is not struct, instead is: map".into()),
+            Internal("merging an object in json but data type is not struct, instead is: map".into()),
         ),
         (
             json!({"spec": {"$setElementOrder/nope": []}}),
-            BadRequest("unable to find api field in struct Spec for the json field \"nope\"".into()),
+            Internal("unable to find api field in struct Spec for the json field \"nope\"".into()),
         ),
     ] {
         let patch_text = patch.to_string();
