@@ -219,8 +219,9 @@ pub struct Storage {
     /// Objects have a TTL, and cannot own others.
     pub expires: bool,
     pub placeholder: Option<Placeholder>,
-    /// A release or a gate adds defaults. Stored objects get them whenever they are read.
-    pub has_later_defaults: bool,
+    /// The gates that add defaults. While one is on, stored objects get the defaults whenever they are read.
+    /// A test fails if one is missing.
+    pub gated_defaults: &'static [Feature],
 }
 
 /// A field that only some releases write when it is absent. The schema table has one way for all.
@@ -437,6 +438,11 @@ impl Heartbeat {
 }
 
 impl Storage {
+    /// Whether a stored object may lack defaults, because it was written before a gate was on.
+    pub fn may_lack_defaults(&self, features: &Features) -> bool {
+        self.gated_defaults.iter().any(|gate| features.has(*gate))
+    }
+
     pub const DEFAULT: Storage = Storage {
         convert: |_, _, _| {},
         upgrade: None,
@@ -444,6 +450,6 @@ impl Storage {
         complete: |_, _| {},
         expires: false,
         placeholder: None,
-        has_later_defaults: false,
+        gated_defaults: &[],
     };
 }

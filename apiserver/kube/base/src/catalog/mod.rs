@@ -108,7 +108,7 @@ impl Entry {
 
     fn of_builtin(schema: &Schema, resource: Arc<Resource>, features: Features) -> Entry {
         let mut entry = Entry { features, ..Entry::new(kinds::of(&resource), resource) };
-        if entry.kind.storage.has_later_defaults {
+        if entry.kind.storage.may_lack_defaults(&features) {
             entry.splice = None;
         }
         let heartbeat_fields =

@@ -11,6 +11,8 @@ pub(crate) mod batch;
 pub mod certificates;
 pub(crate) mod coordination;
 pub mod core;
+#[cfg(test)]
+mod default_tests;
 pub(crate) mod discovery;
 pub(crate) mod flowcontrol;
 pub(crate) mod networking;

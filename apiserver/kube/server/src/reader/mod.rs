@@ -101,7 +101,8 @@ impl ObjectReader {
     ) -> Result<Object, ApiError> {
         let mut object = entry.from_stored(self.decode_stored(key, bytes, revision)?);
         let storage = &entry.kind.storage;
-        if !bytes.starts_with(value::PROTOBUF_PREFIX) && !storage.has_later_defaults {
+        if !bytes.starts_with(value::PROTOBUF_PREFIX) && !storage.may_lack_defaults(&entry.features)
+        {
             // Stored templates can have this member, which no update would match.
             static NULL_TIME: Lazy<Finder<'static>> =
                 Lazy::new(|| Finder::new(r#""creationTimestamp":null"#));

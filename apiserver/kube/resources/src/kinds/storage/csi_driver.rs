@@ -23,7 +23,7 @@ pub(crate) static KIND: Kind = Kind {
         ..Update::DEFAULT
     },
     delete: Delete { returns_object: true, ..Delete::DEFAULT },
-    storage: Storage { has_later_defaults: true, ..Storage::DEFAULT },
+    storage: Storage { gated_defaults: &[feature!(VolumeLimitScaling)], ..Storage::DEFAULT },
     table: Table::of(COLUMNS),
     ..Kind::new("storage.k8s.io", "csidrivers")
 };

@@ -37,7 +37,7 @@ pub(crate) static KIND: Kind = Kind {
         skips_spec: true,
         ..Status::DEFAULT
     },
-    storage: Storage { has_later_defaults: true, ..Storage::DEFAULT },
+    storage: Storage { gated_defaults: &[feature!(MaxUnavailableStatefulSet)], ..Storage::DEFAULT },
     table: Table::of(COLUMNS),
     ..Kind::new("apps", "statefulsets")
 };

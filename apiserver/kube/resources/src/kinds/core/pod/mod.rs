@@ -13,7 +13,9 @@ use mainstay_machinery::{feature, names, object};
 
 use crate::Features;
 use crate::defaulting::each;
-use crate::kind::{Create, Delete, Generation, Kind, Protected, Status, Subresource, Update};
+use crate::kind::{
+    Create, Delete, Generation, Kind, Protected, Status, Storage, Subresource, Update,
+};
 use crate::pod_template::{DEFAULT_GRACE_SECONDS, default_pod_spec};
 use crate::table::Table;
 use crate::validation::field_ref::FieldRef;
@@ -65,6 +67,7 @@ pub(crate) static KIND: Kind = Kind {
         returns_object: true,
         ..Delete::DEFAULT
     },
+    storage: Storage { gated_defaults: &[feature!(H2CContainerProbe)], ..Storage::DEFAULT },
     derived_fields: &[
         ("spec.hostNetwork", |pod| fields::flag(pod, &["spec", "hostNetwork"])),
         ("status.podIPs", joined_addresses),

@@ -1,0 +1,67 @@
+//! Finds the defaults that a gate or a release adds to objects that are already stored.
+
+use std::collections::BTreeSet;
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::gates::Gates;
+use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::release::Release;
+use mainstay_machinery::schema::{FieldKind, Resource, RestrictedFields, Schema};
+
+use crate::Features;
+
+/// Every structure and list that the type can have, without a value in any.
+fn skeleton(kind: &FieldKind) -> Option<Value> {
+    match kind {
+        FieldKind::Struct(id) => {
+            let fields = Schema::builtin().type_def(*id).fields.iter();
+            // The schemas of a definition nest without end.
+            let fields = fields.filter(|field| field.json_name != "openAPIV3Schema");
+            let members = fields.filter_map(|field| {
+                Some((field.json_name.as_str().into(), skeleton(&field.kind)?))
+            });
+            Some(Value::Object(members.collect()))
+        }
+        FieldKind::List(_, element) => Some(json!([skeleton(element)?])),
+        FieldKind::Map { value, .. } => Some(json!({"a": skeleton(value)?})),
+        _ => None,
+    }
+}
+
+fn with_defaults(resource: &Resource, mut object: Object, features: &Features) -> Object {
+    (super::of(resource).defaults)(&mut object, features);
+    object
+}
+
+#[test]
+fn a_kind_names_each_gate_that_adds_a_default() {
+    let everything = ["AllAlpha=true", "AllBeta=true"].map(str::to_owned);
+    let features = |gates| Features { gates, ..Features::default() };
+    let mut found = BTreeSet::new();
+    for earlier in Release::all().map(Gates::of) {
+        let absent = [RestrictedFields::unknown(&earlier), RestrictedFields::disabled(&earlier)];
+        let later = Release::all().filter(|release| *release >= earlier.release());
+        let later = later
+            .flat_map(|release| [Gates::of(release), Gates::read(release, &everything).unwrap().0]);
+        let later: Vec<Features> = later.map(features).collect();
+        for resource in Schema::builtin().resources() {
+            let mut stored = into_object(skeleton(&FieldKind::Struct(resource.type_id)).unwrap());
+            for fields in &absent {
+                fields.apply(resource.type_id, &mut stored, None);
+            }
+            let stored = with_defaults(resource, stored, &features(earlier));
+            for later in &later {
+                if with_defaults(resource, stored.clone(), later) != stored {
+                    let storage = &super::of(resource).storage;
+                    let (plural, release) = (&resource.plural, later.gates.release());
+                    assert!(
+                        storage.may_lack_defaults(later),
+                        "{plural} get a default at {release}"
+                    );
+                    found.insert(plural.as_str());
+                }
+            }
+        }
+    }
+    assert_eq!(Vec::from_iter(found), ["csidrivers", "pods", "statefulsets"]);
+}
