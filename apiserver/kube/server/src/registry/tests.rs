@@ -131,6 +131,22 @@ impl World {
     }
 }
 
+#[test]
+fn a_stored_name_prefix_stays_valid_until_it_changes() {
+    let target = World::new().target("", "configmaps", "a");
+    let with = |prefix: &str| {
+        let metadata =
+            json!({"name": "a", "namespace": "ns", "generateName": prefix, "resourceVersion": "1"});
+        into_object(json!({"metadata": metadata}))
+    };
+    let fields = |new, old| {
+        let errors = Registry::validate_update(&target, &with(new), &with(old));
+        errors.into_iter().map(|error| error.field).collect::<Vec<_>>()
+    };
+    assert_eq!(fields("A_", "A_"), [""; 0]);
+    assert_eq!(fields("A_", "a-"), ["metadata.generateName"]);
+}
+
 fn config_map(name: &str) -> Value {
     json!({"metadata": {"name": name}, "data": {"a": "1"}})
 }
