@@ -187,6 +187,24 @@ fn a_restart_does_not_reopen_a_cluster_to_anonymous_users() {
 }
 
 #[test]
+fn a_start_takes_the_right_to_create_from_a_stored_role_of_the_migrator() {
+    const ROLE: &str = "/apis/rbac.authorization.k8s.io/v1/clusterroles/\
+                        system:controller:storage-version-migrator-controller";
+    let of_all = |verbs| json!({"apiGroups": ["*"], "resources": ["*"], "verbs": verbs});
+    let own = json!({"apiGroups": [""], "resources": ["events"], "verbs": ["create"]});
+    let server = Server::start(&["--cores=1"]);
+    // As 0.4.0 wrote the role, and as it completed an imported one.
+    let rules =
+        [of_all(json!(["create", "list", "patch"])), of_all(json!(["create"])), own.clone()];
+    assert_eq!(patch(&mut server.api.connect(), ROLE, MERGE, &json!({"rules": rules})).status, 200);
+
+    assert!(server.process.stop().success());
+    let server = Server::start_in(server.directory, &["--cores=1"]);
+    let role = server.api.connect().get(ROLE).json();
+    assert_eq!(role["rules"].as_array().unwrap()[..2], [of_all(json!(["list", "patch"])), own]);
+}
+
+#[test]
 fn unknown_checks_and_paths_are_reported_as_upstream_does() {
     let server = Server::start(&["--cores=1"]);
     let mut client = server.api.connect();

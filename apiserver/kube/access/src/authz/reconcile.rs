@@ -1,14 +1,19 @@
 //! Reconciles the default roles and bindings at startup, as kube-apiserver does. Missing rules and
-//! subjects are added, extra ones stay, and an object whose
+//! subjects are added, extra ones stay unless they are [`WITHDRAWN`], and an object whose
 //! `rbac.authorization.kubernetes.io/autoupdate` annotation is `false` is not changed.
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::rule::Rule;
+use super::rule::{ALL, Rule};
 
 const AUTO_UPDATE: &str = "rbac.authorization.kubernetes.io/autoupdate";
+
+/// Verbs on all resources that a default role once had, and that are too dangerous to keep as an extra. The
+/// right to create everything includes the tokens of all service accounts.
+const WITHDRAWN: [(&str, &str); 1] =
+    [("system:controller:storage-version-migrator-controller", "create")];
 
 /// The action that an existing object needs.
 #[derive(Debug, PartialEq)]
@@ -35,6 +40,7 @@ pub fn step(existing: &Object, expected: &Object) -> Step {
     if expected.contains_key("roleRef") {
         add_missing(&mut new, expected, "subjects", |own, required| own.contains(required));
     } else {
+        withdraw_verbs(&mut new, expected);
         add_rules(&mut new, expected);
         add_selectors(&mut new, expected);
     }
@@ -66,6 +72,28 @@ fn add_missing(
     if !missing.is_empty() {
         let all: Vec<Value> = own.iter().cloned().chain(missing).collect();
         object.insert(field, all.into());
+    }
+}
+
+/// Removes the role's [`WITHDRAWN`] verbs, unless this release still grants them.
+fn withdraw_verbs(role: &mut Object, expected: &Object) {
+    for (_, verb) in WITHDRAWN.iter().filter(|(name, _)| *name == object::name(expected)) {
+        let grants = |rule: &Rule| {
+            rule.groups == [ALL]
+                && rule.resources == [ALL]
+                && rule.verbs.iter().any(|own| own == verb)
+        };
+        let mut rules = Rule::read_all(object::list(role, "rules"));
+        if !rules.iter().any(grants)
+            || Rule::read_all(object::list(expected, "rules")).iter().any(grants)
+        {
+            continue;
+        }
+        for rule in rules.iter_mut().filter(|rule| grants(rule)) {
+            rule.verbs.retain(|own| own != verb);
+        }
+        let rules = rules.iter().filter(|rule| !rule.verbs.is_empty());
+        role.insert("rules", rules.map(Rule::to_value).collect::<Vec<_>>().into());
     }
 }
 
