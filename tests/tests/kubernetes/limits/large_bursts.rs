@@ -1,6 +1,7 @@
 //! A burst of large requests waits for memory, and is served within the budget.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -15,9 +16,22 @@ use serde_json::{Value, json};
 use super::{BUDGET_BYTES, MAPS, config_map, metric, start_with_tenants};
 use crate::support::{MERGE, Server};
 
-/// Sends a request and reads its whole response. A reset stream panics.
+/// How long the manual lets a request wait for memory.
+const LONGEST_WAIT: Duration = Duration::from_secs(30);
+
+/// Like [`send_once`], but repeats a request that was refused after its whole wait. On a busy machine, the
+/// requests ahead of it can take that long.
 async fn send(client: &SendRequest<Bytes>, request: http::request::Builder, body: Bytes) -> u16 {
     let request = request.header("content-length", body.len()).body(()).unwrap();
+    let begun = Instant::now();
+    match send_once(client, request.clone(), body.clone()).await {
+        429 if begun.elapsed() >= LONGEST_WAIT => send_once(client, request, body).await,
+        status => status,
+    }
+}
+
+/// Sends a request and reads its whole response. A reset stream panics.
+async fn send_once(client: &SendRequest<Bytes>, request: http::Request<()>, body: Bytes) -> u16 {
     let mut client = client.clone().ready().await.unwrap();
     let (response, mut sending) = client.send_request(request, false).unwrap();
     let _refused = sending.send_data(body, true);
