@@ -9,6 +9,7 @@ use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::{FieldKind, Resource, RestrictedFields, Schema};
 
 use crate::Features;
+use crate::kind::Kind;
 
 /// Every structure and list that the type can have, without a value in any.
 fn skeleton(kind: &FieldKind) -> Option<Value> {
@@ -17,9 +18,8 @@ fn skeleton(kind: &FieldKind) -> Option<Value> {
             let fields = Schema::builtin().type_def(*id).fields.iter();
             // The schemas of a definition nest without end.
             let fields = fields.filter(|field| field.json_name != "openAPIV3Schema");
-            let members = fields.filter_map(|field| {
-                Some((field.json_name.as_str().into(), skeleton(&field.kind)?))
-            });
+            let members =
+                fields.filter_map(|field| Some((field.json_name.clone(), skeleton(&field.kind)?)));
             Some(Value::Object(members.collect()))
         }
         FieldKind::List(_, element) => Some(json!([skeleton(element)?])),
@@ -28,8 +28,12 @@ fn skeleton(kind: &FieldKind) -> Option<Value> {
     }
 }
 
+fn kind_of(resource: &Resource) -> &'static Kind {
+    super::find(&resource.group, &resource.version, &resource.plural)
+}
+
 fn with_defaults(resource: &Resource, mut object: Object, features: &Features) -> Object {
-    (super::of(resource).defaults)(&mut object, features);
+    (kind_of(resource).defaults)(&mut object, features);
     object
 }
 
@@ -52,7 +56,7 @@ fn a_kind_names_each_gate_that_adds_a_default() {
             let stored = with_defaults(resource, stored, &features(earlier));
             for later in &later {
                 if with_defaults(resource, stored.clone(), later) != stored {
-                    let storage = &super::of(resource).storage;
+                    let storage = &kind_of(resource).storage;
                     let (plural, release) = (&resource.plural, later.gates.release());
                     assert!(
                         storage.may_lack_defaults(later),
