@@ -154,10 +154,15 @@ fn schemas_are_those_of_kubernetes() {
         }
     }
     let differences: Vec<&String> = differences.keys().collect();
-    // The table does not treat `[]byte` as a list.
-    let known = "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec: \
-                 caBundle.x-kubernetes-list-type: lacks \"atomic\"";
-    assert_eq!(differences, [known]);
+    let known = [
+        // The table merges this alpha field as 1.37 does.
+        "io.k8s.api.core.v1.PodStatus: \
+         nodeAllocatableResourceClaimStatuses.x-kubernetes-patch-merge-key: adds \"resourceClaimName\"",
+        // The table does not treat `[]byte` as a list.
+        "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec: \
+         caBundle.x-kubernetes-list-type: lacks \"atomic\"",
+    ];
+    assert_eq!(differences, known);
     recordings::report("schemas", compared, 1_000);
 }
 

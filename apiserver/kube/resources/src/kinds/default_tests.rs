@@ -6,24 +6,26 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::gates::Gates;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::release::Release;
-use mainstay_machinery::schema::{FieldKind, Resource, RestrictedFields, Schema};
+use mainstay_machinery::schema::{FieldKind, Resource, RestrictedFields, Schema, TypeId};
 
 use crate::Features;
 use crate::kind::Kind;
 
-/// Every structure and list that the type can have, without a value in any.
-fn skeleton(kind: &FieldKind) -> Option<Value> {
+/// Every structure and list that the type can have, without a value in any. `around` has the enclosing types,
+/// which are not repeated.
+fn skeleton(kind: &FieldKind, around: &[TypeId]) -> Option<Value> {
     match kind {
-        FieldKind::Struct(id) => {
+        FieldKind::Struct(id) if !around.contains(id) => {
+            let around = [around, &[*id]].concat();
             let fields = Schema::builtin().type_def(*id).fields.iter();
-            // The schemas of a definition nest without end.
-            let fields = fields.filter(|field| field.json_name != "openAPIV3Schema");
-            let members =
-                fields.filter_map(|field| Some((field.json_name.clone(), skeleton(&field.kind)?)));
+            // An image volume is not stored without its gate.
+            let members = fields.filter(|field| field.json_name != "image").filter_map(|field| {
+                Some((field.json_name.clone(), skeleton(&field.kind, &around)?))
+            });
             Some(Value::Object(members.collect()))
         }
-        FieldKind::List(_, element) => Some(json!([skeleton(element)?])),
-        FieldKind::Map { value, .. } => Some(json!({"a": skeleton(value)?})),
+        FieldKind::List(_, element) => Some(json!([skeleton(element, around)?])),
+        FieldKind::Map { value, .. } => Some(json!({"a": skeleton(value, around)?})),
         _ => None,
     }
 }
@@ -49,7 +51,8 @@ fn a_kind_names_each_gate_that_adds_a_default() {
             .flat_map(|release| [Gates::of(release), Gates::read(release, &everything).unwrap().0]);
         let later: Vec<Features> = later.map(features).collect();
         for resource in Schema::builtin().resources() {
-            let mut stored = into_object(skeleton(&FieldKind::Struct(resource.type_id)).unwrap());
+            let mut stored =
+                into_object(skeleton(&FieldKind::Struct(resource.type_id), &[]).unwrap());
             for fields in &absent {
                 fields.apply(resource.type_id, &mut stored, None);
             }
