@@ -60,7 +60,8 @@ fn a_kind_names_each_gate_that_adds_a_default() {
             for later in &later {
                 if with_defaults(resource, stored.clone(), later) != stored {
                     let storage = &kind_of(resource).storage;
-                    let (plural, release) = (&resource.plural, later.gates.release());
+                    let plural = &resource.plural;
+                    let release = later.gates.release();
                     assert!(
                         storage.may_lack_defaults(later),
                         "{plural} get a default at {release}"
