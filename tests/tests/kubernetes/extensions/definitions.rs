@@ -182,24 +182,19 @@ fn creating_by_apply_or_put_needs_the_verb_create() {
 }
 
 #[test]
-fn malformed_patches_are_client_errors() {
+fn malformed_applies_are_client_errors() {
     let directory = Directory::new();
     let (_server, api) = start(&directory);
     let path = "/api/v1/namespaces/default/secrets/a?fieldManager=m";
     let head = "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n";
-    for (content_type, body, expected) in [
-        (APPLY, "apiVersion: v1\nkind: Secret\n".to_owned(), 400),
-        (APPLY, format!("{head}stringData: {{a: !custom 1, b: !!binary aGk=}}"), 201),
-        (APPLY, format!("{head}stringData: {{a: !!int x}}"), 400),
-        (APPLY, format!("{head}data: {{a: '*'}}"), 400),
-        (APPLY, "[]".to_owned(), 400),
-        (
-            "application/strategic-merge-patch+json",
-            r#"{"data":{"$patch":"bogus"}}"#.to_owned(),
-            400,
-        ),
+    for (body, expected) in [
+        ("apiVersion: v1\nkind: Secret\n".to_owned(), 400),
+        (format!("{head}stringData: {{a: !custom 1, b: !!binary aGk=}}"), 201),
+        (format!("{head}stringData: {{a: !!int x}}"), 400),
+        (format!("{head}data: {{a: '*'}}"), 400),
+        ("[]".to_owned(), 400),
     ] {
-        let reply = api.send("PATCH", path, [content_type, "application/json"], &body);
+        let reply = api.send("PATCH", path, [APPLY, "application/json"], &body);
         assert_eq!(reply.status, expected, "{body}: {}", reply.message());
     }
 }

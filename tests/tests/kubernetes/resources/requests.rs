@@ -28,17 +28,23 @@ fn a_watch_without_initial_events_starts_at_the_present() {
 }
 
 #[test]
-fn malformed_patches_get_400() {
+fn malformed_patches_are_refused() {
     let server = Server::start(&["--cores=1"]);
     let mut client = server.api.connect();
     let service = json!({"metadata": {"name": "s"}, "spec": {"ports": [{"port": 1}]}});
     client.create(&format!("{CORE}/services"), &service);
-    for spec in [json!({"ports": [{"$patch": "delete"}]}), json!({"ports": [{"name": "no-port"}]})]
-    {
+    // The codes are kube-apiserver's.
+    for (spec, code, cause) in [
+        (json!({"ports": [{"$patch": "delete"}]}), 500, "declared merge key: port"),
+        (json!({"ports": [{"name": "no-port"}]}), 500, "declared merge key: port"),
+        (json!({"$patch": "bogus"}), 500, "unknown patch type: bogus"),
+        (json!({"$retainKeys": "ports"}), 400, "invalid patch format of retainKeys"),
+    ] {
         let path = format!("{CORE}/services/s");
         let body = json!({"spec": spec});
         let response = patch(&mut client, &path, "application/strategic-merge-patch+json", &body);
-        assert_eq!(response.status, 400, "{}", response.text());
+        assert_eq!(response.status, code, "{}", response.text());
+        assert!(response.text().contains(cause), "{}", response.text());
     }
     for (data, code) in [
         ("!!binary aGk=", 400),
