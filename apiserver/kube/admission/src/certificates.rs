@@ -5,6 +5,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use mainstay_access::authn::{MASTERS_GROUP, User};
+use mainstay_access::authz::escalation::only_cleans_up;
 use mainstay_access::authz::{Attributes, Authorization};
 use mainstay_json::json;
 use mainstay_machinery::object::{self, Object};
@@ -136,9 +137,9 @@ pub(super) async fn check_bundle(
     bundle: &Object,
 ) -> Result<(), ApiError> {
     let signer = signer(bundle);
-    let is_same = attempt.old.is_some_and(|old| old.get("spec") == bundle.get("spec"));
-    let concerns =
-        attempt.is_resource(GROUP, "clustertrustbundles") && !signer.is_empty() && !is_same;
+    let concerns = attempt.is_resource(GROUP, "clustertrustbundles")
+        && !signer.is_empty()
+        && !only_cleans_up(bundle, attempt.old);
     if !concerns
         || is_authorized(&attempt.admission.authorization, &attempt.context.user, "attest", signer)
             .await

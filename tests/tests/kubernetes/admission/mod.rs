@@ -1,6 +1,7 @@
 //! Admission: policies, quotas and webhooks.
 
 mod annotations;
+mod further_rights;
 mod manifests;
 mod order;
 mod policies;

@@ -25,8 +25,7 @@ impl Authorization {
         old: Option<&Object>,
     ) -> Result<(), ApiError> {
         let row = &target.entry.resource;
-        let only_cleans_up = || old.is_some_and(|old| without_owners(old) == without_owners(new));
-        if row.group != GROUP || user.is_in(MASTERS_GROUP) || only_cleans_up() {
+        if row.group != GROUP || user.is_in(MASTERS_GROUP) || only_cleans_up(new, old) {
             return Ok(());
         }
         match row.kind.as_str() {
@@ -36,8 +35,12 @@ impl Authorization {
     }
 }
 
-/// The object without the fields that only affect garbage collection. Labels stay, because they
-/// aggregate a role into others.
+/// Whether a write changes at most what garbage collection does, and so needs no right beyond its verb.
+/// Labels count as content, because they aggregate roles and select trust bundles.
+pub fn only_cleans_up(new: &Object, old: Option<&Object>) -> bool {
+    old.is_some_and(|old| without_owners(old) == without_owners(new))
+}
+
 fn without_owners(object: &Object) -> Object {
     let mut object = object.clone();
     let metadata = object::metadata_mut(&mut object);

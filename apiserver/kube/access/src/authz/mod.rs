@@ -6,7 +6,7 @@ mod bootstrap;
 pub mod configuration;
 mod connection_cache;
 mod coverage;
-pub(crate) mod escalation;
+pub mod escalation;
 pub(crate) mod impersonation;
 mod metrics;
 pub mod node;

@@ -39,6 +39,16 @@ pub struct ParamKind {
     pub kind: String,
 }
 
+impl ParamKind {
+    pub(super) fn of(policy: &Object) -> Option<ParamKind> {
+        let kind = object::at(policy, &["spec", "paramKind"])?.as_object()?;
+        Some(ParamKind {
+            api_version: object::text(kind, "apiVersion").to_owned(),
+            kind: object::text(kind, "kind").to_owned(),
+        })
+    }
+}
+
 /// One validation rule and its failure message.
 #[derive(Debug, Clone)]
 pub struct Validation {
@@ -134,10 +144,7 @@ impl Policy {
         Policy {
             name: object::name(policy).to_owned(),
             matching: Matching::of_policy(spec.get("matchConstraints")),
-            params: object::map(spec, "paramKind").map(|kind| ParamKind {
-                api_version: object::text(kind, "apiVersion").to_owned(),
-                kind: object::text(kind, "kind").to_owned(),
-            }),
+            params: ParamKind::of(policy),
             fails_open: object::text(spec, "failurePolicy") == "Ignore",
             is_reinvoked: object::text(spec, "reinvocationPolicy") == "IfNeeded",
             conditions: Conditions::default(),

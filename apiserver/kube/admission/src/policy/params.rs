@@ -43,7 +43,7 @@ pub(super) async fn match_policy(
 }
 
 /// The resource that serves a `paramKind`.
-fn resource(admission: &Admission, kind: &ParamKind) -> Result<Rc<Entry>, String> {
+pub(super) fn resource(admission: &Admission, kind: &ParamKind) -> Result<Rc<Entry>, String> {
     let all = admission.lister.catalog().all();
     let is_it = |entry: &&Rc<Entry>| {
         entry.api_version == kind.api_version

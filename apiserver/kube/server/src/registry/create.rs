@@ -174,6 +174,11 @@ impl Registry {
                 release,
             ));
         }
+        if errors.is_empty() {
+            errors.extend(
+                self.admission.authorize_params(target, &object, None, &context.user).await?,
+            );
+        }
         if !errors.is_empty() {
             entry.features.reword(&mut errors);
             return Err(ApiError::invalid(entry.named_kind_of(&object), &name, &errors));

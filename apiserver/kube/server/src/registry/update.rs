@@ -198,6 +198,11 @@ impl Registry {
                 Box::pin(super::namespace_label::check(&self.reader, &new, label)).await?;
             errors = missing.into_iter().chain(errors).collect();
         }
+        if errors.is_empty() {
+            errors.extend(
+                self.admission.authorize_params(target, &new, Some(old), &context.user).await?,
+            );
+        }
         if !errors.is_empty() {
             entry.features.reword(&mut errors);
             return Err(ApiError::invalid(entry.named_kind_of(&new), object::name(&new), &errors));
