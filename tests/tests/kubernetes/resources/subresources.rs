@@ -259,3 +259,22 @@ fn apply_needs_the_create_permission_to_create() {
     wait_for("the user may patch", || apply("old") == 200);
     assert_eq!(apply("new"), 403);
 }
+
+#[test]
+fn a_service_stays_writable_with_the_source_ranges_that_its_status_write_brought() {
+    const SERVICES: &str = "/api/v1/namespaces/default/services";
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    let spec = json!({"type": "LoadBalancer", "ports": [{"port": 1}]});
+    client.create(SERVICES, &json!({"metadata": {"name": "a"}, "spec": spec}));
+    let ranges = |text| json!({"annotations": {"service.beta.kubernetes.io/load-balancer-source-ranges": text}});
+    for (subresource, metadata, status) in [
+        ("/status", ranges("a"), 200),
+        ("", json!({"labels": {"a": "b"}}), 200),
+        ("", ranges("b"), 422),
+    ] {
+        let path = format!("{SERVICES}/a{subresource}");
+        let response = patch(&mut client, &path, MERGE, &json!({"metadata": metadata}));
+        assert_eq!(response.status, status, "{}", response.text());
+    }
+}

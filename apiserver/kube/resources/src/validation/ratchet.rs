@@ -18,10 +18,11 @@ use crate::disabled::{CONTAINERS, in_use};
 type Rule = (&'static str, &'static str);
 
 /// An update may keep a value that breaks one of these rules.
-const PER_VALUE: [Rule; 8] = [
+const PER_VALUE: [Rule; 9] = [
     ("", "must not have leading 0s"),
     ("", "an IPv4-mapped IPv6 address"),
     ("", "must not have bits set beyond the prefix length"),
+    ("load-balancer-source-ranges", "must be a valid CIDR value"),
     ("spec.timeZone", "unknown time zone"),
     ("cel.expression", ""),
     ("requestPolicy", ""),
