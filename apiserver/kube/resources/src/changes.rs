@@ -112,7 +112,7 @@ pub const ALL_AUDITED_FAILURES: Change = Change::since(37);
 pub const RESIZE_TOTALS: Change = Change::since(37);
 /// A claim gets the condition `Unused` only once it is bound.
 pub const UNUSED_ONLY_IF_BOUND: Change = Change::since(37);
-/// The deletion of a corrupt object can be a dry run, and a list's error quotes its first cause.
+/// The deletion of a corrupt object can be a dry run, and gets 404 or 409 for any other object. A list's error quotes its first cause.
 pub const CORRUPT_OBJECT_DETAILS: Change = Change::since(37);
 /// The qualified name of a device's attribute has only one slash.
 pub(crate) const ONE_SLASH: Change = Change::since(38);

@@ -124,6 +124,7 @@ fn objects_survive_moves_between_releases() {
     let (server, api) = start(&directory, &["--emulated-version=1.34"]);
     let kept = "1 stored devicetaintrules.resource.k8s.io are kept, but are not served";
     server.wait_for_log(kept);
+    server.wait_for_log("--emulated-version=1.37 has them");
     let label = json!({"metadata": {"labels": {"a": "b"}}});
     for path in [&path, &class, "/api/v1/namespaces/default/services/1st"] {
         let reply = api.merge(&format!("{path}?fieldValidation=Strict"), &label);

@@ -204,3 +204,14 @@ fn unsafe_deletion_is_for_one_corrupt_object_and_takes_no_other_option() {
     }
     assert_eq!([client.get(&whole).status, client.get(&corrupt).status], [200, 500]);
 }
+
+#[test]
+fn unsafe_deletion_tells_an_intact_object_from_an_absent_one() {
+    let server = start(&[GATE]);
+    let mut client = server.api.connect();
+    client.create(SECRETS, &json!({"metadata": {"name": "whole"}}));
+    let mut delete =
+        |name| delete(&mut client, &format!("{SECRETS}/{name}"), &json!({OPTION: true}));
+    assert_status(&delete("whole"), 409, "Conflict", "is not corrupt");
+    assert_status(&delete("absent"), 404, "NotFound", "absent");
+}

@@ -28,19 +28,23 @@ pub(super) async fn warn(client: &dyn Client) {
     }
 }
 
-/// By storage prefix: the resource's name, and the newest release that offers it more readily.
+/// By storage prefix: the resource's name, and the nearest release that offers it more readily, if possible a later one.
 fn kinds_of_other_releases(catalog: &Catalog) -> BTreeMap<String, (String, Release)> {
     let readiness = |row: &Resource| (row.served, row.served || row.on_request);
     let own = catalog.schema.resources_with(&catalog.gates);
     let mut kinds = BTreeMap::new();
-    for release in Release::all().filter(|release| *release != catalog.gates.release()) {
+    let current = catalog.gates.release();
+    let (earlier, later): (Vec<_>, Vec<_>) = Release::all()
+        .filter(|release| *release != current)
+        .partition(|release| *release < current);
+    for release in later.into_iter().chain(earlier.into_iter().rev()) {
         for row in catalog.schema.resources_with(&Gates::of(release)) {
             let mut versions = own.iter().filter(|own| own.storage_prefix == row.storage_prefix);
             if versions.all(|own| readiness(own) < readiness(&row))
                 && catalog.preferred(&row.group, &row.plural).is_none()
             {
                 let name = format!("{}.{}", row.plural, row.group);
-                kinds.insert(row.storage_prefix.clone(), (name, release));
+                kinds.entry(row.storage_prefix.clone()).or_insert((name, release));
             }
         }
     }

@@ -37,6 +37,11 @@ impl ResourceRequest<'_> {
         } else {
             kube.registry.remove_corrupt(target).await?
         };
+        if !is_corrupt && target.entry.features.includes(CORRUPT_OBJECT_DETAILS) {
+            kube.reader.load(target).await?;
+            let reason = "the object is not corrupt, so it cannot be deleted unsafely";
+            return Err(ApiError::conflict(target.resource(), &target.name, reason));
+        }
         if !is_corrupt {
             let reason = "is exclusively used to delete corrupt object(s), try again by removing this option";
             return Err(ApiError::invalid(target.resource(), &target.name, &[invalid(reason)]));
