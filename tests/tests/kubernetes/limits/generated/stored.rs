@@ -25,8 +25,8 @@ const BUDGET_BYTES: usize = 256 << 20;
 /// More memory without an owner than this, beyond an empty server's, has the store filled. The log's buffers take less.
 const SUSPECT_BYTES: f64 = 4.5e6;
 
-/// The buffers of the log and of snapshots, and tables that are built at their first use.
-const FIXED_BYTES: f64 = 14e6;
+/// The buffers of the log and of snapshots, and tables that are built at their first use. They take up to 9.5 MB.
+const FIXED_BYTES: f64 = 12e6;
 
 /// The owners whose memory is not derived from stored objects, or is dropped when memory is short.
 const NOT_DERIVED: [&str; 10] = [
