@@ -1,6 +1,7 @@
-//! Writes that need a right to something that their object names.
+//! Writes that need more than the right to their resource.
 
 use mainstay_tests::api::{Connection, Response};
+use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
 use crate::support::{APPLY, MERGE, Server, patch};
@@ -124,4 +125,19 @@ fn only_its_signer_relabels_a_trust_bundle() {
     assert_eq!(status(&mut other, json!({"labels": {"a": "b"}})), 403);
     assert_eq!(status(&mut other, json!({"finalizers": ["example.com/a"]})), 200);
     assert_eq!(status(&mut signer, json!({"labels": {"a": "b"}})), 200);
+}
+
+#[test]
+fn an_approver_cannot_write_the_certificate() {
+    const REQUESTS: &str = "/apis/certificates.k8s.io/v1/certificatesigningrequests";
+    let server = Server::start(&["--cores=1"]);
+    let mut admin = server.api.connect();
+    let request = base64(include_str!("../../../differential/request.pem"));
+    let spec =
+        json!({"request": request, "signerName": "example.com/a", "usages": ["client auth"]});
+    admin.create(REQUESTS, &json!({"metadata": {"name": "a"}, "spec": spec}));
+    let certificate = base64(include_str!("../../../differential/certificate.pem"));
+    let change = json!({"status": {"certificate": certificate}});
+    let response = patch(&mut admin, &format!("{REQUESTS}/a/approval"), MERGE, &change);
+    assert_eq!((response.status, &response.json()["status"]), (200, &json!({})));
 }

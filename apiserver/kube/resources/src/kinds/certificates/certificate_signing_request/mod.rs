@@ -64,9 +64,7 @@ pub(crate) fn approve(new: &mut Object, old: &Object, now: &str) {
     let mut status = object::map(old, "status").cloned().unwrap_or_default();
     let own = object::map(new, "status").cloned().unwrap_or_default();
     object::copy_field(&own, &mut status, "conditions");
-    if !status.is_empty() {
-        new.insert("status", Value::Object(status));
-    }
+    new.insert("status", Value::Object(status));
 }
 
 /// Prepares an update through `/status`, which cannot modify the approval conditions. Validation refuses an update
