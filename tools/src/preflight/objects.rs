@@ -124,8 +124,14 @@ impl Checker {
         let found = match self.resources.get(&directory) {
             None if !is_group => warning("not served: Mainstay has no such resource".to_owned()),
             Some(versions) if !versions.iter().any(|version| version.served) => {
-                let Resource { group, version, .. } = &*versions[0];
-                warning(format!("not served without --runtime-config={group}/{version}=true"))
+                warning(match versions.iter().find(|version| version.on_request) {
+                    Some(row) => format!(
+                        "not served without --runtime-config={}/{}=true",
+                        row.group, row.version
+                    ),
+                    None => "not served at this --emulated-version with these --feature-gates"
+                        .to_owned(),
+                })
             }
             versions => match self.content(versions.map(Vec::as_slice), value) {
                 Ok(found) => found,
@@ -191,4 +197,22 @@ fn check_kind(
         ));
     }
     Ok(stored)
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_machinery::release::Release;
+
+    use super::*;
+
+    #[test]
+    fn the_advice_names_only_a_version_that_the_release_can_serve() {
+        let served = RuntimeConfig::parse(&[]).unwrap();
+        let checker = Checker::new(&served, &Gates::of(Release::new(34)), false);
+        let advice = |key: &str| checker.differences(key.as_bytes(), b"{}").remove(0).2;
+        assert!(
+            advice("/registry/leasecandidates/a/b").ends_with("coordination.k8s.io/v1beta1=true")
+        );
+        assert!(advice("/registry/storageversionmigrations/a").contains("--emulated-version"));
+    }
 }
