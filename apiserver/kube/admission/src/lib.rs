@@ -260,6 +260,12 @@ impl Admission {
         context: &WriteContext,
     ) -> Result<(), ApiError> {
         let _stage = timing::enter(Stage::Admission);
+        // An access review must not tell whether its namespace exists.
+        if self.settings.enabled.has(Plugin::NamespaceLifecycle)
+            && target.entry.resource.group != "authorization.k8s.io"
+        {
+            namespace_lifecycle::create(&*self.lister, target, object).await?;
+        }
         if self.settings.enabled.has(Plugin::NodeRestriction) {
             node_restriction::write(WriteRequest::new(self, target, None, context), object).await?;
         }

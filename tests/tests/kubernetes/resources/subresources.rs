@@ -278,3 +278,34 @@ fn a_service_stays_writable_with_the_source_ranges_that_its_status_write_brought
         assert_eq!(response.status, status, "{}", response.text());
     }
 }
+
+#[test]
+fn a_terminating_namespace_refuses_tokens_bindings_and_evictions() {
+    const NAMESPACE: &str = "/api/v1/namespaces/n";
+    let server = Server::start(&[
+        "--cores=1",
+        "--controllers=-*",
+        "--disable-admission-plugins=ServiceAccount",
+    ]);
+    let mut client = server.api.connect();
+    let named = |name| json!({"metadata": {"name": name}});
+    client.create("/api/v1/namespaces", &named("n"));
+    client.create(&format!("{NAMESPACE}/serviceaccounts"), &named("a"));
+    let spec = json!({"containers": [{"name": "c", "image": "i"}]});
+    client.create(&format!("{NAMESPACE}/pods"), &json!({"metadata": {"name": "a"}, "spec": spec}));
+    assert_eq!(client.ask("DELETE", NAMESPACE, "", None).status, 200);
+    let binding = json!({"metadata": {"name": "a"}, "target": {"name": "node"}});
+    for (path, body) in [
+        ("serviceaccounts/a/token", json!({"spec": {}})),
+        ("pods/a/binding", binding.clone()),
+        ("bindings", binding),
+        ("pods/a/eviction", named("a")),
+    ] {
+        let response = client.post(&format!("{NAMESPACE}/{path}"), &body);
+        let cause = &response.json()["details"]["causes"][0]["reason"];
+        assert_eq!((response.status, cause), (403, &json!("NamespaceTerminating")), "{path}");
+    }
+    let review =
+        json!({"spec": {"user": "a", "resourceAttributes": {"namespace": "n", "verb": "get"}}});
+    client.create("/apis/authorization.k8s.io/v1/namespaces/n/localsubjectaccessreviews", &review);
+}
