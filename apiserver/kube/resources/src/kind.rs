@@ -220,7 +220,7 @@ pub struct Storage {
     pub expires: bool,
     pub placeholder: Option<Placeholder>,
     /// The gates that add defaults. While one is on, stored objects get the defaults whenever they are read.
-    /// A test fails if one is missing.
+    /// A test fails if a kind has such a default and names no gate that is on with it.
     pub gated_defaults: &'static [Feature],
 }
 
