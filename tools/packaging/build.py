@@ -25,9 +25,7 @@ UNITS = [
     "mainstay.service",
     "mainstay-node.target",
     "mainstay-node@.service",
-    "mainstay-renew.path",
-    "mainstay-renew.service",
-    "mainstay-renew.timer",
+    "mainstay-agent.service",
 ]
 LINKS = ["etcd", "kube-apiserver"]
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}

@@ -4,28 +4,23 @@
 
 use std::path::PathBuf;
 
-use clap::{Subcommand, ValueEnum};
+use clap::Subcommand;
 use mainstay_pki::Shared;
 use mainstay_pki::bundle::Expiry;
 use mainstay_pki::fingerprints::{Fingerprints, overlap};
 use mainstay_pki::repair::{Repair, Report};
-use mainstay_pki::rotation::Step;
-use time::OffsetDateTime;
 
 use crate::credentials::DataDir;
 use crate::failure::Failure;
+use crate::rotation::{Rotate, Subject};
 
 #[derive(Subcommand)]
 pub(crate) enum Ca {
     /// List the trusted CAs with their fingerprints, whether they are the cluster's, and the next
     /// step of a rotation
     Status(DataDir),
-    /// Take one step toward replacing the CA; see docs/how-to/certificates.md
-    Rotate {
-        step: RotationStep,
-        #[command(flatten)]
-        directory: DataDir,
-    },
+    /// Replace the CA, or take one step toward that; see docs/how-to/certificates.md
+    Rotate(Rotate),
     /// Replace this member's CA and service account key with the cluster's
     Adopt(DataDir),
     /// Make this member's CA and service account key those of the whole cluster
@@ -42,21 +37,11 @@ pub(crate) enum Ca {
     },
 }
 
-#[derive(Clone, Copy, ValueEnum)]
-pub(crate) enum RotationStep {
-    /// Generate a new CA and trust it
-    Start,
-    /// Sign with the new CA
-    Switch,
-    /// Stop trusting the old CA
-    Finish,
-}
-
 impl Ca {
     pub(crate) fn run(self) -> Result<(), Failure> {
         match self {
             Ca::Status(directory) => status(&directory),
-            Ca::Rotate { step, directory } => rotate(&directory, step),
+            Ca::Rotate(rotate) => rotate.run(Subject::Authority),
             Ca::Adopt(directory) => adopt(&directory),
             Ca::Publish { from, force, directory } => publish(&directory, from, force),
         }
@@ -84,24 +69,6 @@ fn status(directory: &DataDir) -> Result<(), Failure> {
         );
     }
     print_next_steps(&secrets, directory);
-    Ok(())
-}
-
-fn rotate(directory: &DataDir, step: RotationStep) -> Result<(), Failure> {
-    let (step, advice) = match step {
-        RotationStep::Start => (Step::Start, "give every client and node the new ca.crt"),
-        RotationStep::Switch => (Step::Switch, "reissue every kubeconfig and kubelet certificate"),
-        RotationStep::Finish => (
-            Step::Finish,
-            "give every client the final ca.crt, and check that a backup has the new CA",
-        ),
-    };
-    let next = directory.secrets()?.rotate(step, OffsetDateTime::now_utc());
-    let next = next.map_err(Failure::other)?;
-    next.write(&directory.data_dir).map_err(Failure::other)?;
-    print_keys(&next);
-    println!("Restart the servers one at a time, then {advice}.");
-    print_next_steps(&next, directory);
     Ok(())
 }
 
@@ -167,7 +134,7 @@ fn report(directory: &DataDir) -> Result<Report, Failure> {
     Report::read(&directory.data_dir).map_err(Failure::other)
 }
 
-fn print_keys(secrets: &Shared) {
+pub(crate) fn print_keys(secrets: &Shared) {
     let own = secrets.fingerprints();
     let expiries = Expiry::of(secrets.authority().as_bytes());
     for (index, (expiry, fingerprint)) in expiries.iter().zip(&own.authorities).enumerate() {
@@ -178,7 +145,7 @@ fn print_keys(secrets: &Shared) {
     print_token_keys(&own);
 }
 
-pub(crate) fn print_token_keys(keys: &Fingerprints) {
+fn print_token_keys(keys: &Fingerprints) {
     println!("The service account key\n  SHA-256 {}", keys.service_account_key);
     if let Some(other) = &keys.other_key {
         println!("A second service account key is trusted\n  SHA-256 {other}");
@@ -199,11 +166,8 @@ fn print_difference(cluster: &Fingerprints, directory: &DataDir) {
 }
 
 pub(crate) fn print_next_steps(secrets: &Shared, directory: &DataDir) {
-    let next = [("ca", secrets.next_step()), ("service-account-key", secrets.next_key_step())];
-    let begun = Vec::from_iter(next.into_iter().filter(|(_, step)| *step != Step::Start));
-    for (command, step) in &begun {
-        println!("Next step: mainstayctl {command} rotate {} {}", step.name(), directory.flag());
-    }
+    let begun = secrets.next_commands();
+    begun.iter().for_each(|command| println!("Next step: {command} {}", directory.flag()));
     if begun.is_empty() {
         println!("No rotation is in progress.");
     }

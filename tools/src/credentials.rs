@@ -7,7 +7,7 @@ use mainstay_credentials::kubeconfig::{Endpoint, Kubeconfig as KubeconfigFile, r
 use mainstay_pki::bundle;
 use mainstay_pki::kubeconfig::{self, Credential};
 use mainstay_pki::signing::Signer;
-use mainstay_pki::{PROXY_CLIENT, Shared};
+use mainstay_pki::{ADMINISTRATOR, PROXY_CLIENT, Shared};
 use mainstay_runtime::shell::quoted;
 use time::{Duration, OffsetDateTime};
 
@@ -15,21 +15,12 @@ use crate::failure::Failure;
 
 pub(crate) const DEFAULT_DATA_DIR: &str = "./mainstay-data";
 
-/// The context that a server writes into its `admin.kubeconfig`.
-const ADMIN_CONTEXT: &str = "kubernetes-admin@mainstay";
-
 /// The data directory of the server whose CA is used.
 #[derive(Args)]
 pub(crate) struct DataDir {
     /// The server's data directory
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA_DIR)]
     pub(crate) data_dir: PathBuf,
-}
-
-/// A server's URL and the CAs that verify it, as its own kubeconfig has them.
-pub(crate) struct Server {
-    pub(crate) url: String,
-    pub(crate) authority: Vec<u8>,
 }
 
 impl DataDir {
@@ -53,13 +44,20 @@ impl DataDir {
         let text = mainstay_text::read(&path).map_err(Failure::file("reading", &path))?;
         let parse = || {
             let file = KubeconfigFile::parse(&text, &self.data_dir)?;
-            let endpoint = file.context(Some(ADMIN_CONTEXT))?.endpoint(&read_file)?;
-            // All clusters use the same names, so a merge can put another in this one's place.
             let authority = read_file(&self.data_dir.join("pki/ca.crt"))?;
-            if !bundle::is_issued_by(&endpoint.certificate, authority.as_bytes()) {
-                return Err(format!("its context {ADMIN_CONTEXT} is another cluster's"));
+            let mut reason = format!("it has no context of this cluster's {ADMINISTRATOR}");
+            for name in
+                file.context_names().filter(|name| name.split('@').next() == Some(ADMINISTRATOR))
+            {
+                match file.context(Some(name)).and_then(|context| context.endpoint(&read_file)) {
+                    Ok(own) if bundle::is_issued_by(&own.certificate, authority.as_bytes()) => {
+                        return Ok(own);
+                    }
+                    Ok(_) => reason = format!("its context {name:?} is another cluster's"),
+                    Err(problem) => reason = problem,
+                }
             }
-            Ok(endpoint)
+            Err(reason)
         };
         parse().map_err(|reason: String| {
             Failure::other(format!(
@@ -68,34 +66,44 @@ impl DataDir {
             ))
         })
     }
-
-    pub(crate) fn server(&self) -> Result<Server, Failure> {
-        let Endpoint { url, authorities, .. } = self.admin()?;
-        let authority =
-            authorities.ok_or_else(|| Failure::other("admin.kubeconfig names no CA"))?;
-        Ok(Server { url, authority })
-    }
 }
 
-impl Server {
-    /// A kubeconfig with a new client certificate.
-    pub(crate) fn kubeconfig(
-        &self,
+/// A certificate and its key, in PEM.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Identity {
+    pub(crate) certificate: String,
+    pub(crate) key: String,
+}
+
+impl Identity {
+    /// A new client certificate.
+    pub(crate) fn issue(
         secrets: &Shared,
         user: &str,
         groups: &[&str],
-        days: u16,
-    ) -> Result<String, Failure> {
+        lifetime: Duration,
+    ) -> Result<Identity, Failure> {
         let signer = Signer::new(secrets.authority(), secrets.authority_key());
-        let lifetime = Duration::days(days.into());
         let (certificate, key) = signer
             .and_then(|signer| {
                 signer.issue_client(user, groups, lifetime, OffsetDateTime::now_utc())
             })
             .map_err(Failure::other)?;
-        let credential = Credential::Certificate(certificate.as_bytes(), key.as_bytes());
-        Ok(kubeconfig::render_for(&self.url, &self.authority, user, credential))
+        Ok(Identity { certificate, key })
     }
+
+    pub(crate) fn credential(&self) -> Credential<'_> {
+        Credential::Certificate(self.certificate.as_bytes(), self.key.as_bytes())
+    }
+}
+
+/// The CAs that verify the server of a kubeconfig, in PEM.
+pub(crate) fn authorities_of(endpoint: &Endpoint) -> Result<String, Failure> {
+    let authorities = endpoint
+        .authorities
+        .as_ref()
+        .ok_or_else(|| Failure::other("the kubeconfig names no CA"))?;
+    Ok(String::from_utf8_lossy(authorities).into_owned())
 }
 
 pub(crate) fn parse_server(text: &str) -> Result<String, String> {
@@ -131,10 +139,23 @@ impl Kubeconfig {
             )));
         }
         let secrets = self.directory.secrets()?;
-        let mut server = self.directory.server()?;
-        server.url = self.server.unwrap_or(server.url);
+        let admin = self.directory.admin()?;
+        let authorities = authorities_of(&admin)?;
+        let server = self.server.unwrap_or(admin.url);
         let groups: Vec<&str> = self.group.iter().map(String::as_str).collect();
-        print!("{}", server.kubeconfig(&secrets, &self.user, &groups, self.days)?);
+        let identity =
+            Identity::issue(&secrets, &self.user, &groups, Duration::days(self.days.into()))?;
+        let cluster = kubeconfig::cluster_name(&self.directory.data_dir, &secrets, &server);
+        print!(
+            "{}",
+            kubeconfig::render(
+                &cluster,
+                &server,
+                authorities.as_bytes(),
+                &self.user,
+                identity.credential()
+            )
+        );
         Ok(())
     }
 }

@@ -23,6 +23,9 @@ pub(crate) enum Failure {
         "the result is incomplete or old, as the warnings say. To take it all the same, give --accept-loss"
     )]
     Loss,
+    /// A response of the Kubernetes API that is not a success.
+    #[error("{text}")]
+    Refused { code: u16, text: String },
     #[error("{0}")]
     Other(String),
 }

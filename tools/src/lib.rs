@@ -6,11 +6,14 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 use report::Losses;
+use rotation::{ServiceAccountKey, Subject};
 
+mod api;
 mod archive;
 mod backup;
 mod ca;
-mod components;
+mod cluster;
+mod config_file;
 mod credentials;
 mod decryption;
 mod doctor;
@@ -26,15 +29,16 @@ mod location;
 mod log;
 mod member_token;
 mod new_history;
+mod node;
 mod owner;
 mod preflight;
 mod progress;
 mod remote;
 mod report;
 mod restore;
+mod rotation;
 mod salvage;
 mod secret;
-mod service_account_key;
 mod setup;
 mod snapshot;
 mod staging;
@@ -61,6 +65,11 @@ enum Command {
     Join(setup::Join),
     /// Print a token with which members join. For worker nodes, see join-token.
     MemberToken(member_token::MemberToken),
+    /// Show the members, the quorum, alarms, backups and certificates. Fails unless all is well.
+    Status(cluster::Status),
+    /// Remove, add or promote a member.
+    #[command(subcommand)]
+    Member(cluster::Member),
     /// Check whether this machine is fit to run a server.
     Doctor(doctor::Doctor),
     /// Show what each user, user agent and resource costs a running server.
@@ -70,15 +79,17 @@ enum Command {
     /// Print a kubeconfig for a user, with a certificate from the server's CA.
     Kubeconfig(credentials::Kubeconfig),
     /// Configure, and optionally run, Kubernetes' own programs on the server's machine.
-    Components(components::Components),
+    Components(node::Components),
     /// Create a token, and optionally the configuration, with which a node joins.
-    JoinToken(components::JoinToken),
+    JoinToken(node::JoinToken),
+    /// Keep a node's programs running, and their files and certificates up to date.
+    Agent(node::Agent),
     /// Inspect, rotate or repair the CA in a data directory.
     #[command(subcommand)]
     Ca(ca::Ca),
     /// Rotate the key that signs service account tokens.
     #[command(subcommand)]
-    ServiceAccountKey(service_account_key::ServiceAccountKey),
+    ServiceAccountKey(ServiceAccountKey),
     /// Write the data of a running member or a stopped server to one file.
     Backup(backup::Backup),
     /// Make a data directory from a backup, for a single node or a member of a new cluster.
@@ -124,14 +135,19 @@ pub fn run() -> ExitCode {
         Command::Init(command) => command.run(&losses),
         Command::Join(command) => command.run(&losses),
         Command::MemberToken(command) => command.run(),
+        Command::Status(command) => command.run(),
+        Command::Member(command) => command.run(),
         Command::Doctor(command) => command.run(),
         Command::Top(command) => command.run(),
         Command::Link(command) => command.run(),
         Command::Kubeconfig(command) => command.run(),
         Command::Components(command) => command.run(),
         Command::JoinToken(command) => command.run(),
+        Command::Agent(command) => command.run(),
         Command::Ca(command) => command.run(),
-        Command::ServiceAccountKey(command) => command.run(),
+        Command::ServiceAccountKey(ServiceAccountKey::Rotate(rotate)) => {
+            rotate.run(Subject::TokenKey)
+        }
         Command::Backup(backup) => backup.run(&losses),
         Command::Restore(restore) => restore.run(&losses),
         Command::Archive(command) => command.run(&losses),

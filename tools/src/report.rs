@@ -8,17 +8,28 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::Display;
+use std::io::Write as _;
 use std::rc::Rc;
 
 use crate::failure::Failure;
 
 /// Tells the user something that takes nothing away from the result.
 pub(crate) fn note(text: impl Display) {
-    eprintln!("note: {text}");
+    // A node's agent must outlast a closed or full output.
+    let _unwritable = writeln!(std::io::stderr(), "note: {text}");
 }
 
 pub(crate) fn failure(failure: &Failure) {
     eprintln!("mainstayctl: {failure}");
+}
+
+/// Escapes control characters, and those that are invisible or change the direction of text.
+pub(crate) fn printable(text: &str) -> String {
+    let escape = |letter: char| match letter {
+        '"' | '\'' => letter.to_string(),
+        _ => letter.escape_debug().to_string(),
+    };
+    text.chars().map(escape).collect()
 }
 
 /// What a command knows to be lost, old or passed over. Clones share the list.

@@ -45,7 +45,12 @@ pub(super) fn start_local(core: &Core, config: &CoreConfig) {
 /// The tasks that renew certificates. They need the keys.
 pub(super) fn start_renewals(config: &CoreConfig, kube: Option<Rc<Kube>>) {
     let plan = &config.plan;
-    spawn_local(credentials::maintain(plan.started, plan.config.certificates.clone(), kube));
+    spawn_local(credentials::maintain(
+        plan.started,
+        plan.config.certificates.clone(),
+        kube,
+        plan.service_address.clone(),
+    ));
     spawn_local(etcd_certificates::renew(plan.clone()));
 }
 

@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 use std::rc::Rc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use mainstay_flags::config::Certificates;
@@ -9,6 +10,7 @@ use mainstay_kube::Kube;
 use mainstay_pki as pki;
 use mainstay_pki::bundle::Expiry;
 use mainstay_runtime::timer;
+use mainstay_status::Sources;
 use time::OffsetDateTime;
 
 /// How often certificates are checked. Generated ones are renewed a month before they expire.
@@ -63,12 +65,22 @@ pub(super) async fn until_check<T>(
     timer::timeout(limit, watching).await.flatten()
 }
 
+/// The files whose expiry the server's summary shows.
+pub(super) fn status_sources(certificates: &Certificates) -> Sources {
+    Sources {
+        data_dir: certificates.generated.as_ref().map(|request| request.data_dir.clone()),
+        certificates: certificates.monitored.clone(),
+        ..Sources::default()
+    }
+}
+
 /// Renews the generated certificates, and warns about all others before they expire. Listeners
-/// reload renewed files on their own.
+/// reload renewed files on their own. `service_address` gets one that the flags do not imply.
 pub(super) async fn maintain(
     started: OffsetDateTime,
     Certificates { mut generated, monitored: mut files }: Certificates,
     kube: Option<Rc<Kube>>,
+    service_address: Arc<OnceLock<IpAddr>>,
 ) {
     let authority = generated.as_ref().map(|request| request.data_dir.join("pki/ca.crt"));
     files.extend(authority.clone());
@@ -94,6 +106,7 @@ pub(super) async fn maintain(
             && let Some(request) = &mut generated
         {
             request.names.push(address.to_string());
+            let _first = service_address.set(address);
         }
         if let Some(request) = &generated
             && let Err(error) = pki::prepare(request, OffsetDateTime::now_utc())

@@ -9,13 +9,12 @@ use std::time::Duration;
 
 use mainstay_access::authn;
 use mainstay_access::authn::settings::FrontProxy;
-use mainstay_controllers::ControllerOptions;
-use mainstay_controllers::names::Controller;
+use mainstay_controllers::names::{Controller, Selected};
 use mainstay_credentials::discovery::KEYS_PATH;
 use mainstay_flags::config::{Audit, Kubernetes, TokenSigning};
 use mainstay_kube::audit::Auditor;
 use mainstay_kube::audit::log::Log;
-use mainstay_kube::server::DrainOptions;
+use mainstay_kube::server::{Authorities, CurrentAuthorities, DrainOptions};
 use mainstay_kube::{Kube, KubeOptions, SharedState};
 use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::Schema;
@@ -23,7 +22,7 @@ use mainstay_net::disk_room::Room;
 use mainstay_net::listener::ConnectionLimiter;
 use mainstay_net::tls::{Acceptor, Files, Reloading, Rules};
 use mainstay_net::{Bounds, Server};
-use mainstay_pki::{self as pki, PROXY_CLIENT, Pki};
+use mainstay_pki::{self as pki, PROXY_CLIENT, Pki, bundle};
 use time::OffsetDateTime;
 
 use super::ServeError;
@@ -79,14 +78,18 @@ pub(super) fn kube_port(
     let mut authentication = authentication(config, pki)?;
     let signer = external_signer(config, &mut authentication)?;
     let authentication = Arc::new(authentication);
+    let current = CurrentAuthorities::default();
+    current.set(authorities(config, pki).map_err(ServeError::Flag)?);
+    warn_of_idle_controllers(config.controllers, &current.get());
     let options = KubeOptions {
         api: config.api.options.clone(),
         advertise_address: listener.advertised(),
         service_addresses: config.service_addresses,
         registry: config.registry,
-        authentication_config_map: authentication_config_map(config, pki),
+        authorities: current,
         kubelets: config.kubelets.clone(),
-        controllers: controllers(config, pki, &authentication)?,
+        controllers: config.controllers,
+        manifests_dir: config.manifests_dir.clone(),
         aggregation: config.aggregation.clone(),
         admission: config.api.admission.clone(),
         authentication,
@@ -236,32 +239,37 @@ fn authentication_config_map(
     data
 }
 
-fn controllers(
-    config: &Kubernetes,
-    pki: Option<&Pki>,
-    authentication: &Arc<authn::Settings>,
-) -> Result<ControllerOptions, ServeError> {
-    let selected = config.controllers;
-    let root = config.trust.root(pki).map_err(ServeError::Flag)?;
-    let signer = config.trust.signer(pki).map_err(ServeError::Flag)?;
-    if root.is_none() && selected.has(Controller::RootCertificate) {
+/// `pki` is the generated CA, if it is the cluster's.
+pub(super) fn authorities(config: &Kubernetes, pki: Option<&Pki>) -> Result<Authorities, String> {
+    let server_names = pki.filter(|_| config.approves_kubelets).map(|pki| {
+        let files = &config.listener.files;
+        let served = files.named.iter().map(|named| &named.certificate).chain([&files.certificate]);
+        let served =
+            served.map(|file| mainstay_text::read_ascii(file).unwrap_or_default().into_bytes());
+        served.chain([pki.server_certificate.clone()]).flat_map(|pem| bundle::names(&pem)).collect()
+    });
+    Ok(Authorities {
+        root_certificate: config.trust.root(pki)?.unwrap_or_default().into(),
+        signer: config.trust.signer(pki)?.map(Arc::new),
+        config_map: authentication_config_map(config, pki),
+        server_names,
+        of_nodes: pki.map(|pki| pki.trust.clone()),
+    })
+}
+
+fn warn_of_idle_controllers(selected: Selected, authorities: &Authorities) {
+    if authorities.root_certificate.is_empty() && selected.has(Controller::RootCertificate) {
         tracing::warn!(
             "kube-root-ca.crt is not published: the CA of --tls-cert-file is unknown; set \
              --root-ca-file"
         );
     }
-    if signer.is_none() && selected.has(Controller::CertificateSigning) {
+    if authorities.signer.is_none() && selected.has(Controller::CertificateSigning) {
         tracing::warn!(
             "certificate requests are not signed here: the cluster has an external CA; set \
              --cluster-signing-cert-file and --cluster-signing-key-file"
         );
     }
-    Ok(ControllerOptions {
-        selected,
-        root_certificate: root.unwrap_or_default().into(),
-        signer: signer.map(Arc::new),
-        authentication: Some(authentication.clone()),
-    })
 }
 
 fn auditor(audit: &Audit, data_dir: &Path) -> Result<Arc<Auditor>, ServeError> {

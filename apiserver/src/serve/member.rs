@@ -17,6 +17,7 @@ use mainstay_etcd::{EtcdServerOptions, metrics};
 use mainstay_flags::config::Member;
 use mainstay_net::serving::{Serving, Transitions};
 use mainstay_runtime::net::ReservedPorts;
+use mainstay_status::Sources;
 use time::OffsetDateTime;
 
 use super::banner::Banner;
@@ -26,8 +27,8 @@ use super::join::port::JoinPort;
 use super::plan::Plan;
 use super::release::ReleaseChoice;
 use super::{
-    ServeError, Started, cluster, etcd_certificates, join, kubernetes, memory, per_core, ports,
-    state,
+    ServeError, Started, cluster, credentials, etcd_certificates, join, kubernetes, memory,
+    per_core, ports, state,
 };
 
 /// `on_ready` is told of readiness instead of standard output and systemd.
@@ -174,6 +175,13 @@ fn serve(
         expected: start.expected,
         banner: banner.clone(),
     };
+    let alarms = of_cores.options.alarms.clone();
+    mainstay_status::set_sources(Sources {
+        serving: serving.clone(),
+        keys: plan.keys_condition.clone(),
+        of_etcd: Some(Box::new(move |store, health| metrics::summary::add(&alarms, store, health))),
+        ..credentials::status_sources(&config.certificates)
+    });
     drop(start.held_ports);
     let served = recovered.serve(move |core| per_core::open(core, of_cores.clone()));
     served.map_err(|error| store_error(config, error))?;

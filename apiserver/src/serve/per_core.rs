@@ -282,7 +282,9 @@ fn kubernetes_listener(
 /// Delays the ready message until `/livez` passes. If the system objects cannot be created (on a
 /// full disk, for example), the server starts anyway.
 pub(super) async fn wait_for_bootstrap(kube: &Kube) {
-    if !kube.wait_for_bootstrap().await {
+    if kube.wait_for_bootstrap().await {
+        kube.wait_for_manifests().await;
+    } else {
         tracing::warn!(
             "the system objects have not been created yet; /livez and /readyz fail until they are"
         );

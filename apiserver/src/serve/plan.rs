@@ -1,10 +1,11 @@
 //! Prepares the listeners. A cluster member may first have to fetch the cluster's certificate
 //! authority.
 
+use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
 use mainstay_engine::Store;
-use mainstay_flags::config::{Member, TokenSigning};
+use mainstay_flags::config::{Kubernetes, Member};
 use mainstay_net::readiness::Condition;
 use mainstay_net::serving::Serving;
 use mainstay_pki::{self as pki, PkiError};
@@ -12,8 +13,8 @@ use mainstay_runtime::signal::Shutdown;
 use mainstay_runtime::spawn_local;
 use time::OffsetDateTime;
 
+use super::authority::in_use::{self, KeyUsers};
 use super::authority::sync::{self, KeySync};
-use super::authority::tokens::{self, TokenKeys};
 use super::authority::{self, startup};
 use super::kubernetes::{KubePort, kube_port};
 use super::ports::{self, EtcdPort};
@@ -26,6 +27,8 @@ pub(super) struct Plan {
     pub(super) started: OffsetDateTime,
     /// The readiness check of a cluster member with generated certificates.
     pub(super) keys_condition: Option<Arc<Condition>>,
+    /// The stored address of the `kubernetes` Service, if the certificate needs it and no flag implies it.
+    pub(super) service_address: Arc<OnceLock<IpAddr>>,
     /// Whether the data directory had a service account key before this start.
     had_key: bool,
     first_ports: OnceLock<Vec<EtcdPort>>,
@@ -46,6 +49,7 @@ impl Plan {
             started,
             keys_condition: (is_clustered && config.certificates.generated.is_some())
                 .then(sync::condition),
+            service_address: Arc::default(),
             had_key: startup::has_key(config.data_dir()),
             config,
             prepared: OnceLock::new(),
@@ -84,7 +88,7 @@ impl Plan {
         let kubernetes = config.kubernetes.as_ref();
         let kubernetes = kubernetes.map(|it| kube_port(it, config.data_dir(), pki)).transpose()?;
         of_cluster
-            .inspect(|it| tokens::record_signer(&it.authentication.tokens, config.data_dir()));
+            .inspect(|it| in_use::record_signer(&it.authentication.tokens, config.data_dir()));
         let banner = banner::of_member(config, pki.map(|pki| &*pki.kubeconfig));
         let _first = self.prepared.set(Prepared { late_ports, kubernetes, banner });
         Ok(())
@@ -111,10 +115,15 @@ impl Plan {
         self.prepared.get()
     }
 
+    /// `None` without the Kubernetes API, and until the member has its keys.
+    pub(super) fn kubernetes(&self) -> Option<(&Kubernetes, &KubePort)> {
+        self.config.kubernetes.as_ref().zip(self.prepared()?.kubernetes.as_ref())
+    }
+
     /// Fetches the cluster's keys if necessary, and compares the keys with the data before any core
     /// can publish them there.
     pub(super) async fn settle_keys(
-        &self,
+        self: &Arc<Self>,
         store: &Store,
         serving: &Arc<Serving>,
         shutdown: &Shutdown,
@@ -136,25 +145,14 @@ impl Plan {
         };
         let own =
             self.config.certificates.generated.as_ref().and_then(|_| startup::own_keys(data_dir));
-        let port = self.prepared.get().and_then(|prepared| prepared.kubernetes.as_ref());
-        let kubernetes = self.config.kubernetes.as_ref().zip(port);
-        let in_use = kubernetes.map(|(config, port)| {
-            startup::keys_in_use(config, &port.options, own.as_ref(), key_is_new)
-        });
+        let users = KeyUsers { plan: self.clone(), key_is_new };
         if let Some(own) = own {
             let condition = self.keys_condition.clone();
-            let signing = kubernetes
-                .filter(|(it, _)| it.authentication.tokens.signing == TokenSigning::Generated);
-            let tokens = signing.map(|(config, port)| TokenKeys {
-                config: config.authentication.tokens.clone(),
-                authentication: port.options.authentication.clone(),
-            });
-            let mut sync =
-                KeySync::new(store.clone(), data_dir.to_owned(), condition, own, (in_use, tokens));
+            let mut sync = KeySync::new(store.clone(), data_dir.to_owned(), condition, own, users);
             sync.catch_up().await;
             sync.check_data(&stored).await;
             spawn_local(sync.run(serving.clone(), shutdown.clone()));
-        } else if let Some(in_use) = in_use {
+        } else if let Some(in_use) = users.in_use(None) {
             startup::warn(&stored.missing_from(&in_use), None);
         }
         Ok(())

@@ -64,6 +64,7 @@ pub(super) fn run(mut server: Apiserver) -> Result<(), ServeError> {
         configured.encryption.set_root(root);
     }
     let tls = server.etcd.tls_options().map_err(ServeError::Flag)?;
+    mainstay_status::set_sources(credentials::status_sources(&server.certificates));
     let config = CoreConfig {
         keys: startup::keys_in_use(&server.kubernetes, &port.options, own.as_ref(), key_is_new),
         port,
@@ -179,6 +180,7 @@ async fn open(post: StorelessCore, mut config: CoreConfig) {
             OffsetDateTime::now_utc(),
             config.server.certificates.clone(),
             Some(kube.clone()),
+            Arc::default(),
         ));
     }
     let serving = listener::serve_boxed(

@@ -98,6 +98,9 @@ impl Client {
         let (secure, address) = match endpoint.split_once("://") {
             Some(("https", address)) => (true, address),
             Some(("http", address)) => (false, address),
+            Some(("unix", path)) if access.user.is_none() => {
+                return Client::connect_to_socket(path).await;
+            }
             Some((scheme, _)) => {
                 return Err(Failure::other(format!("{scheme}:// is neither http nor https")));
             }

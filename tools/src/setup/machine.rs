@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::Write as _;
 use std::net::IpAddr;
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, fchown};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _, chown, fchown};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -14,11 +14,13 @@ use mainstay_runtime::shell::quoted;
 use tempfile::NamedTempFile;
 
 use super::TOKEN_VARIABLE;
-use super::config::Config;
-use crate::components::{self, Api};
+use crate::api::Api;
+use crate::config_file::Config;
 use crate::credentials::DataDir;
 use crate::failure::Failure;
-use crate::link::{on_path, server_program};
+use crate::link::server_program;
+use crate::node::versions::Versions;
+use crate::node::{self, Node, settings};
 use crate::report::{Losses, note};
 
 pub(super) const CONFIG_FILE: &str = "/etc/mainstay/mainstay.yaml";
@@ -49,15 +51,6 @@ impl Machine {
                  serve` with --cluster-init or --join",
             ));
         }
-        let programs = ["kubelet", "kube-controller-manager", "kube-scheduler"];
-        if let Some(name) = programs.iter().find(|name| on_path(name).is_none()) {
-            return Err(Failure::other(format!(
-                "{name} is not on PATH; install it in /usr/local/bin"
-            )));
-        }
-        if on_path("kube-proxy").is_none() {
-            note("kube-proxy is not on PATH, so Services will not be routed");
-        }
         let text = mainstay_text::read(CONFIG_FILE.as_ref())
             .map_err(Failure::file("reading", CONFIG_FILE.as_ref()))?;
         let config = Config::parse(&text).map_err(invalid)?;
@@ -68,6 +61,33 @@ impl Machine {
             config,
             data_dir: Path::new(WORKING_DIRECTORY).join(data_dir),
         })
+    }
+
+    /// Makes the node's directory that of this member. Fails unless its programs are installed.
+    pub(super) fn prepare_node(&self, name: &str) -> Result<(Node, Versions), Failure> {
+        let node = Node::create(NODE_DIRECTORY.as_ref())?;
+        node.edit(|file| {
+            file.set("data-dir", self.data_dir.to_str())?;
+            file.set("name", Some(name))
+        })?;
+        let versions = Versions::of_installed(&node)?;
+        Ok((node, versions))
+    }
+
+    /// Writes a file in or beside the data directory, and the folder that it is in, for the service's user.
+    pub(super) fn write_for_server(&self, path: &Path, text: &str) -> Result<(), Failure> {
+        // systemd gives a new state directory and its content to the service's user.
+        let mut folders = fs::DirBuilder::new();
+        folders.recursive(true).mode(0o700);
+        folders.create(&self.data_dir).map_err(Failure::file("creating", &self.data_dir))?;
+        if let Some(folder) = path.parent().filter(|folder| !folder.exists()) {
+            let owner =
+                self.data_dir.metadata().and_then(|owner| folders.create(folder).map(|()| owner));
+            owner
+                .and_then(|owner| chown(folder, Some(owner.uid()), Some(owner.gid())))
+                .map_err(Failure::file("creating", folder))?;
+        }
+        replace(path, text, &self.data_dir, 0o600)
     }
 
     /// Looks without opening the directory, which a running server has locked.
@@ -157,10 +177,7 @@ impl Machine {
             let _absent = fs::remove_file(&path);
             return self.set("join-token-file", None);
         };
-        // systemd gives a new state directory and its content to the service's user.
-        let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.data_dir);
-        created.map_err(Failure::file("creating", &self.data_dir))?;
-        replace(&path, &token.reveal(), &self.data_dir, 0o600)?;
+        self.write_for_server(&path, &token.reveal())?;
         self.set("join-token-file", path.to_str())
     }
 
@@ -181,8 +198,9 @@ impl Machine {
     /// Starts Kubernetes' programs. Returns the host by which others reach this machine.
     pub(super) fn start_node(
         &self,
-        name: String,
+        (mut node, versions): (Node, Versions),
         pod_cidr: Option<&str>,
+        dns: Option<IpAddr>,
         is_rebuilt: bool,
         losses: &Losses,
     ) -> Result<String, Failure> {
@@ -198,7 +216,14 @@ impl Machine {
         {
             note(format!("the cluster's range for pods, {pods}, {reason}"));
         }
-        components::write(NODE_DIRECTORY.as_ref(), &data_dir, &api, &name, pod_cidr)?;
+        let recorded = settings::read(&api)?;
+        if let Some(address) =
+            dns.filter(|_| recorded.is_some_and(|it| it[settings::CLUSTER_DNS].is_null()))
+        {
+            settings::set(&api, settings::CLUSTER_DNS, &address.to_string())?;
+        }
+        node.edit(|file| file.set("pod-cidr", pod_cidr.as_deref()))?;
+        node::configure(&mut node, &api, &versions)?;
         systemctl(&["enable", NODE])?;
         systemctl(&["restart", NODE])?;
         println!(

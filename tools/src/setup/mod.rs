@@ -1,7 +1,7 @@
 //! `mainstayctl init` and `mainstayctl join`: make a machine with the package a member and a node. The
 //! server does the joining; these configure and start the services, and may be repeated.
 
-mod config;
+mod dns;
 mod machine;
 mod pod_range;
 mod rebuild;
@@ -23,8 +23,8 @@ use mainstay_runtime::shell::quoted;
 use machine::{CONFIG_FILE, Machine};
 pub(crate) use rebuild::RecordedSettings;
 
-use crate::components::{node_name, parse_node_name, parse_ranges};
 use crate::failure::Failure;
+use crate::node::{node_name, parse_node_name, parse_ranges};
 use crate::remote::variables;
 use crate::report::Losses;
 use crate::{member_token, secret};
@@ -34,6 +34,8 @@ const SERVICE_RANGE: &str = "10.96.0.0/16";
 const SERVICE_RANGE_V6: &str = "fd00:10:96::/112";
 /// The server's variable for `--join-token`, which `join` reads too.
 const TOKEN_VARIABLE: &str = "ETCD_JOIN_TOKEN";
+/// A cluster keeps its release, so only its first start needs this setting.
+const RELEASE: &str = "emulated-version";
 /// Workers need this setting to join.
 const BOOTSTRAP_TOKENS: &str = "enable-bootstrap-token-auth";
 
@@ -60,6 +62,9 @@ pub(crate) struct Init {
     /// Address range of all pods, of which each node is assigned a part
     #[arg(long, value_name = "CIDR", value_parser = parse_ranges)]
     pod_cidr: Option<String>,
+    /// Install CoreDNS, and point the kubelets at it [default: true for a new cluster]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
+    dns: Option<bool>,
 }
 
 #[derive(Args)]
@@ -108,6 +113,13 @@ impl Init {
             )));
         }
         let name = self.identity.configure(&mut machine)?;
+        let node = machine.prepare_node(&name)?;
+        let is_new = !machine.has_data();
+        let release = node.1.release()?.filter(|_| is_new && machine.config.get(RELEASE).is_none());
+        if let Some(release) = release {
+            println!("The cluster gets Kubernetes {release}, for the programs on this machine.");
+            machine.set(RELEASE, Some(&release.to_string()))?;
+        }
         if !self.tls_san.is_empty() {
             machine.set("tls-san", Some(&self.tls_san.join(",")))?;
         }
@@ -139,10 +151,18 @@ impl Init {
                     .map_err(|reason| Failure::other(format!("--pod-cidr={pods} {reason}")))?;
             }
         }
+        if self.dns == Some(true) {
+            service_range::agree(&mut machine)?;
+        }
+        let dns = dns::prepare(&machine, self.dns, is_new)?;
         machine.set_token(None)?;
         machine.start_server(is_member)?;
+        if release.is_some() {
+            machine.set(RELEASE, None)?;
+            machine.save()?;
+        }
         rebuild::finish(&machine);
-        let host = machine.start_node(name, self.pod_cidr.as_deref(), is_rebuilt, losses)?;
+        let host = machine.start_node(node, self.pod_cidr.as_deref(), dns, is_rebuilt, losses)?;
         let address =
             machine.config.get("join-port").map_or(host.clone(), |port| format!("{host}:{port}"));
         // After the loss of its disk, this member must ask for a token and not start a second cluster.
@@ -172,6 +192,8 @@ impl Join {
         let token = token.map_err(Failure::Other)?;
         let mut machine = Machine::inspect()?;
         let name = self.identity.configure(&mut machine)?;
+        let node = machine.prepare_node(&name)?;
+        node.1.release()?;
         machine.set_default(BOOTSTRAP_TOKENS, "true")?;
         set_origin(&mut machine, Some(&self.address))?;
         let is_member = machine.has_data();
@@ -190,6 +212,6 @@ impl Join {
         machine.start_server(is_member)?;
         machine.set_token(None)?;
         machine.save()?;
-        machine.start_node(name, None, false, losses).map(drop)
+        machine.start_node(node, None, None, false, losses).map(drop)
     }
 }

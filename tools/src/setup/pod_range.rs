@@ -5,12 +5,11 @@ use std::net::IpAddr;
 
 use serde_json::json;
 
-use crate::components::{Api, parse_range};
+use crate::api::Api;
 use crate::failure::Failure;
+use crate::node::settings::{self, NAME, POD_CIDR};
+use crate::node::{parse_range, parse_ranges};
 use crate::report::Losses;
-
-const CONFIG_MAPS: &str = "/api/v1/namespaces/kube-system/configmaps";
-const NAME: &str = "mainstay-components";
 
 /// Returns the cluster's range. The first member decides it.
 pub(super) fn agree(
@@ -19,20 +18,14 @@ pub(super) fn agree(
     is_rebuilt: bool,
     losses: &Losses,
 ) -> Result<Option<String>, Failure> {
-    if is_rebuilt && given.is_none() {
-        // A cluster's first backup may be from before `init` has recorded the range.
-        let listed =
-            api.request(&format!("{CONFIG_MAPS}?fieldSelector=metadata.name%3D{NAME}"), None)?;
-        if listed["items"][0].is_null() {
-            losses.add("the backup has no range for pods. If the cluster had one, repeat this command with --pod-cidr before others join");
-            return Ok(None);
-        }
+    // A cluster's first backup may be from before `init` has recorded the range.
+    if is_rebuilt && given.is_none() && settings::read(api)?.is_none() {
+        losses.add("the backup has no range for pods. If the cluster had one, repeat this command with --pod-cidr before others join");
+        return Ok(None);
     }
-    let proposed =
-        json!({"metadata": {"name": NAME}, "data": {"pod-cidr": given.unwrap_or_default()}});
-    api.request(CONFIG_MAPS, Some(&proposed))?;
-    let stored = api.request(&format!("{CONFIG_MAPS}/{NAME}"), None)?;
-    let stored = stored["data"]["pod-cidr"].as_str().filter(|range| !range.is_empty());
+    settings::propose(api, &json!({POD_CIDR: given.unwrap_or_default()}))?;
+    let stored = settings::read(api)?.unwrap_or_default();
+    let stored = stored[POD_CIDR].as_str().filter(|range| !range.is_empty());
     let invalid =
         |reason| Failure::other(format!("pod-cidr in the ConfigMap kube-system/{NAME} {reason}"));
     if given.is_some() && given != stored {
@@ -41,7 +34,7 @@ pub(super) fn agree(
             stored.unwrap_or_default()
         )));
     }
-    stored.map(crate::components::parse_ranges).transpose().map_err(invalid)
+    stored.map(parse_ranges).transpose().map_err(invalid)
 }
 
 /// Says why the range `pods` cannot work beside the range of `services` and this machine's `address`.

@@ -3,14 +3,15 @@
 
 use mainstay_engine::driver::disk::DiskError;
 use mainstay_engine::driver::disk::offline::IdleDirectory;
-use mainstay_json::Value;
+use serde_json::{Value, json};
 
 use super::machine::Machine;
-use crate::components::{Api, parse_range};
+use crate::api::Api;
 use crate::credentials::DataDir;
 use crate::decryption::Decryptor;
 use crate::failure::Failure;
 use crate::history::manifest::object_of;
+use crate::node::parse_range;
 use crate::state::State;
 
 const SETTING: &str = "service-cluster-ip-range";
@@ -50,7 +51,7 @@ fn stored(machine: &Machine) -> Result<Value, Failure> {
     let directory = match IdleDirectory::open(&machine.data_dir) {
         Err(DiskError::Locked { .. }) => {
             let api = Api::connect(&DataDir { data_dir: machine.data_dir.clone() })?;
-            return Ok(api.request(PATH, None)?["items"][0].clone());
+            return Ok(api.get(PATH)?["items"][0].clone());
         }
         opened => opened?,
     };
@@ -58,5 +59,5 @@ fn stored(machine: &Machine) -> Result<Value, Failure> {
     let Some(record) = state.get(KEY) else { return Ok(Value::Null) };
     let config = machine.config.get("encryption-provider-config");
     let config = config.map(|path| machine.data_dir.join(path));
-    object_of(record, &Decryptor::new(config.as_deref())).map(Value::Object)
+    object_of(record, &Decryptor::new(config.as_deref())).map(|object| json!(object))
 }

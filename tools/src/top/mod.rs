@@ -17,6 +17,7 @@ use crate::credentials::DEFAULT_DATA_DIR;
 use crate::credentials::DataDir;
 use crate::failure::Failure;
 use crate::remote::{self, Access, Client, variables};
+use crate::report::printable;
 
 /// Moves the cursor to the top of the terminal and erases it.
 const CLEAR_SCREEN: &str = "\x1b[H\x1b[2J";
@@ -151,7 +152,7 @@ impl Top {
             return Ok(value);
         }
         let plain = String::from_utf8_lossy(body);
-        let reason = text::printable(value["message"].as_str().unwrap_or(plain.trim()));
+        let reason = printable(value["message"].as_str().unwrap_or(plain.trim()));
         Err(Failure::other(match (status.as_u16(), &self.endpoints) {
             (403, Some(_)) => format!(
                 "{reason}; this needs etcd's root user: give --user, or its --cert and --key"

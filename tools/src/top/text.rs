@@ -4,6 +4,8 @@ use std::fmt::Write as _;
 
 use serde_json::Value;
 
+use crate::report::printable;
+
 #[derive(Clone, Copy)]
 enum Unit {
     Cpu,
@@ -21,15 +23,6 @@ const COLUMNS: [(&str, &str, Unit, bool); 7] = [
     ("WATCHES", "watches", Unit::Count, false),
     ("STORED", "storedBytes", Unit::Bytes, false),
 ];
-
-/// Escapes control characters, and those that are invisible or change the direction of text.
-pub(super) fn printable(text: &str) -> String {
-    let escape = |letter: char| match letter {
-        '"' | '\'' => letter.to_string(),
-        _ => letter.escape_debug().to_string(),
-    };
-    text.chars().map(escape).collect()
-}
 
 /// One line of JSON in printable ASCII.
 pub(super) fn json(report: &Value) -> String {

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{ArgAction, Args};
 
 /// How kubelets are reached for logs, exec, attach and port-forward.
 #[derive(Debug, Clone, Args)]
@@ -13,9 +13,15 @@ pub(crate) struct KubeletFlags {
     /// PEM private key for --kubelet-client-certificate
     #[arg(long, value_name = "FILE", requires = "kubelet_client_certificate")]
     pub(crate) kubelet_client_key: Option<PathBuf>,
-    /// PEM CA bundle for verifying kubelets. Without it, kubelet certificates are not verified
+    /// PEM CA bundle for verifying kubelets [default: the generated CA. With
+    /// --kubelet-client-certificate or --generate-ca=false, they are not verified]
     #[arg(long, value_name = "FILE")]
     pub(crate) kubelet_certificate_authority: Option<PathBuf>,
+    /// Accept any certificate from a kubelet. Any machine at a node's address then gets its commands
+    #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
+          num_args = 0..=1, default_missing_value = "true", require_equals = true,
+          conflicts_with = "kubelet_certificate_authority")]
+    pub(crate) kubelet_insecure_tls: bool,
     /// Comma-separated node address types, in order of preference
     #[arg(
         long,

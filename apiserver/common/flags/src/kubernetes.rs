@@ -18,7 +18,7 @@ use super::without_effect::{Flag, Table};
 pub(crate) struct KubernetesApiFlags {
     /// The release of Kubernetes to behave as: one of 1.34 to 1.38, also written as kube=1.34.
     /// The cluster keeps it; see docs/how-to/upgrades.md [default: MAINSTAY_EMULATED_VERSION, or
-    /// the cluster's release, or 1.36 for a new cluster]
+    /// the cluster's release, or 1.37 for a new cluster]
     #[arg(long, value_name = "VERSION", default_value = "", hide_default_value = true,
           value_parser = EmulatedVersion::parse)]
     pub(crate) emulated_version: EmulatedVersion,
@@ -26,6 +26,10 @@ pub(crate) struct KubernetesApiFlags {
     /// GROUP/VERSION/RESOURCE=false, api/beta=true
     #[arg(long, value_name = "KEY=BOOL", value_delimiter = ',')]
     pub(crate) runtime_config: Vec<String>,
+    /// Directory of YAML and JSON manifests, which are applied at the start and whenever they change
+    /// [default: DATA_DIR/manifests]
+    #[arg(long, value_name = "DIR")]
+    pub(crate) manifests_dir: Option<PathBuf>,
     /// Allow privileged containers. The default differs from kube-apiserver's false
     #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]

@@ -85,13 +85,14 @@ const OF_MACHINE: [&str; 10] = [
 ];
 
 /// Parts of the names of further flags in which members differ as a matter of course.
-const OWN_PARTS: [&str; 9] = [
+const OWN_PARTS: [&str; 10] = [
     "-urls",
     "allow-local-users",
     "bind-address",
     "cores",
     "emulated-version",
     "join-",
+    "manifests-dir",
     "require-etcd-certificate",
     "secure-port",
     "wal-dir",

@@ -40,6 +40,28 @@ pub(super) fn first_public_key(pem: &[u8]) -> Option<Vec<u8>> {
     Some(certificate.public_key().raw.to_vec())
 }
 
+/// The common name of the first certificate.
+pub fn common_name(pem: &[u8]) -> Option<String> {
+    mainstay_net::tls::common_name(&certificates(pem).first()?.as_slice().into())
+}
+
+/// The DNS names and IP addresses of the first certificate.
+pub fn names(pem: &[u8]) -> Vec<String> {
+    let all = certificates(pem);
+    let first = all.first().and_then(|der| X509Certificate::from_der(der).ok());
+    first.map(|(_, first)| super::certificate::names(&first)).unwrap_or_default()
+}
+
+/// `bundle` with the certificates of `new` in place of those of `old`. One that has none of `old` stays.
+pub fn replace(bundle: &str, old: &str, new: &str) -> String {
+    if !overlap(bundle.as_bytes(), old.as_bytes()) {
+        return bundle.to_owned();
+    }
+    let replaced = [certificates(old.as_bytes()), certificates(new.as_bytes())].concat();
+    let others = certificates(bundle.as_bytes()).into_iter().filter(|der| !replaced.contains(der));
+    certificates(new.as_bytes()).into_iter().chain(others).map(|der| to_pem(&der)).collect()
+}
+
 pub fn count(pem: &[u8]) -> usize {
     certificates(pem).len()
 }
@@ -159,6 +181,16 @@ mod tests {
         assert!(!is_issued_by(leaf.as_bytes(), namesake.as_bytes()));
         assert_eq!(own_root(leaf.as_bytes()), None);
         assert_eq!(own_root((leaf + &authority).as_bytes()), Some(authority));
+    }
+
+    #[test]
+    fn only_the_rotated_part_of_a_bundle_is_replaced() {
+        let [old, new, other] = [(); 3].map(|()| authority_and_leaf(OffsetDateTime::now_utc()).0);
+        let both = format!("{old}{new}");
+        assert_eq!(replace(&format!("{other}{old}"), &old, &both), format!("{both}{other}"));
+        assert_eq!(replace(&format!("{both}{other}"), &both, &new), format!("{new}{other}"));
+        assert_eq!(replace(&both, &old, &both), both, "it can be repeated");
+        assert_eq!(replace(&other, &old, &new), other);
     }
 
     #[test]

@@ -2,12 +2,12 @@
 
 use std::net::IpAddr;
 
+use mainstay_net::tls::alternative_names;
 use rcgen::{
     BasicConstraints, Certificate, CertificateParams, DistinguishedName, DnType,
     ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose, PublicKeyData,
 };
 use time::{Duration, OffsetDateTime};
-use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 /// The same lifetimes as kubeadm's.
@@ -51,6 +51,25 @@ pub(super) fn named_authority(
     key: &KeyPair,
     now: OffsetDateTime,
 ) -> Result<Certificate, rcgen::Error> {
+    authority_parameters(name, now)?.self_signed(key)
+}
+
+/// A second certificate for the CA of this name and key, signed by another CA.
+pub(super) fn cross_signed(
+    name: &str,
+    key: &KeyPair,
+    issuer: &Issuer<'_, KeyPair>,
+    now: OffsetDateTime,
+) -> Result<Certificate, rcgen::Error> {
+    let mut parameters = authority_parameters(name, now)?;
+    parameters.use_authority_key_identifier_extension = true;
+    parameters.signed_by(key, issuer)
+}
+
+fn authority_parameters(
+    name: &str,
+    now: OffsetDateTime,
+) -> Result<CertificateParams, rcgen::Error> {
     let mut parameters = parameters(name, None, Vec::new(), now, AUTHORITY_LIFETIME)?;
     parameters.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     parameters.key_usages = vec![
@@ -58,7 +77,7 @@ pub(super) fn named_authority(
         KeyUsagePurpose::KeyCertSign,
         KeyUsagePurpose::CrlSign,
     ];
-    parameters.self_signed(key)
+    Ok(parameters)
 }
 
 pub(super) fn signed(
@@ -123,26 +142,11 @@ pub(super) fn is_current(
     signed_by_issuer
         && lasts
         && certificate.public_key().raw == key.subject_public_key_info()
-        && names(&certificate)
-            .is_some_and(|names| spec.names.iter().all(|name| names.contains(name)))
+        && spec.names.iter().all(|name| names(&certificate).contains(name))
 }
 
 /// The DNS and IP SANs of a certificate, as text.
-fn names(certificate: &X509Certificate<'_>) -> Option<Vec<String>> {
-    let Some(extension) = certificate.subject_alternative_name().ok()? else {
-        return Some(Vec::new());
-    };
-    let text = |name: &GeneralName<'_>| match name {
-        GeneralName::DNSName(name) => Some((*name).to_owned()),
-        GeneralName::IPAddress(bytes) => address(bytes).map(|address| address.to_string()),
-        _ => None,
-    };
-    Some(extension.value.general_names.iter().filter_map(text).collect())
-}
-
-fn address(bytes: &[u8]) -> Option<IpAddr> {
-    if let Ok(four) = <[u8; 4]>::try_from(bytes) {
-        return Some(IpAddr::from(four));
-    }
-    <[u8; 16]>::try_from(bytes).ok().map(IpAddr::from)
+pub(super) fn names(certificate: &X509Certificate<'_>) -> Vec<String> {
+    let (names, addresses) = alternative_names(certificate);
+    names.into_iter().chain(addresses.iter().map(IpAddr::to_string)).collect()
 }

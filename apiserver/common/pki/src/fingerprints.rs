@@ -11,8 +11,12 @@ use super::{Shared, bundle};
 pub type Fingerprint = String;
 
 fn fingerprint(bytes: &[u8]) -> Fingerprint {
-    let digest = digest(&SHA256, bytes);
-    let pairs: Vec<String> = digest.as_ref().iter().map(|byte| format!("{byte:02X}")).collect();
+    of_digest(digest(&SHA256, bytes).as_ref())
+}
+
+/// The fingerprint with this SHA-256 digest. That of a service account key is the `kid` of its tokens.
+pub fn of_digest(digest: &[u8]) -> Fingerprint {
+    let pairs: Vec<String> = digest.iter().map(|byte| format!("{byte:02X}")).collect();
     pairs.join(":")
 }
 

@@ -1,7 +1,12 @@
 //! Self-contained kubeconfig files.
 
+use std::path::Path;
+
+use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+
+use super::Shared;
 
 /// How a user authenticates.
 #[derive(Clone, Copy)]
@@ -11,13 +16,19 @@ pub enum Credential<'a> {
     Token(&'a str),
 }
 
-/// Renders the administrator's kubeconfig.
-pub(super) fn render(server: &str, authority: &[u8], certificate: &[u8], key: &[u8]) -> String {
-    render_for(server, authority, "kubernetes-admin", Credential::Certificate(certificate, key))
+/// A name that no other server's kubeconfigs have, so that they can be merged. Rotations leave it as it is.
+pub fn cluster_name(data_dir: &Path, keys: &Shared, server: &str) -> String {
+    let keys = keys.fingerprints();
+    let origin = keys.first_key.unwrap_or(keys.service_account_key);
+    let hash = digest(&SHA256, format!("{origin} {server}").as_bytes());
+    let suffix = String::from_iter(hash.as_ref()[..4].iter().map(|byte| format!("{byte:02x}")));
+    let resolved = data_dir.canonicalize().unwrap_or_default();
+    format!("{}-{suffix}", resolved.file_name().unwrap_or_default().display())
 }
 
-/// Renders a kubeconfig with embedded credentials.
-pub fn render_for(
+/// Renders a kubeconfig with embedded credentials. Its user and its context are named `USER@CLUSTER`.
+pub fn render(
+    cluster: &str,
     server: &str,
     authority: &[u8],
     user: &str,
@@ -31,25 +42,25 @@ pub fn render_for(
         ),
         Credential::Token(token) => format!("token: {}", quoted(token)),
     };
-    let context = quoted(&format!("{user}@mainstay"));
-    let user = quoted(user);
+    let context = quoted(&format!("{user}@{cluster}"));
+    let cluster = quoted(cluster);
     format!(
         "apiVersion: v1
 kind: Config
 clusters:
-- name: mainstay
+- name: {cluster}
   cluster:
     server: {server}
     certificate-authority-data: {}
 users:
-- name: {user}
+- name: {context}
   user:
     {credential}
 contexts:
 - name: {context}
   context:
-    cluster: mainstay
-    user: {user}
+    cluster: {cluster}
+    user: {context}
 current-context: {context}
 preferences: {{}}
 ",
@@ -68,13 +79,19 @@ mod tests {
 
     #[test]
     fn a_kubeconfig_is_complete() {
-        let text = render("https://127.0.0.1:6443", b"a", b"b", b"c");
+        let text = render(
+            "one",
+            "https://127.0.0.1:6443",
+            b"a",
+            "jane",
+            Credential::Certificate(b"b", b"c"),
+        );
         for line in [
             "    server: https://127.0.0.1:6443",
             "    certificate-authority-data: YQ==",
             "    client-key-data: Yw==",
-            "- name: \"kubernetes-admin@mainstay\"",
-            "current-context: \"kubernetes-admin@mainstay\"",
+            "- name: \"jane@one\"",
+            "current-context: \"jane@one\"",
         ] {
             assert!(text.lines().any(|own| own == line), "{line} is not in {text}");
         }

@@ -13,6 +13,7 @@ mod key_rotation;
 pub mod kubeconfig;
 pub mod members;
 pub mod missing;
+pub mod node;
 pub mod repair;
 pub mod rotation;
 mod shared;
@@ -25,6 +26,7 @@ use std::path::{Path, PathBuf};
 
 pub(crate) use certificate::new_key;
 use certificate::{CertificateSpec, Purpose};
+use kubeconfig::Credential;
 use rcgen::{Issuer, KeyPair};
 pub use shared::Shared;
 use time::OffsetDateTime;
@@ -67,6 +69,7 @@ pub struct Pki {
     pub server_key: Vec<u8>,
     pub service_account_key: Vec<u8>,
     pub service_account_public_key: Vec<u8>,
+    pub trust: node::Trust,
     /// The path of the administrator's kubeconfig.
     pub kubeconfig: PathBuf,
     pub files: Files,
@@ -102,6 +105,9 @@ impl Files {
     }
 }
 
+/// The user of `admin.kubeconfig`.
+pub const ADMINISTRATOR: &str = "kubernetes-admin";
+
 /// The common name of the front-proxy client certificate. It is never issued to anyone else.
 pub const PROXY_CLIENT: &str = "front-proxy-client";
 
@@ -113,6 +119,10 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
 
     let (authority, authority_key) = authority(&directory, now)?;
     let issuer = issuer(&directory, &authority, &authority_key)?;
+    let shared = with_service_account_key(&directory)?;
+    let public_keys = shared.token_public_keys();
+    let public_keys = public_keys.map_err(|error| damaged(&directory.join("sa.key"), &error))?;
+    write_public_keys(&directory, &public_keys)?;
 
     let server = CertificateSpec {
         common_name: "kube-apiserver",
@@ -120,9 +130,16 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
         purpose: Purpose::Server,
         names: server_names(request),
     };
-    let (server_certificate, server_key) = signed(&directory, "apiserver", &server, &issuer, now)?;
+    let (server_certificate, server_key) = signed_with_chain(
+        &directory,
+        "apiserver",
+        &server,
+        &issuer,
+        &shared.rotation.cross_signed.concat(),
+        now,
+    )?;
     let admin = CertificateSpec {
-        common_name: "kubernetes-admin",
+        common_name: ADMINISTRATOR,
         organization: Some("system:masters"),
         purpose: Purpose::Client,
         names: Vec::new(),
@@ -137,16 +154,16 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
         names: Vec::new(),
     };
     signed(&directory, PROXY_CLIENT, &proxy_client, &issuer, now)?;
-    let (service_account_key, service_account_public_key) = service_account(&directory)?;
 
     let kubeconfig = request.data_dir.join("admin.kubeconfig");
     if let Some(server_url) = &request.server_url {
         let other = request.server_authority.as_deref().map(files::read_bytes).transpose()?;
         let content = kubeconfig::render(
+            &kubeconfig::cluster_name(&request.data_dir, &shared, server_url),
             server_url,
             other.as_deref().unwrap_or(authority.as_bytes()),
-            admin_certificate.as_bytes(),
-            admin_key.as_bytes(),
+            admin.common_name,
+            Credential::Certificate(admin_certificate.as_bytes(), admin_key.as_bytes()),
         );
         update_private_file(&kubeconfig, &content)?;
     }
@@ -155,8 +172,10 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
         authority_key: authority_key.into_bytes(),
         server_certificate: server_certificate.into_bytes(),
         server_key: server_key.into_bytes(),
-        service_account_key: service_account_key.into_bytes(),
-        service_account_public_key: service_account_public_key.into_bytes(),
+        // The text is passed on as it is, because kubeadm's keys are not in PKCS #8.
+        service_account_key: shared.service_account_key.clone().into_bytes(),
+        service_account_public_key: public_keys.into_bytes(),
+        trust: shared.node_trust(),
         kubeconfig,
         files: Files::of(&request.data_dir),
     })
@@ -299,6 +318,18 @@ fn signed(
     issuer: &Issuer<'_, KeyPair>,
     now: OffsetDateTime,
 ) -> Result<(String, String), PkiError> {
+    signed_with_chain(directory, name, spec, issuer, "", now)
+}
+
+/// Like [`signed`]. A new certificate is followed by those of `chain`.
+fn signed_with_chain(
+    directory: &Path,
+    name: &str,
+    spec: &CertificateSpec<'_>,
+    issuer: &Issuer<'_, KeyPair>,
+    chain: &str,
+    now: OffsetDateTime,
+) -> Result<(String, String), PkiError> {
     let certificate_path = directory.join(format!("{name}.crt"));
     let key_path = directory.join(format!("{name}.key"));
     let authority = files::read(&directory.join("ca.crt"))?.unwrap_or_default();
@@ -306,32 +337,26 @@ fn signed(
         (files::read_derived(&certificate_path)?, files::read_derived(&key_path)?)
         && certificate::is_current(&certificate, &key, spec, issuer, now)
         && !bundle::Expiry::of(certificate.as_bytes())
-            .iter()
-            .any(|it| it.is_postdated(authority.as_bytes(), now))
+            .first()
+            .is_some_and(|it| it.is_postdated(authority.as_bytes(), now))
     {
         return Ok((certificate, key));
     }
     let key = new_key()?;
-    let certificate = certificate::signed(spec, &key, issuer, now)?;
-    let certificate = certificate.pem();
+    let certificate = certificate::signed(spec, &key, issuer, now)?.pem() + chain;
     let key = key.serialize_pem();
     files::write_derived(&key_path, &key, files::SECRET)?;
     files::write_derived(&certificate_path, &certificate, files::PUBLIC)?;
     Ok((certificate, key))
 }
 
-/// The key that signs service account tokens, and the public keys that verify them.
-fn service_account(directory: &Path) -> Result<(String, String), PkiError> {
+/// All shared keys. The one that signs service account tokens is generated if it is missing.
+fn with_service_account_key(directory: &Path) -> Result<Shared, PkiError> {
     let key_path = directory.join("sa.key");
     if files::read(&key_path)?.is_none() {
         files::write(&key_path, &new_key()?.serialize_pem(), files::SECRET)?;
     }
-    let shared =
-        Shared::read_files(directory)?.ok_or_else(|| damaged(&key_path, &"it is missing"))?;
-    let public = shared.token_public_keys().map_err(|error| damaged(&key_path, &error))?;
-    write_public_keys(directory, &public)?;
-    // The text is passed on as it is, because kubeadm's keys are not in PKCS #8.
-    Ok((shared.service_account_key, public))
+    Shared::read_files(directory)?.ok_or_else(|| damaged(&key_path, &"it is missing"))
 }
 
 fn write_public_keys(directory: &Path, pem: &str) -> Result<(), PkiError> {

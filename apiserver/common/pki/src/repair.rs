@@ -41,12 +41,17 @@ impl Repair {
     }
 }
 
-/// What the server has last read from the store. It is only for display.
+/// What the server has last read from the store.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Report {
     /// `None` on a single node.
     pub cluster: Option<Fingerprints>,
     pub missing: Missing,
+    /// The keys with which this server serves and signs.
+    pub in_use: Option<Fingerprints>,
+    /// The members that have not reported that they use the keys of `cluster`.
+    pub behind: Vec<String>,
 }
 
 impl Report {

@@ -1,11 +1,18 @@
 //! Replaces the cluster CA in three steps, between which every client and server can catch up.
 //!
 //! `ca.crt` is a bundle whose first certificate signs and whose certificates are all trusted.
+//!
+//! Most pods read the CA only when they start. So the old CA signs the new one as its last act, and servers
+//! present that certificate: it lets such a pod verify them, and gives the old key no trust.
 
+use rcgen::{Issuer, KeyPair};
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::{Shared, bundle, certificate};
+
+/// The rotations that a running pod outlasts. Each adds half a kilobyte to a handshake.
+const CROSS_SIGNED_MAX: usize = 3;
 
 /// One step of a rotation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,6 +33,9 @@ pub(super) struct Rotation {
     /// The new CA's key, between the first two steps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     next_key: Option<String>,
+    /// The CA that signs and those before it, each signed by its predecessor. The newest is the first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) cross_signed: Vec<String>,
 }
 
 impl Rotation {
@@ -36,7 +46,7 @@ impl Rotation {
 
 impl Step {
     /// The step that follows this many.
-    pub(super) fn after(steps: u64) -> Step {
+    pub fn after(steps: u64) -> Step {
         [Step::Start, Step::Switch, Step::Finish][(steps % 3) as usize]
     }
 
@@ -53,6 +63,15 @@ impl Shared {
     /// The only step that can be taken in this state.
     pub fn next_step(&self) -> Step {
         Step::after(self.rotation.steps)
+    }
+
+    /// The commands that take the next step of each rotation that is in progress.
+    pub fn next_commands(&self) -> Vec<String> {
+        let next = [("ca", self.next_step()), ("service-account-key", self.next_key_step())];
+        let begun = next.into_iter().filter(|(_, step)| *step != Step::Start);
+        begun
+            .map(|(command, step)| format!("mainstayctl {command} rotate {}", step.name()))
+            .collect()
     }
 
     /// The state after `step`.
@@ -76,11 +95,27 @@ impl Shared {
                 all.rotate_right(1);
                 next.authority_key =
                     next.rotation.next_key.take().ok_or("the new key is missing")?;
+                let signed = self.cross_sign(&all[0], &next.authority_key, now);
+                next.rotation.cross_signed.insert(0, signed.map_err(|error| error.to_string())?);
+                next.rotation.cross_signed.truncate(CROSS_SIGNED_MAX);
             }
             Step::Finish => all.truncate(1),
         }
         next.authority = all.iter().map(|der| bundle::to_pem(der)).collect();
         Ok(next)
+    }
+
+    /// Signs the CA with the certificate `der` and this `key`.
+    fn cross_sign(
+        &self,
+        der: &[u8],
+        key: &str,
+        now: OffsetDateTime,
+    ) -> Result<String, rcgen::Error> {
+        let name = mainstay_net::tls::common_name(&der.into()).unwrap_or_default();
+        let issuer =
+            Issuer::from_ca_cert_pem(&self.authority, KeyPair::from_pem(&self.authority_key)?)?;
+        Ok(certificate::cross_signed(&name, &KeyPair::from_pem(key)?, &issuer, now)?.pem())
     }
 }
 

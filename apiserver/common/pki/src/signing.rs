@@ -1,6 +1,7 @@
 //! Parses and signs certificate signing requests (PKCS #10).
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 
 use mainstay_net::tls::Subject;
 use rcgen::{
@@ -14,7 +15,7 @@ use x509_parser::certification_request::X509CertificationRequest;
 use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
-use super::{bundle, subject};
+use super::{bundle, node, subject};
 
 /// Allows for slow client clocks, as kube-controller-manager does.
 const BACKDATE: Duration = Duration::minutes(5);
@@ -23,13 +24,13 @@ const BACKDATE: Duration = Duration::minutes(5);
 const ML_DSA: [&str; 3] =
     ["2.16.840.1.101.3.4.3.17", "2.16.840.1.101.3.4.3.18", "2.16.840.1.101.3.4.3.19"];
 
-/// The subject and SAN types of a request.
+/// The subject and SANs of a request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RequestedIdentity {
     pub common_name: String,
     pub organizations: Vec<String>,
-    pub has_dns_names: bool,
-    pub has_addresses: bool,
+    pub dns_names: Vec<String>,
+    pub addresses: Vec<IpAddr>,
     pub has_emails: bool,
     pub has_uris: bool,
 }
@@ -67,8 +68,8 @@ pub fn requested(pem: &[u8]) -> Result<RequestedIdentity, RequestError> {
         let ParsedExtension::SubjectAlternativeName(names) = extension else { continue };
         for name in &names.general_names {
             match name {
-                GeneralName::DNSName(_) => requested.has_dns_names = true,
-                GeneralName::IPAddress(_) => requested.has_addresses = true,
+                GeneralName::DNSName(name) => requested.dns_names.push((*name).to_owned()),
+                GeneralName::IPAddress(bytes) => requested.addresses.push(address(bytes)?),
                 GeneralName::RFC822Name(_) => requested.has_emails = true,
                 GeneralName::URI(_) => requested.has_uris = true,
                 _ => {}
@@ -76,6 +77,12 @@ pub fn requested(pem: &[u8]) -> Result<RequestedIdentity, RequestError> {
         }
     }
     Ok(requested)
+}
+
+fn address(bytes: &[u8]) -> Result<IpAddr, RequestError> {
+    let four = <[u8; 4]>::try_from(bytes).map(IpAddr::from);
+    four.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from))
+        .map_err(|_| invalid(format!("x509: cannot parse IP address of length {}", bytes.len())))
 }
 
 /// Signs requests with a CA.
@@ -114,9 +121,31 @@ impl Signer {
         lifetime: Duration,
         now: OffsetDateTime,
     ) -> Result<(String, String), rcgen::Error> {
+        let usages = ["digital signature", "client auth"];
+        self.issue(parameters(&usages, BACKDATE + lifetime, now), user, groups)
+    }
+
+    /// Likewise, the certificate with which a node's kubelet serves these DNS names and addresses.
+    pub fn issue_kubelet(
+        &self,
+        node: &str,
+        names: Vec<String>,
+        lifetime: Duration,
+        now: OffsetDateTime,
+    ) -> Result<(String, String), rcgen::Error> {
+        let mut parameters =
+            parameters(&["digital signature", "server auth"], BACKDATE + lifetime, now);
+        parameters.subject_alt_names = CertificateParams::new(names)?.subject_alt_names;
+        self.issue(parameters, &format!("{}{node}", node::USER_PREFIX), &[node::GROUP])
+    }
+
+    fn issue(
+        &self,
+        parameters: CertificateParams,
+        user: &str,
+        groups: &[&str],
+    ) -> Result<(String, String), rcgen::Error> {
         let key = super::new_key()?;
-        let parameters =
-            parameters(&["digital signature", "client auth"], BACKDATE + lifetime, now);
         let certificate = parameters.signed_by(&key, &self.issuer)?;
         Ok((self.with_subject(&certificate, &subject::of_user(user, groups))?, key.serialize_pem()))
     }
@@ -231,7 +260,7 @@ mod tests {
         let requested = requested(request.as_bytes()).expect("a request");
         assert_eq!(requested.common_name, "system:node:a");
         assert_eq!(requested.organizations, ["system:nodes"]);
-        assert!(requested.has_dns_names && !requested.has_addresses);
+        assert!(requested.dns_names == ["a.example"] && requested.addresses.is_empty());
         let lifetime = std::time::Duration::from_secs(3600);
         let usages = ["digital signature", "client auth"];
         let signed =

@@ -43,13 +43,4 @@ impl TokenSigner {
             }
         }
     }
-
-    /// The file with the private key.
-    pub fn key_file(&self, data_dir: &Path) -> Option<PathBuf> {
-        match self {
-            TokenSigner::Generated => Some(data_dir.join("pki/sa.key")),
-            TokenSigner::File(path) => Some(path.clone()),
-            TokenSigner::External => None,
-        }
-    }
 }

@@ -285,8 +285,9 @@ impl EtcdServer {
                     None => false,
                 };
                 let visible = if is_root { Prefixes::All } else { Prefixes::OfKubernetes };
-                endpoint::summary(summary(Some(&self.store), visible).await)
+                endpoint::summary(summary(Some(&self.store), Some(visible)).await)
             }
+            View::Health => endpoint::summary(summary(Some(&self.store), None).await),
         }
     }
 }

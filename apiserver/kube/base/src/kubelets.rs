@@ -2,17 +2,20 @@
 
 use std::fmt::Write as _;
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::client::{Route, TlsFiles, TlsPaths};
+use mainstay_net::client::{Route, TlsFiles, TlsOptions, TlsPaths};
 
 /// The kubelet client flags.
 #[derive(Debug, Clone, Default)]
 pub struct KubeletOptions {
     /// The kubelet CA and the client certificate.
     pub tls: TlsPaths,
+    /// A kubelet's certificate must be that of its node, and not only of its address.
+    pub checks_node_name: bool,
     /// Node address types such as `InternalIP`, in order of preference.
     pub address_types: Vec<String>,
     /// The port for nodes that do not report one.
@@ -26,11 +29,12 @@ pub struct Kubelets {
     files: TlsFiles,
 }
 
-/// A kubelet's host and port.
-#[derive(Debug, PartialEq, Eq)]
+/// How one kubelet is reached and verified.
+#[derive(Debug)]
 pub struct Kubelet {
     pub host: String,
     pub port: u16,
+    pub route: Route,
 }
 
 impl Kubelet {
@@ -52,8 +56,13 @@ impl Kubelets {
         Kubelets { options, files }
     }
 
-    pub fn route(&self) -> Route {
-        Route { address: None, tls: self.files.options() }
+    fn route(&self, node: &str) -> Route {
+        let mut tls = self.files.options();
+        if self.options.checks_node_name {
+            let common_name = Some(format!("system:node:{node}"));
+            tls = Arc::new(TlsOptions { common_name, ..(*tls).clone() });
+        }
+        Route { address: None, tls }
     }
 
     /// A node's preferred address and its kubelet's port.
@@ -77,6 +86,7 @@ impl Kubelets {
         Ok(Kubelet {
             host: address["address"].as_str().unwrap_or("").to_owned(),
             port: port.unwrap_or(self.options.port),
+            route: self.route(object::name(node)),
         })
     }
 }

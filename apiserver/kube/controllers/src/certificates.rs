@@ -11,18 +11,21 @@ use mainstay_json::{Value, json};
 use mainstay_kube_base::catalog::Target;
 use mainstay_kube_base::client::Client;
 use mainstay_machinery::clock::parse_time;
+use mainstay_machinery::names;
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::ApiError;
-use mainstay_pki::PROXY_CLIENT;
 use mainstay_pki::signing::{self, RequestedIdentity};
+use mainstay_pki::{PROXY_CLIENT, node};
 use time::OffsetDateTime;
 
 use super::event::WatchEvent;
+use super::kubelet_names::{self, Refusal};
 use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
+use crate::limits::{KUBELET_ADDRESS_RETRY_MS, KUBELET_ADDRESS_WAIT_SECONDS};
 
 const GROUP: &str = "certificates.k8s.io";
 pub(super) const PLURAL: &str = "certificatesigningrequests";
@@ -91,19 +94,72 @@ async fn add_condition(
     Ok(Next::Done)
 }
 
-/// Approves an authorized kubelet's client certificate request.
+/// Approves the requests of kubelets. A kube-controller-manager approves only those for client certificates.
 pub(super) async fn approve(manager: &Manager, name: &str) -> Result<Next, ApiError> {
     let client = manager.client(Controller::CertificateApproval);
     let Some((target, request)) = find(client, name).await? else { return Ok(Next::Done) };
-    let is_settled =
-        has_certificate(&request) || is(&request, "Approved") || is(&request, "Denied");
-    if is_settled || object::text_at(&request, &["spec", "signerName"]) != KUBELET_CLIENT {
+    if has_certificate(&request) || is(&request, "Approved") || is(&request, "Denied") {
         return Ok(Next::Done);
     }
+    let signer = object::text_at(&request, &["spec", "signerName"]);
     let Ok(requested) = signing::requested(&content(&request)) else { return Ok(Next::Done) };
-    if refusal(KUBELET_CLIENT, &requested, &usages(&request)).is_some() {
-        return Ok(Next::Done);
+    match signer {
+        _ if refusal(signer, &requested, &usages(&request)).is_some() => Ok(Next::Done),
+        KUBELET_CLIENT if !manager.is_paused() => {
+            approve_client(manager, &target, request, &requested).await
+        }
+        KUBELET_SERVER => approve_server(manager, &target, request, &requested).await,
+        _ => Ok(Next::Done),
     }
+}
+
+/// Approves a node's own request for a serving certificate with its own names.
+async fn approve_server(
+    manager: &Manager,
+    target: &Target,
+    request: Object,
+    requested: &RequestedIdentity,
+) -> Result<Next, ApiError> {
+    let client = manager.client(Controller::CertificateApproval);
+    let Some(servers) = &manager.options.server_names else { return Ok(Next::Done) };
+    let user = user_of(&request);
+    let is_own = user.name == requested.common_name && user.is_in(node::GROUP);
+    let name = user.name.strip_prefix(node::USER_PREFIX);
+    let Some(name) = name.filter(|name| is_own && names::dns_subdomain(name).is_empty()) else {
+        return Ok(Next::Done);
+    };
+    let servers = [servers.clone(), (manager.member_names)().await].concat();
+    let created = parse_time(object::meta_text(&request, "creationTimestamp")).unwrap_or_default();
+    match kubelet_names::check(client, name, requested, &servers).await? {
+        None => {
+            let message =
+                "Auto approving a kubelet serving certificate for the node's own addresses.";
+            add_approval(client, target, request, message).await
+        }
+        Some(Refusal::NotListed(_))
+            if write::now().unix_seconds() < created + KUBELET_ADDRESS_WAIT_SECONDS =>
+        {
+            Ok(Next::Again { after_ms: KUBELET_ADDRESS_RETRY_MS })
+        }
+        Some(Refusal::NotListed(reason) | Refusal::Forbidden(reason)) => {
+            let message =
+                format!("the serving certificate of the kubelet is not approved: {reason:.500}");
+            let node = json!({"apiVersion": "v1", "kind": "Node", "name": name, "uid": name});
+            client
+                .warn("certificate-controller", &node, "ServingCertificateNotApproved", &message)
+                .await;
+            Ok(Next::Done)
+        }
+    }
+}
+
+/// Approves an authorized kubelet's request for a client certificate.
+async fn approve_client(
+    manager: &Manager,
+    target: &Target,
+    request: Object,
+    requested: &RequestedIdentity,
+) -> Result<Next, ApiError> {
     let user = user_of(&request);
     let may = async |subresource: &str| {
         let requested = Attributes {
@@ -122,10 +178,19 @@ pub(super) async fn approve(manager: &Manager, name: &str) -> Result<Next, ApiEr
     } else {
         return Ok(Next::Done);
     };
+    add_approval(manager.client(Controller::CertificateApproval), target, request, message).await
+}
+
+async fn add_approval(
+    client: &dyn Client,
+    target: &Target,
+    request: Object,
+    message: &str,
+) -> Result<Next, ApiError> {
     let condition = json!({
         "type": "Approved", "status": "True", "reason": "AutoApproved", "message": message,
     });
-    add_condition(client, &target, request, "approval", condition).await
+    add_condition(client, target, request, "approval", condition).await
 }
 
 /// The requesting user, as the server recorded it.
@@ -153,16 +218,18 @@ fn refusal(signer: &str, requested: &RequestedIdentity, usages: &[&str]) -> Opti
         _ => return None,
     };
     let is_client = signer == KUBELET_CLIENT;
+    let has_dns_names = !requested.dns_names.is_empty();
+    let has_addresses = !requested.addresses.is_empty();
     let text = match () {
         () if requested.organizations != ["system:nodes"] => {
             "subject organization is not system:nodes"
         }
-        () if is_client && requested.has_dns_names => "DNS subjectAltNames are not allowed",
-        () if !is_client && !requested.has_dns_names && !requested.has_addresses => {
+        () if is_client && has_dns_names => "DNS subjectAltNames are not allowed",
+        () if !is_client && !has_dns_names && !has_addresses => {
             "DNS or IP subjectAltName is required"
         }
         () if requested.has_emails => "Email subjectAltNames are not allowed",
-        () if is_client && requested.has_addresses => "IP subjectAltNames are not allowed",
+        () if is_client && has_addresses => "IP subjectAltNames are not allowed",
         () if requested.has_uris => "URI subjectAltNames are not allowed",
         () if !requested.common_name.starts_with("system:node:") => {
             "subject common name does not begin with system:node:"
@@ -284,7 +351,7 @@ mod tests {
             organizations: vec!["system:nodes".to_owned()],
             ..RequestedIdentity::default()
         };
-        let named = RequestedIdentity { has_dns_names: true, ..kubelet.clone() };
+        let named = RequestedIdentity { dns_names: vec!["a".to_owned()], ..kubelet.clone() };
         let other = RequestedIdentity { common_name: "a".to_owned(), ..kubelet.clone() };
         let proxy = RequestedIdentity { common_name: PROXY_CLIENT.to_owned(), ..kubelet.clone() };
         let own = "subject common name front-proxy-client is this server's own";

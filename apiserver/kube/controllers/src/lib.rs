@@ -17,10 +17,12 @@ pub mod finalization;
 pub mod finished;
 pub(crate) mod garbage;
 mod identity;
+mod kubelet_names;
 mod large;
 pub mod leader_election;
 pub mod limits;
 pub mod manager;
+pub mod manifests;
 pub mod names;
 pub mod namespace;
 pub mod pods;
@@ -58,6 +60,9 @@ pub struct ControllerOptions {
     pub root_certificate: Arc<str>,
     /// Signs CertificateSigningRequests.
     pub signer: Option<Arc<Signer>>,
+    /// The names and addresses of the servers, which no kubelet's certificate may have. Without them, none
+    /// is approved.
+    pub server_names: Option<Vec<String>>,
     /// Makes the tokens of service accounts.
     pub authentication: Option<Arc<authn::Settings>>,
 }
@@ -82,7 +87,7 @@ pub async fn while_leading<F: Future<Output = ()>>(
 }
 
 /// Waits for a condition or for shutdown.
-async fn until(shutdown: &Shutdown, condition: impl Fn() -> bool) {
+pub async fn until(shutdown: &Shutdown, condition: impl Fn() -> bool) {
     let pause = || timer::until_tick(POLL_INTERVAL);
     while !condition() && timer::wait_timeout(pause(), shutdown.requested()).await.is_none() {}
 }

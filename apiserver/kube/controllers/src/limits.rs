@@ -44,6 +44,28 @@ pub(crate) const NAMED_FINALIZERS: usize = 200;
 /// Concurrent controller workers: enough to share commits when an owner has many dependents.
 pub(crate) const CONTROLLER_WORKERS: usize = 64;
 
+/// How long after a kubelet's request its Node may still lack the addresses, and how often that is checked.
+pub(crate) const KUBELET_ADDRESS_WAIT_SECONDS: i64 = 20;
+pub(crate) const KUBELET_ADDRESS_RETRY_MS: u64 = 1000;
+
+/// The names and addresses in a kubelet's request. A machine has a few, and each is looked for in all Nodes.
+pub(crate) const KUBELET_NAMES: usize = 64;
+
+// Manifests
+
+/// How often the directory is listed.
+pub(crate) const MANIFEST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// One file, whose objects are in memory together. The largest bundles of CRDs have about half of it.
+pub(crate) const MANIFEST_FILE_BYTES: u64 = 32 << 20;
+
+/// The first and the longest pause before a file that has failed is read again.
+pub(crate) const MANIFEST_RETRY_MIN_MS: u64 = 20;
+pub(crate) const MANIFEST_RETRY_MAX_MS: u64 = 30_000;
+
+/// How long a start waits for what an object needs, such as its CRD or its namespace's service account.
+pub(crate) const MANIFEST_SETTLE_MS: u64 = 1500;
+
 // An external etcd
 
 /// The pages in which controllers list a resource of an aggregated server: half a million objects. A server

@@ -18,7 +18,7 @@ use mainstay_kube_base::client::{AuditLog, Client};
 use mainstay_kube_base::remotes::Table;
 use mainstay_kube_base::storage::informer::{self, Informer};
 use mainstay_kube_base::storage::keys::ROOT;
-use mainstay_kube_base::storage::{StorageError, storage_error};
+use mainstay_kube_base::storage::{LocalFuture, StorageError, storage_error};
 use mainstay_kube_base::webhook::Network;
 use mainstay_machinery::feature;
 use mainstay_machinery::status::ApiError;
@@ -61,6 +61,9 @@ pub enum Next {
     Again { after_ms: u64 },
 }
 
+/// Gives the names and addresses of the store's members, including those that are down.
+pub type MemberNames = Rc<dyn Fn() -> LocalFuture<'static, Vec<String>>>;
+
 /// What all controllers share.
 pub(crate) struct Manager {
     /// Writes as the server.
@@ -74,6 +77,7 @@ pub(crate) struct Manager {
     pub(super) authorization: Rc<Authorization>,
     pub(super) allocator: Rc<Allocator>,
     pub(super) options: ControllerOptions,
+    pub(super) member_names: MemberNames,
     /// Whether the keys in `options` are the cluster's.
     keys: Option<Arc<Condition>>,
     pub(super) queue: RefCell<Queue>,
@@ -98,11 +102,12 @@ pub struct Dependencies {
     pub allocator: Rc<Allocator>,
     pub remotes: Arc<Table>,
     pub audit_log: Option<Rc<dyn AuditLog>>,
+    pub member_names: MemberNames,
 }
 
 /// Runs controllers until shutdown.
 pub async fn run_all(
-    Dependencies { client, network, authorization, allocator, remotes, audit_log }: Dependencies,
+    Dependencies { client, network, authorization, allocator, remotes, audit_log, member_names }: Dependencies,
     options: &ControllerOptions,
     keys: Option<&Arc<Condition>>,
     shutdown: &Shutdown,
@@ -124,6 +129,7 @@ pub async fn run_all(
             authorization: authorization.clone(),
             allocator: allocator.clone(),
             options: options.clone(),
+            member_names: member_names.clone(),
             keys: keys.cloned(),
             queue: RefCell::new(Queue::new(Size::PartOfBudget(CONTROLLER_TASK_BUDGET_PARTS))),
             graph: RefCell::default(),
@@ -202,10 +208,16 @@ impl Manager {
         self.polled.clear();
     }
 
-    /// Leaves everything but signing to the kube-controller-manager.
+    pub(super) fn is_paused(&self) -> bool {
+        self.has_paused.get()
+    }
+
+    /// Leaves everything but approving and signing to the kube-controller-manager.
     fn pause(&self) {
         self.has_paused.set(true);
-        self.keep_only(|controller| controller == Controller::CertificateSigning);
+        self.keep_only(|controller| {
+            matches!(controller, Controller::CertificateApproval | Controller::CertificateSigning)
+        });
         self.quotas.take();
         self.empty_since_ms.take();
         self.large.retain(certificates::PLURAL);

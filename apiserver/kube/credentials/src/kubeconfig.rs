@@ -193,6 +193,10 @@ impl Kubeconfig {
         }
     }
 
+    pub fn context_names(&self) -> impl Iterator<Item = &str> {
+        self.contexts.iter().map(|entry| entry.name.as_str())
+    }
+
     /// All users, with their names.
     pub fn users(&self) -> impl Iterator<Item = (&str, &User)> {
         self.users.iter().map(|entry| (entry.name.as_str(), &entry.user))

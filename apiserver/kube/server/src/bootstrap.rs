@@ -9,6 +9,7 @@ mod trust;
 mod unserved;
 
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -20,7 +21,7 @@ use mainstay_access::authn::User;
 use mainstay_access::authz;
 use mainstay_access::authz::reconcile::Step;
 use mainstay_admission::allocator::{DEFAULT_RANGE, ranges_of};
-use mainstay_controllers::endpoint_reconciler;
+use mainstay_controllers::{self as controllers, endpoint_reconciler};
 use mainstay_json::{Value, json};
 use mainstay_kube_base::catalog::Target;
 use mainstay_kube_base::client::Client;
@@ -35,7 +36,7 @@ use mainstay_runtime::signal::Shutdown;
 use mainstay_runtime::timer;
 
 use crate::fairness;
-use crate::server::KubeOptions;
+use crate::server::{Authorities, KubeOptions};
 
 const NAMESPACES: [&str; 4] = ["kube-system", "kube-public", "kube-node-lease", "default"];
 /// The ConfigMap in which extension API servers look up the client CAs.
@@ -82,23 +83,39 @@ pub(crate) async fn create_until_done(
 }
 
 /// Restores the server's own objects and renews its Lease until shutdown. As in kube-apiserver, roles and
-/// priority classes wait for the next start.
+/// priority classes wait for the next start. `published` are the authorities from before the objects were created.
 pub(crate) async fn keep(
     client: &dyn Client,
     options: &KubeOptions,
     keys: Option<&Condition>,
+    mut published: Arc<Authorities>,
     shutdown: &Shutdown,
 ) {
+    let mut seen = published.clone();
     let mut was_failing = false;
-    while timer::wait_timeout(SYSTEM_OBJECTS_INTERVAL, shutdown.requested()).await.is_none() {
-        let publish = Publish::Add.unless_failing(keys);
+    while shutdown
+        .unless_requested(timer::wait_timeout(
+            SYSTEM_OBJECTS_INTERVAL,
+            controllers::until(shutdown, || !options.authorities.are(&seen)),
+        ))
+        .await
+        .is_some()
+    {
+        seen = options.authorities.get();
+        // Adding alone would leave a retired CA there.
+        let is_rotated = !Arc::ptr_eq(&seen, &published);
+        let publish = if is_rotated { Publish::anew(client) } else { Publish::Add };
+        let publish = publish.unless_failing(keys);
+        let publication = publish_client_authentication(client, &seen.config_map, publish).await;
+        if publication.is_ok() && publish != Publish::Keep {
+            published = seen.clone();
+        }
         // One object that cannot be restored must not hold up the others.
         let results = [
             create_namespaces(client).await,
             create_service_cidr(client, options).await,
             create_service(client, options).await,
-            publish_client_authentication(client, &options.authentication_config_map, publish)
-                .await,
+            publication,
             token_tracking::ensure(client).await,
             identity_lease::renew(client).await,
         ];
@@ -139,8 +156,7 @@ async fn create_all(
         });
         client.ensure("scheduling.k8s.io", "priorityclasses", "", name, class)
     }));
-    // The members of a cluster share their CAs. Servers on an external etcd need not.
-    let publish = if client.shares_authorities() { Publish::Replace } else { Publish::Add };
+    let authorities = options.authorities.get();
     let service = async {
         unless_refused(create_service(client, options).await)?;
         if !announces {
@@ -158,8 +174,8 @@ async fn create_all(
         fairness::bootstrap::ensure(client),
         publish_client_authentication(
             client,
-            &options.authentication_config_map,
-            publish.unless_failing(keys)
+            &authorities.config_map,
+            Publish::anew(client).unless_failing(keys)
         ),
         service,
         create_service_cidr(client, options),
@@ -274,6 +290,11 @@ enum Publish {
 }
 
 impl Publish {
+    /// The members of a cluster share their CAs. Servers on an external etcd need not.
+    fn anew(client: &dyn Client) -> Publish {
+        if client.shares_authorities() { Publish::Replace } else { Publish::Add }
+    }
+
     fn unless_failing(self, keys: Option<&Condition>) -> Publish {
         if keys.is_some_and(|keys| keys.result().is_err()) { Publish::Keep } else { self }
     }

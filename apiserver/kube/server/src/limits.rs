@@ -297,6 +297,9 @@ pub(crate) const AUDIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
 
 // Controllers
 
+/// How long the manifests may delay readiness. One may wait for a webhook that needs this server.
+pub(crate) const MANIFESTS_WAIT: Duration = Duration::from_secs(20);
+
 /// How often the server's own objects are checked, as kube-apiserver does for its Service.
 pub(crate) const SYSTEM_OBJECTS_INTERVAL: Duration = Duration::from_secs(10);
 

@@ -1,5 +1,6 @@
 //! The Kubernetes API server of one core: its options and parts.
 
+mod authorities;
 mod background;
 pub(crate) mod drain;
 mod lag;
@@ -47,6 +48,7 @@ use crate::registry::{Registry, Setup};
 use crate::shared_state::SharedState;
 use crate::watch::Feeds;
 
+pub use self::authorities::{Authorities, CurrentAuthorities};
 pub use self::drain::DrainOptions;
 pub use self::options::KubeOptions;
 
@@ -259,5 +261,10 @@ impl Kube {
 
     pub fn is_bootstrapped(&self) -> bool {
         self.shared.bootstrapped.load(Ordering::Acquire)
+    }
+
+    /// Whether the manifests have had their first application too.
+    pub(crate) fn is_seeded(&self) -> bool {
+        self.is_bootstrapped() && self.shared.seeded.load(Ordering::Acquire)
     }
 }

@@ -42,6 +42,8 @@ pub struct SharedState {
     pub(crate) awaits_roles: Arc<AtomicBool>,
     /// The bootstrap objects exist.
     pub bootstrapped: Arc<AtomicBool>,
+    /// The start no longer waits for the manifests.
+    pub(crate) seeded: Arc<AtomicBool>,
     /// The aggregated API servers.
     pub aggregated: Arc<Table>,
     pub fairness: Arc<fairness::shared::Shared>,
@@ -68,6 +70,9 @@ impl SharedState {
             is_leaderless: Arc::default(),
             awaits_roles: Arc::default(),
             bootstrapped: Arc::default(),
+            seeded: Arc::new(
+                options.manifests_dir.as_ref().is_none_or(|path| !path.exists()).into(),
+            ),
             aggregated: Arc::default(),
             member: Arc::default(),
             fairness: fairness::shared::Shared::new(options.fairness),

@@ -2,14 +2,18 @@
 
 use std::pin::pin;
 use std::rc::Rc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use crate::limits::{ACCEPT_WAIT, AUDIT_FLUSH_TIMEOUT, STARTUP_POLL, STARTUP_WAIT};
+use crate::limits::{ACCEPT_WAIT, AUDIT_FLUSH_TIMEOUT, MANIFESTS_WAIT, STARTUP_POLL, STARTUP_WAIT};
 use futures_util::future::{join, select};
 use mainstay_access::{authn, authz};
 use mainstay_admission::allocator;
 use mainstay_admission::extension::programs;
-use mainstay_controllers::{self as controllers, endpoint_reconciler};
+use mainstay_controllers::manifests::Manifests;
+use mainstay_controllers::{self as controllers, ControllerOptions, endpoint_reconciler};
+use mainstay_engine::Store;
+use mainstay_kube_base::client::AuditLog;
 use mainstay_kube_base::storage::contention::claims;
 use mainstay_kube_base::storage::encryption;
 use mainstay_kube_base::{compaction, crd, detached};
@@ -191,6 +195,7 @@ impl Kube {
     /// [`start_background`](Self::start_background) without the built-in controllers.
     pub fn start_system_tasks(self: &Rc<Self>) {
         self.start_key_reload_and_audit();
+        self.start_manifests();
         if let Some(signer) = self.options.signer.clone() {
             let shutdown = self.shutdown.clone();
             spawn_local(async move { signer.refresh_keys(&shutdown).await });
@@ -204,6 +209,7 @@ impl Kube {
         let kube = self.clone();
         spawn_local(async move {
             let keys = kube.keys.get().map(|keys| &**keys);
+            let authorities = kube.options.authorities.get();
             bootstrap::create_until_done(
                 kube.client(),
                 &kube.options,
@@ -213,7 +219,7 @@ impl Kube {
             )
             .await;
             join(
-                bootstrap::keep(kube.client(), &kube.options, keys, &kube.shutdown),
+                bootstrap::keep(kube.client(), &kube.options, keys, authorities, &kube.shutdown),
                 fairness::bootstrap::keep(kube.client(), &kube.shutdown),
             )
             .await;
@@ -275,7 +281,7 @@ impl Kube {
 
     /// Starts the built-in controllers. With the embedded store, any one core can run them.
     pub fn start_controllers(self: &Rc<Self>) {
-        if !self.options.controllers.selected.is_empty() {
+        if !self.options.controllers.is_empty() {
             let kube = self.clone();
             spawn_local(async move {
                 // Startup is busy, and controllers have nothing to do yet.
@@ -285,34 +291,71 @@ impl Kube {
                 timer::sleep(2 * STARTUP_POLL).await;
                 // In a large cluster it takes seconds, so the index for the returning nodes comes first.
                 kube.prepare_for_nodes().await;
-                let options = &kube.options.controllers;
                 let run = || async {
                     // They must not overlook custom objects.
                     while !startup::knows_all_resources(&kube) && !kube.shutdown.is_requested() {
                         timer::sleep(STARTUP_POLL).await;
                     }
-                    let registry = &kube.registry;
-                    let dependencies = controllers::manager::Dependencies {
-                        client: registry.clone(),
-                        network: kube.reader.clone(),
-                        authorization: kube.authorization.clone(),
-                        allocator: registry.allocator.clone(),
-                        remotes: kube.shared.aggregated.clone(),
-                        audit_log: kube.options.audit.clone().map(|auditor| {
-                            Rc::new(OwnRequests { auditor, reader: kube.reader.clone() }) as _
-                        }),
-                    };
-                    controllers::manager::run_all(
-                        dependencies,
-                        options,
-                        kube.keys.get(),
-                        &kube.shutdown,
-                    )
-                    .await;
+                    kube.run_controllers().await;
                 };
                 kube.while_leading(run).await;
             });
         }
+    }
+
+    /// Returns when the authorities have changed, so that the next run publishes the new ones everywhere.
+    async fn run_controllers(&self) {
+        let authorities = self.options.authorities.get();
+        let options = ControllerOptions {
+            selected: self.options.controllers,
+            root_certificate: authorities.root_certificate.clone(),
+            signer: authorities.signer.clone(),
+            server_names: authorities.server_names.clone(),
+            authentication: Some(self.options.authentication.clone()),
+        };
+        let store = self.store.clone();
+        let dependencies = controllers::manager::Dependencies {
+            client: self.registry.clone(),
+            network: self.reader.clone(),
+            authorization: self.authorization.clone(),
+            allocator: self.registry.allocator.clone(),
+            remotes: self.shared.aggregated.clone(),
+            audit_log: self.own_audit_log(),
+            member_names: Rc::new(move || Box::pin(member_names(store.clone()))),
+        };
+        let running =
+            controllers::manager::run_all(dependencies, &options, self.keys.get(), &self.shutdown);
+        let is_replaced = || !self.options.authorities.are(&authorities);
+        select(pin!(running), pin!(controllers::until(&self.shutdown, is_replaced))).await;
+    }
+
+    fn own_audit_log(&self) -> Option<Rc<dyn AuditLog>> {
+        let auditor = self.options.audit.clone()?;
+        Some(Rc::new(OwnRequests { auditor, reader: self.reader.clone() }))
+    }
+
+    fn start_manifests(self: &Rc<Self>) {
+        let Some(directory) = self.options.manifests_dir.clone() else { return };
+        let mut manifests = Manifests::new(
+            directory,
+            self.registry.clone(),
+            self.reader.clone(),
+            self.own_audit_log(),
+        );
+        let kube = self.clone();
+        let applying = async move {
+            let can_write = |kube: &Kube| kube.is_bootstrapped() && startup::is_synced(kube);
+            while !startup::wait(&kube, STARTUP_WAIT, can_write).await {
+                timer::sleep(STARTUP_POLL).await;
+            }
+            timer::wait_timeout(MANIFESTS_WAIT, manifests.seed()).await;
+            kube.shared.seeded.store(true, Ordering::Release);
+            manifests.follow(mainstay_status::set_unapplied_manifests).await;
+        };
+        let shutdown = self.shutdown.clone();
+        spawn_local(async move {
+            shutdown.unless_requested(Box::pin(applying)).await;
+        });
     }
 
     /// Runs `work` while this server is the leader of its cluster, or of the servers that share an
@@ -335,8 +378,24 @@ impl Kube {
         self.is_bootstrapped_within(STARTUP_WAIT).await
     }
 
+    /// Call it after [`wait_for_bootstrap`](Self::wait_for_bootstrap) has succeeded.
+    pub async fn wait_for_manifests(&self) {
+        startup::wait(self, STARTUP_WAIT + MANIFESTS_WAIT, Kube::is_seeded).await;
+    }
+
     /// Like [`wait_for_bootstrap`](Self::wait_for_bootstrap), with the caller's timeout.
     pub(crate) async fn is_bootstrapped_within(&self, timeout: Duration) -> bool {
         startup::wait(self, timeout, Kube::is_bootstrapped).await || self.shutdown.is_requested()
     }
+}
+
+/// The names of the members, and the hosts of their peer URLs.
+async fn member_names(store: Option<Store>) -> Vec<String> {
+    let Some(store) = store.filter(Store::is_clustered) else { return Vec::new() };
+    let host = |url: &String| {
+        Some(url.parse::<http::Uri>().ok()?.host()?.trim_matches(['[', ']']).to_owned())
+    };
+    let members = store.members(false).await.unwrap_or_default();
+    let hosts = members.iter().flat_map(|member| &member.peer_urls).filter_map(host);
+    hosts.chain(members.iter().map(|member| member.name.clone())).collect()
 }

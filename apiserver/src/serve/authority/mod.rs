@@ -2,12 +2,13 @@
 //! truth and each member's files are a copy; a single node has only the files.
 //!
 //! This file gets the keys for a member that has none. [`startup`] compares a server's keys with its
-//! Kubernetes data, [`sync`] keeps the files and the document equal, and [`tokens`] applies a new
-//! service account key.
+//! Kubernetes data, [`sync`] keeps the files and the document equal, [`in_use`] applies each step of a
+//! rotation, and [`progress`] tells which members have.
 
+pub(super) mod in_use;
+mod progress;
 pub(super) mod startup;
 pub(super) mod sync;
-pub(super) mod tokens;
 
 use std::path::Path;
 

@@ -28,11 +28,11 @@ pub(in crate::serve) fn keys_in_use(
     own: Option<&Fingerprints>,
     key_is_new: bool,
 ) -> KeysInUse {
-    let published =
-        options.authentication_config_map.iter().filter(|(name, _)| *name == "client-ca-file");
+    let authorities = options.authorities.get();
+    let published = authorities.config_map.iter().filter(|(name, _)| *name == "client-ca-file");
     let signs_with_own = config.authentication.tokens.signing == TokenSigning::Generated;
     KeysInUse {
-        root: of_certificates(options.controllers.root_certificate.as_bytes()),
+        root: of_certificates(authorities.root_certificate.as_bytes()),
         clients: published.flat_map(|(_, pem)| of_certificates(pem.as_bytes())).collect(),
         own_key: own.filter(|_| signs_with_own).map(|own| own.service_account_key.clone()),
         key_is_new,

@@ -16,8 +16,8 @@ use mainstay_pki::{PkiError, Shared};
 use mainstay_runtime::signal::Shutdown;
 use mainstay_runtime::timer;
 
-use super::tokens::TokenKeys;
-use super::{HISTORY, KEYS, adopt, cluster_keys, history, startup};
+use super::in_use::KeyUsers;
+use super::{HISTORY, KEYS, adopt, cluster_keys, history, progress, startup};
 use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_SYNC_INTERVAL, STATE_SAMPLE_INTERVAL};
 
 const NOT_COMPARED: &str = "this member's keys have not been compared with the cluster's yet";
@@ -34,8 +34,8 @@ enum SyncError {
     /// No quorum, or another member was faster. The next round tries again.
     #[error(transparent)]
     Store(#[from] StoreError),
-    #[error("the new service account keys are not in use: {0}")]
-    Tokens(String),
+    #[error("the new keys are not in use: {0}")]
+    Unused(String),
 }
 
 /// The background task, on core 0.
@@ -46,14 +46,17 @@ pub(in crate::serve) struct KeySync {
     condition: Option<Arc<Condition>>,
     /// The key files as the listeners and signers have read them.
     running: Fingerprints,
+    /// The same, but for service account keys that are not in the files yet.
+    published: Fingerprints,
     /// `None` without the Kubernetes API.
     in_use: Option<KeysInUse>,
-    /// `None` unless it signs tokens with the generated key.
-    tokens: Option<TokenKeys>,
+    users: KeyUsers,
     /// What this start has found missing, until the store has it.
     unrecorded: Missing,
     /// What was last warned about.
     warned: Missing,
+    /// What `mainstayctl` was last told.
+    reported: Report,
     /// The keys that were last fingerprinted, since that derives a public key.
     fingerprinted: Option<(Shared, Fingerprints)>,
 }
@@ -64,28 +67,41 @@ impl KeySync {
         data_dir: PathBuf,
         condition: Option<Arc<Condition>>,
         running: Fingerprints,
-        (in_use, tokens): (Option<KeysInUse>, Option<TokenKeys>),
+        users: KeyUsers,
     ) -> KeySync {
-        let (unrecorded, warned, fingerprinted) = Default::default();
+        let (unrecorded, warned, reported, fingerprinted) = Default::default();
         KeySync {
             store,
             data_dir,
             condition,
+            in_use: users.in_use(Some(&running)),
+            published: running.clone(),
             running,
-            in_use,
-            tokens,
+            users,
             unrecorded,
             warned,
+            reported,
             fingerprinted,
         }
     }
 
-    /// Lets a member that has missed steps of a rotation accept the cluster's tokens from its first request.
+    /// Lets a member that has missed steps of a rotation serve with the cluster's keys from its first request.
     pub(in crate::serve) async fn catch_up(&mut self) {
         let cluster = cluster_keys(&self.store).await.filter(|_| self.condition.is_some());
-        if let Some(keys) = cluster.filter(|keys| keys.fingerprints().is_ahead_of(&self.running)) {
-            let _reported_by_the_first_round = self.use_token_keys(&keys);
-        }
+        let Some(keys) = cluster.filter(|keys| keys.fingerprints().is_ahead_of(&self.running))
+        else {
+            return;
+        };
+        let repair = Repair::read(&self.data_dir).ok().flatten();
+        let action =
+            history(&self.store).await.decide(&self.running, &keys.fingerprints(), repair.as_ref());
+        let is_written = match action {
+            Action::FollowStep => keys.write(&self.data_dir).is_ok(),
+            Action::Adopt => adopt(&keys, &self.data_dir).is_ok(),
+            _ => false,
+        };
+        let _reported_by_the_first_round =
+            if is_written { self.use_keys(&keys) } else { self.use_token_keys(&keys) };
     }
 
     /// Warns if the data was made with other keys, now or at an earlier start. Needs no quorum.
@@ -119,14 +135,14 @@ impl KeySync {
         self.warn(&self.still_missing(&history));
     }
 
-    /// Runs until shutdown. After its first round, a single node only follows the rotation of its token key.
+    /// Runs until shutdown. After its first round, a single node only follows the rotation of its keys.
     pub(in crate::serve) async fn run(mut self, serving: Arc<Serving>, shutdown: Shutdown) {
         let mut pause = AUTHORITY_RETRY_INITIAL;
         let mut last_error = None;
         let mut is_settled = false;
         while serving.wait_for(Service::Background).await {
             let version = self.store.documents_version();
-            let result = if is_settled { self.follow_tokens() } else { self.round().await };
+            let result = if is_settled { self.follow_alone() } else { self.round().await };
             is_settled |= result.is_ok() && self.condition.is_none();
             match result {
                 Ok(()) => (pause, last_error) = (AUTHORITY_SYNC_INTERVAL, None),
@@ -159,26 +175,53 @@ impl KeySync {
         timer::timeout(pause, changed).await;
     }
 
-    fn follow_tokens(&mut self) -> Result<(), SyncError> {
-        Shared::read(&self.data_dir)?.map_or(Ok(()), |own| self.use_token_keys(&own))
+    fn follow_alone(&mut self) -> Result<(), SyncError> {
+        self.follow_files()?;
+        if self.reported.in_use.as_ref() != Some(&self.published) {
+            self.report(self.reported.clone())?;
+        }
+        Ok(())
     }
 
-    /// Applies the steps of a rotation of the service account key. Another cluster's keys need a restart.
+    fn follow_files(&mut self) -> Result<(), SyncError> {
+        Shared::read(&self.data_dir)?.map_or(Ok(()), |own| self.use_keys(&own))
+    }
+
+    /// Applies the steps of a rotation, whose `keys` are in the files. Another cluster's keys need a restart.
+    fn use_keys(&mut self, keys: &Shared) -> Result<(), SyncError> {
+        let latest = self.fingerprints(keys);
+        // Files that an operator is still copying may not belong together.
+        if latest == self.published || !latest.has_origin_of(&self.running) || keys.check().is_err()
+        {
+            return Ok(());
+        }
+        self.use_token_keys(keys)?;
+        self.users.use_files().map_err(SyncError::Unused)?;
+        tracing::info!(
+            authority = latest.authorities.first(),
+            token_key = latest.service_account_key,
+            "the cluster's keys have changed, and are in use"
+        );
+        self.in_use = self.users.in_use(Some(&latest));
+        self.running = latest.clone();
+        self.published = latest;
+        Ok(())
+    }
+
     fn use_token_keys(&mut self, keys: &Shared) -> Result<(), SyncError> {
         let latest = self.fingerprints(keys);
         let wanted = self.running.with_keys_of(&latest);
-        if wanted == self.running || !latest.has_origin_of(&self.running) {
-            return Ok(());
+        if wanted != self.running {
+            self.users.use_token_keys(keys).map_err(SyncError::Unused)?;
+            self.running = wanted;
         }
-        if let Some(tokens) = &self.tokens {
-            tokens.replace(keys).map_err(SyncError::Tokens)?;
-            tracing::info!(
-                signing = latest.service_account_key,
-                also_trusted = latest.other_key,
-                "the service account keys have changed, and are in use"
-            );
-        }
-        self.running = wanted;
+        Ok(())
+    }
+
+    fn report(&mut self, report: Report) -> Result<(), PkiError> {
+        let report = Report { in_use: Some(self.published.clone()), ..report };
+        report.update(&self.data_dir)?;
+        self.reported = report;
         Ok(())
     }
 
@@ -193,7 +236,7 @@ impl KeySync {
             let (cluster, action) = self.exchange(&own, repair.as_ref(), &condition).await?;
             // A failure shows in the readiness, once the keys in use are no longer accepted.
             if action != Action::Mismatch {
-                followed = self.follow_tokens();
+                followed = self.follow_files();
             }
             let result = self.readiness(&cluster, action);
             if condition.set(result.clone()) != result
@@ -202,6 +245,7 @@ impl KeySync {
                 tracing::error!("not ready: {problem}");
             }
             is_in_effect = result.is_ok();
+            report.behind = progress::exchange(&self.store, &self.published, &cluster).await;
             report.cluster = Some(cluster);
         }
         let is_accepted = repair == Some(Repair::Publish(self.fingerprints(&own)));
@@ -210,7 +254,7 @@ impl KeySync {
         if is_accepted || repair == Some(Repair::Adopt) {
             Repair::remove(&self.data_dir)?;
         }
-        report.update(&self.data_dir)?;
+        self.report(report)?;
         followed
     }
 
@@ -252,14 +296,7 @@ impl KeySync {
             };
             match action {
                 Action::Keep | Action::Mismatch => {}
-                Action::FollowStep => {
-                    cluster.write(&self.data_dir)?;
-                    if theirs.steps != mine.steps {
-                        tracing::warn!(
-                            "the cluster's CA has changed; restart this member to complete the step"
-                        );
-                    }
-                }
+                Action::FollowStep => cluster.write(&self.data_dir)?,
                 Action::Adopt => adopt(&cluster, &self.data_dir)?,
                 // Files that an operator is still copying may not belong together.
                 Action::Publish | Action::PublishStep if own.check().is_err() => {

@@ -43,6 +43,7 @@ pub(super) fn kubernetes(
     let service_addresses = findings.take(service_addresses(flags, advertised));
     let registry = findings.take(registry(flags));
     let serving = findings.take(serving(flags));
+    let manifests_dir = findings.take(manifests_dir(flags));
     let tracer = findings.take(tracing::tracer(flags.api.tracing_config_file.as_deref(), &egress));
     let generated = trust.generates_ca.then(|| pki::Files::of(&flags.store.data_dir));
     for (flag, tls) in [
@@ -72,6 +73,8 @@ pub(super) fn kubernetes(
             writes: flags.requests.max_mutating_requests_inflight,
         },
         kubelets: kubelets(flags, generated.as_ref()),
+        approves_kubelets: has_generated_kubelets(flags),
+        manifests_dir: manifests_dir?,
         aggregation: aggregation(flags, generated.as_ref()),
         egress,
         tracer: tracer?,
@@ -242,13 +245,31 @@ fn serving(flags: &ServeFlags) -> Result<ServingOptions, String> {
     })
 }
 
+/// Whether kubelets are set up under the generated CA, as they must be to accept this server.
+fn has_generated_kubelets(flags: &ServeFlags) -> bool {
+    flags.certificates.generate_ca && flags.kubelet.kubelet_client_certificate.is_none()
+}
+
+fn manifests_dir(flags: &ServeFlags) -> Result<Option<PathBuf>, String> {
+    let Some(given) = &flags.api.manifests_dir else {
+        let has_data_dir = flags.certificates.generate_ca || flags.store.given.has("data-dir");
+        return Ok(has_data_dir.then(|| flags.store.data_dir.join("manifests")));
+    };
+    let readable = given.read_dir().map(|_| Some(given.clone()));
+    readable.map_err(|error| format!("--manifests-dir: {}: {error}", given.display()))
+}
+
 fn kubelets(flags: &ServeFlags, generated: Option<&pki::Files>) -> KubeletOptions {
     let own = &flags.kubelet;
     let certificate = generated.map(|files| &files.kubelet_client_certificate);
     let key = generated.map(|files| &files.kubelet_client_key);
+    let authority = generated
+        .filter(|_| has_generated_kubelets(flags) && !own.kubelet_insecure_tls)
+        .map(|files| &files.authority);
     KubeletOptions {
+        checks_node_name: authority.is_some() && own.kubelet_certificate_authority.is_none(),
         tls: TlsPaths {
-            authorities: own.kubelet_certificate_authority.clone(),
+            authorities: own.kubelet_certificate_authority.as_ref().or(authority).cloned(),
             certificate: own.kubelet_client_certificate.as_ref().or(certificate).cloned(),
             key: own.kubelet_client_key.as_ref().or(key).cloned(),
         },

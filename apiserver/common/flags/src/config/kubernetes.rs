@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -40,6 +41,10 @@ pub struct Kubernetes {
     pub serving: Arc<ServingOptions>,
     pub fairness: fairness::shared::Settings,
     pub kubelets: KubeletOptions,
+    /// Their requests for serving certificates are approved here.
+    pub approves_kubelets: bool,
+    /// It need not exist.
+    pub manifests_dir: Option<PathBuf>,
     pub aggregation: AggregationOptions,
     pub egress: Egress,
     pub tracer: Option<Arc<Tracer>>,

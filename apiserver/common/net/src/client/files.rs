@@ -9,7 +9,7 @@ use std::{fs, io};
 use mainstay_runtime::timer;
 
 use super::TlsOptions;
-use crate::limits;
+use crate::{limits, tls};
 
 /// Paths of PEM files.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -50,6 +50,7 @@ impl TlsPaths {
             certificate: read(&self.certificate)?,
             key: read(&self.key)?,
             server_name: None,
+            common_name: None,
             http2: false,
         })
     }
@@ -75,12 +76,14 @@ struct State {
     options: Arc<TlsOptions>,
     stamps: Vec<Option<(SystemTime, u64)>>,
     checked_at_ms: u64,
+    replacements: u64,
 }
 
 impl TlsFiles {
     /// Reads the files; if one is unreadable, the options stay empty until a reload succeeds.
     pub fn new(paths: TlsPaths) -> TlsFiles {
         let state = State {
+            replacements: tls::replacements(),
             stamps: paths.stamps(),
             options: Arc::new(paths.read().unwrap_or_default()),
             checked_at_ms: timer::monotonic_ms(),
@@ -93,7 +96,10 @@ impl TlsFiles {
     pub fn options(&self) -> Arc<TlsOptions> {
         let now_ms = timer::monotonic_ms();
         let mut state = self.state.borrow_mut();
-        if now_ms >= state.checked_at_ms + limits::FILE_CHECK_INTERVAL_MS {
+        let latest = tls::replacements();
+        if std::mem::replace(&mut state.replacements, latest) != latest
+            || now_ms >= state.checked_at_ms + limits::FILE_CHECK_INTERVAL_MS
+        {
             state.checked_at_ms = now_ms;
             let stamps = self.paths.stamps();
             if stamps != state.stamps

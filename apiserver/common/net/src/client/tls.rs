@@ -28,6 +28,8 @@ pub struct TlsOptions {
     pub key: Vec<u8>,
     /// The name to verify, if it differs from the URL's host.
     pub server_name: Option<String>,
+    /// The common name that the server's certificate must have too.
+    pub common_name: Option<String>,
     /// Skip certificate verification. Only for settings where Kubernetes allows it.
     pub unverified: bool,
     /// Offer HTTP/2. For gRPC, nothing else is offered.
@@ -79,7 +81,9 @@ pub(super) fn configuration(options: &TlsOptions) -> Result<ClientConfig, String
         let webpki =
             webpki.build().map_err(|error| format!("tls: the CA bundle can't be used: {error}"))?;
         let trust = TrustStore::new(given, &[], provider.signature_verification_algorithms)?;
-        let verifier = ServerVerifier { webpki, trust, allowed: AllowedNames::default() };
+        let common_names = Vec::from_iter(options.common_name.clone());
+        let allowed = AllowedNames { common_names, ..AllowedNames::default() };
+        let verifier = ServerVerifier { webpki, trust, allowed };
         builder.with_custom_certificate_verifier(Arc::new(verifier))
     };
     let config = if options.certificate.is_empty() {

@@ -33,15 +33,18 @@ pub enum View {
     Metrics,
     /// `?view=status`: the status page.
     StatusPage,
-    /// `?view=summary`: the JSON with members, prefixes and warnings that the status page polls.
+    /// `?view=summary`: the JSON that the status page polls.
     Summary,
+    /// With `&only=health`: the part of it that needs no scan of the keys.
+    Health,
 }
 
 impl View {
     pub fn of(uri: &Uri) -> View {
-        let mut pairs = uri.query().unwrap_or_default().split('&');
-        match pairs.find_map(|pair| pair.strip_prefix("view=")) {
+        let pairs = || uri.query().unwrap_or_default().split('&');
+        match pairs().find_map(|pair| pair.strip_prefix("view=")) {
             Some("status") => View::StatusPage,
+            Some("summary") if pairs().any(|pair| pair == "only=health") => View::Health,
             Some("summary") => View::Summary,
             _ => View::Metrics,
         }

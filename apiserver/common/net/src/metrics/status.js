@@ -158,7 +158,7 @@ function showStore({ members = [], prefixes }) {
     name: `${member.name || member.id}${member.isLocal ? " (this one)" : ""}`,
     values: [
       member.role,
-      member.isLocal || sums(scrapes.at(-1), "etcd_network_active_peers", "Remote").get(member.id) ? "connected" : "unreachable",
+      member.isConnected ? "connected" : "unreachable",
       `lag ${member.lagRevisions === null ? "unknown" : count(member.lagRevisions)}`,
     ],
   })), external);
@@ -175,6 +175,15 @@ function showStore({ members = [], prefixes }) {
   })), prefixes ? "No keys." : "Not available here.");
 }
 
+function showCertificates({ now, certificates, nextSteps }) {
+  showTable("certificates", [
+    ...certificates.toSorted((one, other) => one.expires - other.expires).map(({ file, expires }) => ({
+      name: file, values: [expires > now ? `${age(expires - now)} left` : element("span", "bad", "expired")],
+    })),
+    ...nextSteps.map((command) => ({ name: `A rotation is in progress. Next: ${command}`, values: [] })),
+  ], "There are none.");
+}
+
 function showState(problem) {
   const state = document.getElementById("state");
   state.textContent = problem ?? `serving, updated at ${new Date().toLocaleTimeString()}`;
@@ -187,7 +196,7 @@ function render(summary) {
   const controllers = [...sums(scrapes.at(-1), "mainstay_controllers_state", "state")]
     .filter(([, holds]) => holds).map(([state]) => `built-in controllers ${state}`);
   show("identity", [...builds, ...controllers, `${bytes(current("process_resident_memory_bytes") ?? 0)} of memory`].join(", "));
-  show("warnings", ...(summary.warnings ?? []).map((text) => element("p", "bad", text)));
+  show("warnings", ...summary.warnings.map((text) => element("p", "bad", text)));
   showRates();
   showLimits();
   showBackups();
@@ -198,11 +207,9 @@ function render(summary) {
     name: `core ${core}`, values: [`${count(share * 100)}%`], share,
   })), "Not available here.");
   showStore(summary);
-  showState([
-    [current("etcd_server_has_leader") === 0, "no leader"],
-    [current("mainstay_store_no_space") === 1, "no space: writes are refused"],
-    [current("etcd_debugging_server_alarms") > 0, "an alarm is active"],
-  ].find(([applies]) => applies)?.[1]);
+  showCertificates(summary);
+  showState(summary.state !== "serving" ? summary.state.replaceAll("-", " ")
+    : summary.warnings.length ? "serving, with warnings" : undefined);
 }
 
 function topTable({ by: [by], rows, omittedRows }, seconds) {
@@ -250,9 +257,13 @@ async function poll() {
     const response = await get("metrics");
     // Ages must not depend on the browser's clock.
     const serverSeconds = (Date.parse(response.headers.get("date")) || Date.now()) / 1000;
-    scrapes.push({ metrics: parse(await response.text()), time: performance.now(), serverSeconds });
+    const text = await response.text();
+    const time = performance.now();
+    const summary = await (await get("metrics?view=summary")).json();
+    // Only the summary has the load of the Kubernetes API on every listener.
+    scrapes.push({ metrics: new Map([...parse(text), ...parse(summary.metrics)]), time, serverSeconds });
     scrapes.splice(0, scrapes.length - WINDOW - 1);
-    render(await (await get("metrics?view=summary")).json());
+    render(summary);
   } catch (error) {
     showState(`cannot reach the server, the figures are stale: ${error.message}`);
   }

@@ -6,7 +6,7 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::X509Certificate;
 
 /// The DNS names and IP addresses among the subject alternative names.
-pub(crate) fn alternative_names(certificate: &X509Certificate<'_>) -> (Vec<String>, Vec<IpAddr>) {
+pub fn alternative_names(certificate: &X509Certificate<'_>) -> (Vec<String>, Vec<IpAddr>) {
     let mut names = Vec::new();
     let mut addresses = Vec::new();
     let alternatives = certificate.subject_alternative_name().ok().flatten();
@@ -47,7 +47,7 @@ pub(super) fn verify(certificate: &X509Certificate<'_>, host: &str) -> Result<()
 }
 
 /// A leading `*` stands for exactly one label.
-fn matches(pattern: &str, host: &str) -> bool {
+pub fn matches(pattern: &str, host: &str) -> bool {
     let host = host.strip_suffix('.').unwrap_or(host);
     match (pattern.strip_prefix("*."), host.split_once('.')) {
         (Some(domain), Some((label, rest))) => {

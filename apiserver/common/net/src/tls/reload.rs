@@ -7,6 +7,7 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
 use mainstay_request::{Lock, LockGuard};
@@ -17,6 +18,19 @@ use super::config::{DeferredConfig, Material, Rules, server_config};
 use super::named::Named;
 use super::policy::Curve;
 use super::{TlsError, limits};
+
+/// How often this process has replaced its own certificates.
+static REPLACEMENTS: AtomicU64 = AtomicU64::new(0);
+
+/// Makes every listener and client read its files at its next use. Call it when they are complete.
+pub fn reload_all() {
+    REPLACEMENTS.fetch_add(1, Ordering::Release);
+}
+
+/// A number that [`reload_all`] changes.
+pub(crate) fn replacements() -> u64 {
+    REPLACEMENTS.load(Ordering::Acquire)
+}
 
 /// The paths of a listener's [`Material`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -156,6 +170,7 @@ struct State<C> {
     /// A file was very new or unreadable, so the next check rereads all of them.
     unsettled: bool,
     checked_at_ms: u64,
+    replacements: u64,
     /// The last logged error, which is not logged again.
     logged_error: Option<String>,
 }
@@ -205,6 +220,7 @@ impl<C> Reloading<C> {
         files: Files,
         rules: Rules,
     ) -> Result<Arc<Reloading<C>>, TlsError> {
+        let replacements = replacements();
         let stamps: Vec<Stamp> = files.all().map(Stamp::of).collect();
         let material = files.read()?;
         let state = State {
@@ -214,6 +230,7 @@ impl<C> Reloading<C> {
             stamps,
             unsettled: true,
             checked_at_ms: timer::monotonic_ms(),
+            replacements,
             logged_error: None,
         };
         Ok(Arc::new(Reloading { listener, files, rules, builder, state: Lock::new(state) }))
@@ -226,9 +243,13 @@ impl<C> Reloading<C> {
 
     fn at(&self, now_ms: u64, now: SystemTime) -> Arc<C> {
         let mut state = self.lock();
-        if now_ms.saturating_sub(state.checked_at_ms) >= limits::FILE_CHECK_INTERVAL_MS {
+        let latest = replacements();
+        let are_complete = std::mem::replace(&mut state.replacements, latest) != latest;
+        if are_complete
+            || now_ms.saturating_sub(state.checked_at_ms) >= limits::FILE_CHECK_INTERVAL_MS
+        {
             state.checked_at_ms = now_ms;
-            self.check_files(&mut state, now);
+            self.check_files(&mut state, now, are_complete);
         }
         state.config.clone()
     }
@@ -237,7 +258,7 @@ impl<C> Reloading<C> {
         self.state.lock()
     }
 
-    fn check_files(&self, state: &mut State<C>, now: SystemTime) {
+    fn check_files(&self, state: &mut State<C>, now: SystemTime, are_complete: bool) {
         let stamps: Vec<Stamp> = self.files.all().map(Stamp::of).collect();
         if stamps == state.stamps && !state.unsettled {
             return;
@@ -248,7 +269,9 @@ impl<C> Reloading<C> {
         match self.files.read() {
             Ok(material) if state.material.as_ref() == Some(&material) => {}
             // Use new content once the files have settled or two checks agree.
-            Ok(material) if state.unsettled && candidate.as_ref() != Some(&material) => {
+            Ok(material)
+                if !are_complete && state.unsettled && candidate.as_ref() != Some(&material) =>
+            {
                 state.candidate = Some(material);
             }
             Ok(material) => {

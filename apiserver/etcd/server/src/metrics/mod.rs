@@ -10,6 +10,7 @@ mod page;
 mod peers;
 mod registry;
 mod server;
+pub mod summary;
 
 pub(crate) use archive::archive;
 pub use mainstay_net::METRICS_CONTENT_TYPE as CONTENT_TYPE;

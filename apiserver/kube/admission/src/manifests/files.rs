@@ -4,6 +4,8 @@ use std::io::{self, Read as _};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use mainstay_kube_base::config_file::manifests::{documents, files_in};
+
 use crate::limits::MANIFEST_BYTES;
 
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -25,7 +27,7 @@ impl Files {
     pub(super) fn read(directory: &Path) -> Files {
         let named = |path: &Path, error| format!("{}: {error}", path.display());
         let mut files = Files::default();
-        files.problem = match manifests_in(directory) {
+        files.problem = match files_in(directory) {
             Ok(paths) => paths.iter().find_map(|path| Some(named(path, files.add(path).err()?))),
             Err(error) => Some(named(directory, error)),
         };
@@ -69,33 +71,6 @@ impl Files {
     }
 }
 
-fn manifests_in(directory: &Path) -> io::Result<Vec<PathBuf>> {
-    let paths = directory.read_dir()?.map(|entry| Ok(entry?.path()));
-    let mut paths = paths.collect::<io::Result<Vec<_>>>()?;
-    paths.retain(|path| {
-        let extension = path.extension().unwrap_or_default();
-        ["yaml", "yml", "json"].iter().any(|known| extension.eq_ignore_ascii_case(known))
-    });
-    paths.sort();
-    Ok(paths)
-}
-
-/// Splits at YAML's document markers, which cannot begin a line inside a document.
-fn documents(text: &str) -> Vec<&str> {
-    let mut found = Vec::new();
-    let mut start = 0;
-    let mut offset = 0;
-    for line in text.split_inclusive(['\n', '\r']) {
-        if matches!(line.split([' ', '\t', '\r', '\n']).next(), Some("---" | "...")) {
-            found.push(&text[start..offset]);
-            start = offset + "---".len();
-        }
-        offset += line.len();
-    }
-    found.push(&text[start..]);
-    found
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -106,11 +81,5 @@ mod tests {
         let files = Files { parts: vec![(PathBuf::new(), 0..bytes.len())], bytes, problem: None };
         let error = files.each_document(|document| Err(document.to_owned())).unwrap_err();
         assert_eq!(error, ": the document at line 1: a: é");
-    }
-
-    #[test]
-    fn no_document_is_lost_at_any_marker() {
-        let found = documents("a: |\n  ---\n--- # b\r\nb: 1\r--- {c: 1}\n...\n---d: 1");
-        assert_eq!(found, ["a: |\n  ---\n", " # b\r\nb: 1\r", " {c: 1}\n", "\n---d: 1"]);
     }
 }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use mainstay_json::Value;
 use mainstay_kube_base::catalog::Entry;
-use mainstay_kube_base::config_file::{self, Shape};
+use mainstay_kube_base::config_file::manifests;
 use mainstay_kube_base::metadata::new_object::validate_new;
 use mainstay_machinery::object::{self, Object, into_object};
 use mainstay_machinery::schema::spelling;
@@ -24,45 +24,24 @@ pub(super) fn read<const N: usize>(
 ) -> Result<[Objects; N], String> {
     let mut found = kinds.map(|_| Objects::new());
     files.each_document(|text| {
-        let mut waiting = vec![config_file::parse(text.as_bytes(), Shape::Map(&Shape::Any))?];
-        while let Some(document) = waiting.pop() {
+        for document in manifests::objects(text)? {
             let kind = document["kind"].as_str().unwrap_or("");
-            if let Some(kind) = kind.strip_suffix("List") {
-                waiting.extend(items(&document, kind)?);
-            } else if !document.is_null() {
-                let index = kinds.iter().position(|entry| entry.resource.kind == kind);
-                let index = index.filter(|_| document["apiVersion"] == *format!("{GROUP}/v1"));
-                let index = index.ok_or_else(|| {
-                    let expected = kinds.map(|entry| &*entry.resource.kind).join(" or ");
-                    format!("this directory takes only the kind {expected}, with the apiVersion {GROUP}/v1")
-                })?;
-                let object = validated(kinds[index], &document)?;
-                if let Some(other) = found[index].insert(object::name(&object).to_owned(), object) {
-                    return Err(format!("there is another {kind} named {:?}", object::name(&other)));
-                }
+            let index = kinds.iter().position(|entry| entry.resource.kind == kind);
+            let index = index.filter(|_| document["apiVersion"] == *format!("{GROUP}/v1"));
+            let index = index.ok_or_else(|| {
+                let expected = kinds.map(|entry| &*entry.resource.kind).join(" or ");
+                format!(
+                    "this directory takes only the kind {expected}, with the apiVersion {GROUP}/v1"
+                )
+            })?;
+            let object = validated(kinds[index], &document)?;
+            if let Some(other) = found[index].insert(object::name(&object).to_owned(), object) {
+                return Err(format!("there is another {kind} named {:?}", object::name(&other)));
             }
         }
         Ok(())
     })?;
     Ok(found)
-}
-
-/// The items of a list. In a list of one `kind`, they need not name it.
-fn items(list: &Value, kind: &str) -> Result<Vec<Value>, String> {
-    const LIST: Shape = Shape::Struct(&[
-        ("apiVersion", Shape::String),
-        ("kind", Shape::String),
-        ("metadata", Shape::Any),
-        ("items", Shape::List(&Shape::Map(&Shape::Any))),
-    ]);
-    LIST.check(list)?;
-    let typed = |item: &Value| {
-        let mut item = item.as_object().cloned().unwrap_or_default();
-        object::default(&mut item, "kind", kind);
-        object::default(&mut item, "apiVersion", list["apiVersion"].clone());
-        Value::Object(item)
-    };
-    Ok(list["items"].as_array().into_iter().flatten().map(typed).collect())
 }
 
 fn validated(entry: &Entry, document: &Value) -> Result<Object, String> {

@@ -5,6 +5,7 @@
 //! a protection off.
 
 pub mod file_reload;
+pub mod manifests;
 pub mod reload_metrics;
 
 use std::path::Path;

@@ -27,8 +27,15 @@ impl TryFrom<Endpoint> for ClientConfig {
             endpoint;
         http::HeaderValue::from_bytes(authorization.as_bytes())
             .map_err(|_| "its token can't be sent in a header")?;
-        let tls =
-            TlsOptions { authorities, certificate, key, server_name, unverified, http2: true };
+        let tls = TlsOptions {
+            authorities,
+            certificate,
+            key,
+            server_name,
+            common_name: None,
+            unverified,
+            http2: true,
+        };
         Ok(ClientConfig { url, tls: Arc::new(tls), authorization })
     }
 }

@@ -142,6 +142,7 @@ pub(super) fn remote(service: &Object, own: &TlsOptions) -> Option<Remote> {
         version_priority: object::integer_at(service, &["spec", "versionPriority"]),
         port: u16::try_from(port).ok().filter(|port| *port > 0).unwrap_or(443),
         tls: Arc::new(TlsOptions {
+            common_name: None,
             authorities: (!bundle.is_empty()).then_some(bundle),
             server_name: Some(format!("{name}.{namespace}.svc")),
             unverified: unverified.is_some_and(|value| value == true),

@@ -15,6 +15,7 @@ mod patch;
 mod placement;
 mod reply;
 mod target;
+mod trust;
 mod unsafe_delete;
 mod update;
 mod watch;

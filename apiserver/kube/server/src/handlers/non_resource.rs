@@ -19,6 +19,7 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
 use mainstay_net::serving::Service;
 use mainstay_net::{BoxedBody, profile, usage};
+use mainstay_pki::node::TRUST_PATH;
 
 use super::health::{self, Check};
 use crate::request_context::RequestContext;
@@ -47,6 +48,7 @@ pub(crate) async fn serve(
         "flagz" if path == "/flagz" && gates.has(feature!(ComponentFlagz)) => {
             return super::zpages::flags(kube, call);
         }
+        "mainstay" if path == TRUST_PATH => return super::trust::serve(kube, call).await,
         ".well-known" | "openid" => return Ok(issuer(kube, call)),
         "openapi" if path.trim_matches('/') == "openapi/v2" => return swagger(kube, call),
         "openapi" => return openapi(kube, call),
@@ -326,7 +328,7 @@ fn root(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
 }
 
 async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
-    let has_started = |kube: &Kube| kube.is_bootstrapped() && startup::is_synced(kube);
+    let has_started = |kube: &Kube| kube.is_seeded() && startup::is_synced(kube);
     let bootstrapped =
         has_started(kube) || startup::wait(kube, HEALTH_BOOTSTRAP_WAIT, has_started).await;
     let is_stalled = kube.reader.storage.disk_is_stalled() && !call.info.path.starts_with("/livez");

@@ -121,7 +121,7 @@ pub(super) async fn node(request: &ProxyRequest<'_>) -> Result<Backend, ApiError
     }
     if named.port.is_empty() || named.port == kubelet.port.to_string() {
         // Connect to the address that was checked, in case the name resolves differently later.
-        let route = Route { address: Some(*first), ..request.kube.kubelets.route() };
+        let route = Route { address: Some(*first), ..kubelet.route.clone() };
         return Ok(Backend { scheme: "https", authority: kubelet.authority(), route });
     }
     let address = SocketAddr::new(first.ip(), parse_port(named.port)?);

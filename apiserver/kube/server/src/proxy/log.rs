@@ -36,7 +36,7 @@ pub(super) async fn serve(proxied: &ProxyRequest<'_>) -> Result<HttpResponse, Ap
     let url = format!("https://{}{path}{query_text}", kubelet.authority());
     let request = Request::get(url).body(BoxedBody::empty());
     let request = request.map_err(|error| ApiError::internal(error.to_string()))?;
-    let mut route = proxied.kube.kubelets.route();
+    let mut route = kubelet.route;
     if query.boolean("insecureSkipTLSVerifyBackend").unwrap_or(false) {
         route = without_check(&route);
     }

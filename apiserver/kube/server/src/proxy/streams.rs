@@ -41,7 +41,7 @@ pub(super) async fn serve(
     let upstream = Upstream {
         scheme: "https",
         authority: kubelet.authority(),
-        route: request.kube.kubelets.route(),
+        route: kubelet.route,
         path,
         query: Some(encode(&parameters)).filter(|query| !query.is_empty()),
         must_upgrade: true,

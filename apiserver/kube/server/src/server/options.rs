@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use mainstay_access::authn::{ExternalSigner, Settings};
 use mainstay_access::authz;
-use mainstay_controllers::ControllerOptions;
+use mainstay_controllers::names::Selected;
 use mainstay_kube_base::egress::{Egress, IssuerSelections};
 use mainstay_kube_base::kubelets::KubeletOptions;
 use mainstay_kube_base::options::{ApiOptions, RegistryOptions, ServingOptions};
@@ -15,6 +16,7 @@ use mainstay_kube_base::storage::encryption;
 use mainstay_net::trace::Tracer;
 use mainstay_resources::address_range::ServiceRanges;
 
+use super::CurrentAuthorities;
 use crate::audit::Auditor;
 use crate::fairness;
 
@@ -26,12 +28,13 @@ pub struct KubeOptions {
     pub advertise_address: SocketAddr,
     pub service_addresses: ServiceRanges,
     pub registry: RegistryOptions,
-    /// The data of the `extension-apiserver-authentication` ConfigMap.
-    pub authentication_config_map: Vec<(&'static str, String)>,
+    pub authorities: CurrentAuthorities,
     /// The authenticators.
     pub authentication: Arc<Settings>,
-    /// The enabled controllers and their settings.
-    pub controllers: ControllerOptions,
+    /// The enabled controllers.
+    pub controllers: Selected,
+    /// The manifests to apply, if the directory exists.
+    pub manifests_dir: Option<PathBuf>,
     /// The authorizers.
     pub authorization: authz::Settings,
     /// The enabled admission plugins and their settings.

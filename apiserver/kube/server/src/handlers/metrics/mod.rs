@@ -23,8 +23,9 @@ pub(crate) async fn serve(kube: &Kube, call: &RequestContext) -> HttpResponse {
         View::Metrics => endpoint::negotiated(&call.head.headers, page(kube).await),
         View::StatusPage => endpoint::status_page(),
         View::Summary => {
-            endpoint::summary(summary(kube.store.as_ref(), Prefixes::OfKubernetes).await)
+            endpoint::summary(summary(kube.store.as_ref(), Some(Prefixes::OfKubernetes)).await)
         }
+        View::Health => endpoint::summary(summary(kube.store.as_ref(), None).await),
     }
 }
 

@@ -1,16 +1,16 @@
-//! Edits the service's configuration file, and keeps the operator's comments and other settings.
+//! Edits the server's or a node's configuration file, and keeps the operator's comments and other settings.
 
 use mainstay_machinery::codec::yaml;
 use serde_json::{Map, Value};
 
 #[derive(Clone, PartialEq)]
-pub(super) struct Config {
+pub(crate) struct Config {
     text: String,
     values: Map<String, Value>,
 }
 
 impl Config {
-    pub(super) fn parse(text: &str) -> Result<Config, String> {
+    pub(crate) fn parse(text: &str) -> Result<Config, String> {
         let text = text.to_owned();
         let (document, _repeated) =
             yaml::parse_patch(text.as_bytes()).map_err(|error| error.to_string())?;
@@ -21,22 +21,26 @@ impl Config {
         }
     }
 
-    pub(super) fn text(&self) -> &str {
+    pub(crate) fn text(&self) -> &str {
         &self.text
     }
 
+    pub(crate) fn values(&self) -> &Map<String, Value> {
+        &self.values
+    }
+
     /// Whether the key is there, even without a value.
-    pub(super) fn has(&self, key: &str) -> bool {
+    pub(crate) fn has(&self, key: &str) -> bool {
         self.values.contains_key(key)
     }
 
-    pub(super) fn get(&self, key: &str) -> Option<String> {
+    pub(crate) fn get(&self, key: &str) -> Option<String> {
         let value = self.values.get(key).filter(|value| !value.is_null() && *value != "")?;
         Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
     }
 
     /// The elements of a list of strings, or else the single value.
-    pub(super) fn list(&self, key: &str) -> Vec<String> {
+    pub(crate) fn list(&self, key: &str) -> Vec<String> {
         match self.values.get(key) {
             Some(Value::Array(list)) => {
                 list.iter().filter_map(Value::as_str).map(str::to_owned).collect()
@@ -46,7 +50,7 @@ impl Config {
     }
 
     /// Sets a flag that was given once or several times.
-    pub(super) fn set_list(&mut self, key: &str, values: &[String]) -> Result<(), String> {
+    pub(crate) fn set_list(&mut self, key: &str, values: &[String]) -> Result<(), String> {
         match values {
             [value] => self.set(key, Some(value)),
             _ => self.replace(key, Some(values.into())),
@@ -54,7 +58,7 @@ impl Config {
     }
 
     /// Sets a key, or removes it. Fails rather than change the meaning of anything else.
-    pub(super) fn set(&mut self, key: &str, value: Option<&str>) -> Result<(), String> {
+    pub(crate) fn set(&mut self, key: &str, value: Option<&str>) -> Result<(), String> {
         if self.get(key).as_deref() == value {
             return Ok(());
         }
