@@ -97,18 +97,19 @@ guide() {
         found && fences == 2 * wanted - 1' "$project"/docs/*/"${3:-run-pods}.md" | sed 's/192\.168\.1\./10.200.0./g'
 }
 
-# Prepares the directories in which the guide's components run. A bed's kernel settings are
-# read-only, which takes a kubelet drop-in and two kube-proxy flags.
+# Prepares a node's directory. A bed's kernel settings are read-only, which takes a kubelet drop-in and two
+# kube-proxy flags.
+prepare_node() {
+    mkdir -p "$1/kubelet.conf.d"
+    kubelet_settings >"$1/kubelet.conf.d/bed.conf"
+    echo 'kube-proxy-flags: [--conntrack-max-per-core=0, --oom-score-adj=0]' >"$1/node.yaml"
+}
+
+# Prepares the directories in which the guide's components run.
 prepare_components() {
     local directory
-    for directory in "$@"; do
-        mkdir -p "$directory/kubelet.conf.d"
-        kubelet_settings >"$directory/kubelet.conf.d/bed.conf"
-    done
-    mkdir bin
-    printf '#!/bin/sh\nexec %s "$@" --conntrack-max-per-core=0 --oom-score-adj=0\n' "$(command -v kube-proxy)" >bin/kube-proxy
-    chmod +x bin/kube-proxy
-    PATH=$work/bin:$programs:$PATH
+    for directory in "$@"; do prepare_node "$directory"; done
+    PATH=$programs:$PATH
 }
 
 build_package() { "$project/tools/packaging/build.py" --only "$1" --programs "$programs" --output "$work"; }

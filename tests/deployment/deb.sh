@@ -28,7 +28,7 @@ retry 60 inside systemctl is-system-running
 export PATH=/usr/sbin:/usr/bin:$PATH KUBECONFIG=/var/lib/mainstay/admin.kubeconfig KUBECACHEDIR=$work/cache
 # Container images tell dpkg to leave out documentation.
 show inside dpkg --path-include='*' --no-triggers --install "$package"
-show inside systemd-analyze verify --man=no mainstay.service mainstay-renew.{path,service,timer}
+show inside systemd-analyze verify --man=no mainstay.service mainstay-agent.service
 inside systemd-analyze security --threshold=25 mainstay.service | tail -n1
 inside zgrep -q 'advertise\\-address' /usr/share/man/man1/mainstay.1.gz || fail "the manual lacks the flags"
 inside ls /usr/share/doc/mainstay/{CHANGELOG.md,how-to/status-page.png,reports/controllers.html}

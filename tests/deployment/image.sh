@@ -60,10 +60,12 @@ ctl kubeconfig --data-dir $data --user reader >/dev/null
 ctl ca status --data-dir $data
 ctl service-account-key rotate start --data-dir $data
 ctl components --data-dir $data --node-name one /var/tmp/node
+ctl agent --renew /var/tmp/node
+ctl status --data-dir $data
 ctl link /var/tmp/links
 ctl doctor --data-dir $data
 # These need the package, kubeadm's files, or a cluster that was started for them.
-printf '%s\n' init join preflight member-token join-token help >>commands
+printf '%s\n' init join preflight member member-token join-token help >>commands
 diff <("$programs/mainstayctl" --help | sed -n '/^Commands:/,/^$/s/^  \([a-z-]\+\) .*/\1/p' | sort) <(sort -u commands) ||
     fail "a command has not run in the image"
 show on one ctr run --rm "$name" version etcd --version

@@ -39,12 +39,20 @@ new_machine
 refuses "IP family" --pod-cidr=10.244.0.0/16
 show mainstayctl init --pod-cidr=fd00:244::/56
 kubectl get service kubernetes | grep fd00:10:96::1
+kubectl -n kube-system get service kube-dns | grep fd00:10:96::a
+grep -A1 clusterDNS /var/lib/mainstay-node/kubelet.yaml | grep fd00:10:96::a
+grep -x -- --node-ip=fd00:1::1 /var/lib/mainstay-node/kubelet.flags
+kubectl get --raw /version | grep '"v1\.36\.' || fail "the release is not that of the programs"
+! grep emulated-version $config || fail "the configuration pins the release"
 
 ip address add 192.168.1.1/24 dev one
 ip route add default via 192.168.1.254 metric 100
 new_machine
 refuses "this machine's address" --pod-cidr=192.168.0.0/16
 refuses "must be a range" --pod-cidr=10.244.0.0/61
+sed -i s/1.36/1.99/ bin/kubelet
+refuses "kubelet 1.99 is newer"
+sed -i s/1.99/1.36/ bin/kubelet
 refuses "needs a length" --pod-cidr=10.244.0.0/25
 refuses "range of Services" --pod-cidr=10.0.0.0/8
 # The server was tried before `init`, and has stored its default range.
@@ -54,6 +62,11 @@ for state in running stopped; do
     refuses "range of Services, 10.0.0.0/24" --pod-cidr=10.0.0.0/16
     [ $state = stopped ] || service stop
 done
+mainstayctl init
+! kubectl -n kube-system get service kube-dns || fail "an existing cluster has got a DNS unasked"
+mainstayctl init --dns
+retry 30 kubectl -n kube-system get deployment coredns
+grep 10.0.0.10 /var/lib/mainstay-node/kubelet.yaml
 new_machine
 echo secret,user,1 >tokens
 printf '%s\n' "backup-dir: $work/backups" "backup-include-keys: true" "token-auth-file: $work/tokens" >>$config

@@ -17,9 +17,14 @@ at() {
 }
 
 boot() {
-    local name=$1 root=$work/$1/machine program flags
-    mkdir -p "$root" "$name"/{proc,var-lib/mainstay-node/kubelet.conf.d}
-    kubelet_settings >"$name/var-lib/mainstay-node/kubelet.conf.d/bed.conf"
+    local name=$1 root=$work/$1/machine program
+    mkdir -p "$root" "$name"/{proc,var-lib/kubelet,dns-image}
+    prepare_node "$name/var-lib/mainstay-node"
+    # CoreDNS needs a resolver to forward to.
+    sed -i 's|^resolvConf: .*|resolvConf: /etc/resolv.conf|' "$name/var-lib/mainstay-node/kubelet.conf.d/bed.conf"
+    cp "$(command -v coredns)" "$name/dns-image"
+    ldd "$name/dns-image/coredns" 2>/dev/null | grep -o '/[^ ]*' | xargs -r cp -L --parents -t "$name/dns-image" || true
+    bed "$name" import "$name/dns-image" '{"Entrypoint": ["/coredns"]}' "docker.io/$(sed -n 's/^ *image: //p' "$project/tools/src/setup/coredns.yaml")"
     ln -s ../log "$root/log"
     on "$name" sh -ec "mount --bind /proc $name/proc; echo $name >/etc/hostname"
     # shellcheck disable=SC2016
@@ -29,13 +34,12 @@ boot() {
         tr -d " " </proc/$!/task/$!/children' "$here/systemd.sh" >"$name/systemd.pid"
     retry 60 at "$name" systemctl is-system-running
     at "$name" sh -ec "mkdir /var/lib/mainstay-node; mount --bind $name/var-lib/mainstay-node /var/lib/mainstay-node
+        mkdir -p /var/lib/kubelet; mount --bind $name/var-lib/kubelet /var/lib/kubelet
         echo no-triggers >/etc/dpkg/dpkg.cfg.d/bed"
     # Kubernetes' programs share the mounts of containerd, which runs in the bed.
     for program in kubelet kube-proxy kube-controller-manager kube-scheduler; do
-        flags=
-        [ "$program" != kube-proxy ] || flags="--conntrack-max-per-core=0 --oom-score-adj=0"
-        printf '#!/bin/sh\nexec nsenter --mount=%s --cgroup=%s env -C /var/lib/mainstay-node %s "$@" %s\n' \
-            "$work/$name"/proc/1/ns/{mnt,cgroup} "$(command -v "$program")" "$flags" >wrapper
+        printf '#!/bin/sh\nexec nsenter --mount=%s --cgroup=%s env -C /var/lib/mainstay-node %s "$@"\n' \
+            "$work/$name"/proc/1/ns/{mnt,cgroup} "$(command -v "$program")" >wrapper
         at "$name" install wrapper "/usr/local/bin/$program"
     done
     for program in kubectl etcdctl; do
@@ -110,6 +114,13 @@ for name in "${machines[@]}"; do
     [ "$name" = one ] || connect one "$name" "$name" "10.200.0.${#beds[@]}"
 done
 set_addresses 10.200.0
+# Each machine's pods have a range of their own, which the others route to it.
+for index in "${!machines[@]}"; do
+    sed -i "s|10.244.0.0/24|10.244.$index.0/24|" "${machines[index]}/cni/10-bed.conflist"
+    for other in "${!machines[@]}"; do
+        [ "$other" = "$index" ] || on "${machines[other]}" ip route add "10.244.$index.0/24" via "$network.$((index + 1))"
+    done
+done
 # A machine has the file once its server has run.
 variables="[ ! -e /var/lib/mainstay/admin.env ] || $(block "Start the cluster" 3 | grep admin.env)"
 for name in "${machines[@]}"; do
@@ -153,23 +164,37 @@ retry 60 has_new_process three kube-controller-manager "$before"
 before=$(property three mainstay-node@kube-scheduler MainPID)
 at three mainstayctl kubeconfig --data-dir /var/lib/mainstay --user system:kube-scheduler --days 1 >expiring
 cp expiring three/var-lib/mainstay-node/kube-scheduler.kubeconfig
-for name in three worker; do
-    at "$name" systemctl is-active mainstay-renew.timer
-    at "$name" systemctl start mainstay-renew.service
-done
-! cmp -s expiring three/var-lib/mainstay-node/kube-scheduler.kubeconfig || fail "nothing was renewed"
 retry 60 has_new_process three kube-scheduler "$before"
+! cmp -s expiring three/var-lib/mainstay-node/kube-scheduler.kubeconfig || fail "nothing was renewed"
 [ "$(property three mainstay-node@kubelet MainPID)" = "$kubelet" ] || fail "the kubelet was restarted too"
-grep kubelet-client-current.pem worker/var-lib/mainstay-node/kube-proxy.kubeconfig
-# The worker's kube-proxy can learn of this Service only with its new credentials.
 admin expose deployment web --port=80 --cluster-ip=10.96.0.80
 retry 120 on worker curl -fsS -m 5 http://10.96.0.80
 
-section "The controller managers follow a rotation of the service account key"
-before=$(property three mainstay-node@kube-controller-manager MainPID)
-for step in start switch finish; do at one mainstayctl service-account-key rotate $step --data-dir /var/lib/mainstay; done
-retry 60 has_new_process three kube-controller-manager "$before"
+section "A pod finds the Service by name through both rotations and the replacement of a member"
+retry 120 admin -n kube-system rollout status deployment/coredns --timeout=5s
+# shellcheck disable=SC2016
+admin run client --image="$bed_image" -- sh -c 'while :; do wget -qO- -T 10 http://web.default.svc.cluster.local || echo "failed at $(date)"; sleep 0.5; done'
+answers() { admin logs client | grep -x hello; }
+retry 120 answers
+at one cat /var/lib/mainstay/admin.kubeconfig >retired
+at one cat /var/lib/mainstay/pki/admin.{crt,key} >retired.pem
+for command in service-account-key ca; do show at one mainstayctl $command rotate all --data-dir /var/lib/mainstay; done
 at three cmp /var/lib/mainstay/pki/sa.key /var/lib/mainstay-node/sa.key
+for host in "$network".{1,2,3,4}:10250 "$network".{1,2,3}:6443; do
+    is_refused() { [ "$(on worker curl -ks -m 20 -o /dev/null -w '%{http_code}' --cert retired.pem "https://$host/pods")" = 401 ]; }
+    retry 30 is_refused
+done
+NAME=three follow one "Replace a member"
+follow three "Replace a member" 2
+TOKEN=$(follow one "Replace a member" 3) follow three "Start the cluster" 2
+retry 120 follow two "Start the cluster" 3
+follow two "Start the cluster" 3
+# The DNS has outlasted both keys, and learns of a new Service.
+admin create service clusterip later --tcp=80
+retry 60 admin exec client -- nslookup -type=a later.default.svc.cluster.local
+admin logs client | sort | uniq -c | tee answered
+[ "$(wc -l <answered)" = 1 ] || fail "requests to the Service have failed"
+admin delete pod client --wait=false
 
 section "No port gives data without credentials"
 # The HTTP status of a request from another machine, or 000 without a response.
@@ -212,18 +237,13 @@ section "Monitoring and an upgrade"
 follow one Monitor
 for name in "${members[@]}"; do
     before=$(property "$name" mainstay MainPID)
-    follow "$name" Upgrade
+    follow "$name" Upgrade || retry 60 follow "$name" "Start the cluster" 3
     [ "$(property "$name" mainstay MainPID)" != "$before" ] || fail "the old server still runs"
 done
 
 section "All addresses change"
-is_removed() {
-    local list
-    list=$(member_list) || return
-    [[ $list != *", $1, "* ]] || ID=$(grep ", $1, " <<<"$list" | cut -d, -f1) follow one "Replace a member"
-}
 for name in two three; do
-    retry 60 is_removed "$name"
+    NAME=$name follow one "Replace a member"
     follow "$name" "Replace a member" 2
 done
 follow one "Replace a member" 3 | grep -c ^mainstay1

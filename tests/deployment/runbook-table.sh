@@ -103,7 +103,7 @@ rotate_token_key() {
 refuses_retired() { ! token_works "$1" "$retired_token"; }
 signs_anew() { [ "$(first create token default | cut -d. -f1)" != "${token%%.*}" ]; }
 
-# rotate_ca COMMAND...: likewise. The command also restarts the members.
+# rotate_ca COMMAND...: likewise.
 rotate_ca() {
     local index steps=(start switch finish)
     cp admin.yaml first-ca

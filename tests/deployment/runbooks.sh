@@ -122,7 +122,6 @@ start_first() {
 member_token() { at 1 mainstayctl member-token --data-dir $DATA_DIR; }
 printed_token() { sed -n 's/^  ETCD_JOIN_TOKEN=\(.*\) mainstayctl join .*/\1/p'; }
 join_others() { for member in "${others[@]}"; do join "$member" "$1"; done; }
-id_of() { etcd "$2" member list | grep ", m$1, " | cut -d, -f1; }
 move_aside() { rm -rf "m$1/lib/aside"; mv "m$1/lib/mainstay" "m$1/lib/aside"; }
 forget_old_data() { rm -rf "m$1"/lib/mainstay.*; }
 
@@ -138,26 +137,23 @@ back_up_by_hand() {
 }
 
 one_member_is_lost() {
-    local id
-    id=$(id_of 1 2)
     service stop 1
     retry 60 etcd 2 endpoint health
-    # A cluster changes its members only after they have been connected for some seconds.
-    sleep 5
+    { at 2 mainstayctl status || true; } | grep -E '^m1 .* unreachable'
     case $column in
     "etcd's flags")
-        follow 1 1 ID="$id" ETCDCTL_ENDPOINTS=http://192.168.1.2:2379
+        follow 1 1 ETCDCTL_ENDPOINTS=http://192.168.1.2:2379
         configure 1 "initial-cluster-state: existing"
         service start 1
         ;;
     Tokens)
-        follow 2 1 ID="$id" | tail -n 1 >token
+        follow 2 1 NAME=m1 | tail -n 1 >token
         refuses 1 "start with --join" rejoin_removed
         follow 1 2
         join 1 "$(<token)" 2
         ;;
     Package)
-        follow 2 1 ID="$id"
+        follow 2 1 NAME=m1
         refuses 1 "mainstayctl join" rejoin_removed
         follow 1 2
         join 1 "$(follow 2 3)" 2
@@ -171,20 +167,10 @@ rejoin_removed() {
     service start 1
 }
 
-# The steps are taken at different members.
-take_step() { follow "${members[$1 % ${#members[@]}]}" "$1"; }
-has_clusters_keys() { [ "$column" = Standalone ] || at "$1" mainstayctl ca status --data-dir $DATA_DIR | grep "These are the cluster's"; }
-has_same_ca() { cmp m1/lib/mainstay/pki/ca.crt "m$1/lib/mainstay/pki/ca.crt"; }
-take_step_and_restart() {
-    take_step "$1"
-    each retry 60 has_same_ca
-    each retry 60 has_clusters_keys
-    each service restart
-    [ "$column" != Package ] || each run_init
-}
-run_init() { at "$1" mainstayctl init >/dev/null; }
+# The steps are taken at different members. A section's first block has the command for all three.
+take_step() { follow "${members[$1 % ${#members[@]}]}" $(($1 + 1)); }
 replace_the_token_key() { rotate_token_key take_step; }
-replace_the_ca() { rotate_ca take_step_and_restart; }
+replace_the_ca() { rotate_ca take_step; }
 
 # restore VARIABLE=VALUE...: follows the selected section, from running or stopped members.
 restore() {
@@ -252,9 +238,8 @@ go_back_to_a_time() {
     restore BACKUP="$backups" TARGET="--to-time $mistake_time"
 }
 
-promote() { etcd 1 member promote "$(id_of "$1" 1)"; }
 a_majority_is_lost() {
-    local member
+    local member id
     set_value "with a majority"
     each service stop
     for member in "${others[@]}"; do move_aside "$member"; done
@@ -268,10 +253,10 @@ a_majority_is_lost() {
     configure 1 force-new-cluster
     [ $scheme = http ] || { join_others "$(member_token)"; return; }
     for member in "${others[@]}"; do
-        retry 60 etcd 1 member add "m$member" --peer-urls "http://192.168.1.$member:2380" --learner
+        id=$(at 1 mainstayctl member add --learner "http://192.168.1.$member:2380" | sed -n 's/^Added the member \([0-9a-f]*\).*/\1/p')
         configure "$member" "initial-cluster-state: existing" "initial-cluster: $(cut -d, -f"1-$member" <<<"$CLUSTER")"
         service start "$member" &
-        retry 60 promote "$member"
+        at 1 mainstayctl member promote "$id"
         wait $!
         configure "$member" "initial-cluster: $CLUSTER"
     done

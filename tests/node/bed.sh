@@ -228,6 +228,9 @@ E
 }
 
 configure_node() {
+    # A node on the server's machine gets no certificate for their address by itself.
+    certificate "$node" "/O=system:nodes/CN=system:node:$node" "extendedKeyUsage=serverAuth\nsubjectAltName=DNS:$node,IP:$address"
+    certificate $second_node "/O=system:nodes/CN=system:node:$second_node" "extendedKeyUsage=serverAuth\nsubjectAltName=DNS:$second_node,IP:$second_address"
     identity manager /CN=system:kube-controller-manager
     identity scheduler /CN=system:kube-scheduler
     identity proxy /CN=system:kube-proxy
@@ -249,6 +252,8 @@ apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 authentication: {x509: {clientCAFile: $pki/ca.crt}}
 rotateCertificates: true
+tlsCertFile: $pki/$node.crt
+tlsPrivateKeyFile: $pki/$node.key
 containerRuntimeEndpoint: unix://$socket
 staticPodPath: $BED/manifests
 volumePluginDir: /var/lib/kubelet/volume-plugins

@@ -4,6 +4,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use mainstay_pki::Shared;
+use mainstay_pki::rotation::Step;
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::{Cluster, Kind, NetworkKind, Options};
 use mainstay_tests::http;
@@ -257,7 +259,11 @@ fn of_two_rotations_that_start_at_once_one_wins() {
     let (mut cluster, keys) = three_members(&directory);
     for member in 0..2 {
         cluster.kill(member);
-        tool(&["ca", "rotate", "start", "--data-dir", text(cluster.data(member))]);
+        let keys = Shared::read(cluster.data(member)).unwrap().unwrap();
+        keys.rotate(Step::Start, time::OffsetDateTime::now_utc())
+            .unwrap()
+            .write(cluster.data(member))
+            .unwrap();
     }
     let started = [0, 1].map(|member| file(cluster.data(member), "ca.crt"));
     assert_ne!(started[0], started[1]);
@@ -287,7 +293,7 @@ fn a_member_that_has_missed_a_rotation_accepts_the_new_tokens_at_once() {
         refused(&["service-account-key", "rotate", "start", "--data-dir", text(cluster.data(2))]);
     assert!(error.contains("nothing was changed"), "{error}");
     for step in ["start", "switch"] {
-        tool(&["service-account-key", "rotate", step, "--data-dir", text(cluster.data(0))]);
+        rotate_without_the_last(&cluster, step);
     }
     let new = wait_for("the other member signs with the new key", || {
         Some(issue(api(&cluster, 1))).filter(|new| key_id(new) != key_id(&old))
@@ -304,6 +310,10 @@ fn a_member_that_has_missed_a_rotation_accepts_the_new_tokens_at_once() {
         assert_eq!(response.json()["status"]["authenticated"], true, "{}", response.text());
     }
     wait_until_ready(&cluster, 2, &keys);
+}
+
+fn rotate_without_the_last(cluster: &Cluster, step: &str) {
+    tool(&[&rotation(step, cluster.data(0))[..], &["--skip", "m2"]].concat());
 }
 
 fn rotation<'a>(step: &'a str, data: &'a Path) -> [&'a str; 5] {
@@ -350,7 +360,7 @@ fn a_member_that_has_lost_the_record_of_a_rotation_follows_the_next() {
     cluster.stop(2);
     fs::remove_file(cluster.data(2).join("pki/sa-rotation.json")).unwrap();
     for step in ["switch", "finish"] {
-        tool(&["service-account-key", "rotate", step, "--data-dir", text(cluster.data(0))]);
+        rotate_without_the_last(&cluster, step);
     }
     cluster.start_member(2);
     wait_until_ready(&cluster, 2, &keys);

@@ -95,9 +95,17 @@ fn restart_as(cluster: &mut Cluster, member: usize, binary: Option<&Path>) {
     cluster.wait_member_healthy(member);
 }
 
+/// Members of the last release do not report their keys, so nothing waits for the other two.
 fn rotate_token_key(cluster: &Cluster) {
     for step in ["start", "switch", "finish"] {
-        tool(&["service-account-key", "rotate", step, "--data-dir", text(cluster.data(0))]);
+        tool(&[
+            "service-account-key",
+            "rotate",
+            step,
+            "--data-dir",
+            text(cluster.data(0)),
+            "--skip=m1,m2",
+        ]);
     }
     let published = |member| std::fs::read(cluster.data(member).join("pki/sa.pub")).unwrap();
     wait_for("all have the new key", || (1..3).all(|other| published(other) == published(0)));

@@ -2,7 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use mainstay_tests::cluster::{Cluster, Kind, Options, free_port};
+use mainstay_tests::cluster::free_port;
 use mainstay_tests::kubectl::Kubectl;
 use mainstay_tests::process::{Directory, binary};
 use mainstay_tests::tls::Authority;
@@ -57,7 +57,7 @@ fn issued_credentials_authenticate() {
         ("node/kubelet", "system:node:one"),
         ("node/kube-controller-manager", "system:kube-controller-manager"),
         ("node/kube-scheduler", "system:kube-scheduler"),
-        ("worker/kube-proxy", "system:kube-proxy"),
+        ("node/kube-proxy", "system:kube-proxy"),
         ("worker/bootstrap", "system:bootstrap:"),
     ] {
         let user = user(&std::fs::read_to_string(path.join(format!("{file}.kubeconfig"))).unwrap());
@@ -136,22 +136,4 @@ fn credentials_work_across_one_step_of_a_rotation_and_not_across_all() {
         error.contains("unknown certificate authority") || error.contains("logged in"),
         "{error}"
     );
-}
-
-#[test]
-fn a_rotation_reaches_all_members_including_one_that_was_down() {
-    let mut cluster =
-        Cluster::start(Options { kubernetes: true, ..Options::three(Kind::Mainstay) });
-    let files: Vec<_> = (0..3).map(|member| cluster.data(member).join("pki/ca.crt")).collect();
-    let read = |member: usize| std::fs::read(&files[member]).ok();
-    wait_for("the first CA", || read(0).is_some() && read(0) == read(1) && read(0) == read(2));
-    let first = read(0);
-    cluster.kill(2);
-    ctl(cluster.data(0), "ca rotate start --data-dir .");
-    wait_for("the first step", || read(1) == read(0));
-    ctl(cluster.data(1), "ca rotate switch --data-dir .");
-    cluster.start_member(2);
-    wait_for("the second step", || read(0) == read(1) && read(2) == read(1));
-    assert_ne!(read(2), first);
-    assert!(ctl(cluster.data(2), "ca status --data-dir .").contains("ca rotate finish"));
 }

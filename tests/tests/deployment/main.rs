@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod agent;
 mod certificates;
 mod chart;
 mod configuration;
@@ -11,11 +12,15 @@ mod drop_in;
 mod egress;
 mod external_etcd;
 mod external_signer;
+mod kubelets;
 mod listeners;
+mod manifests;
 mod packages;
 mod preflight;
 mod release;
-mod supervision;
+mod rotation;
+mod stand_ins;
+mod status;
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -48,6 +53,15 @@ fn ctl(directory: &Path, line: &str) -> String {
     let output = run(mainstayctl(), directory, line);
     assert!(output.status.success(), "{line}: {}{}", text(&output.stdout), text(&output.stderr));
     text(&output.stdout)
+}
+
+/// All that a `mainstayctl` command prints, which must fail.
+#[track_caller]
+fn ctl_fails(directory: &Path, line: &str) -> String {
+    let output = run(mainstayctl(), directory, line);
+    let said = text(&output.stdout) + &text(&output.stderr);
+    assert!(!output.status.success(), "{line}: {said}");
+    said
 }
 
 /// kubectl with the kubeconfig `content`.

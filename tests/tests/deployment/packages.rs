@@ -119,7 +119,11 @@ fn the_production_guide_works_from_the_package() {
             "MAINSTAY_TEST_PRODUCTION is not set",
         );
     }
-    script("production.sh", &PACKAGES, &format!("{NODE} {SYSTEMD} age etcdctl haproxy minio"));
+    script(
+        "production.sh",
+        &PACKAGES,
+        &format!("{NODE} {SYSTEMD} age coredns etcdctl haproxy minio"),
+    );
 }
 
 #[test]
