@@ -120,7 +120,8 @@ async fn approve_server(
     request: Object,
     requested: &RequestedIdentity,
 ) -> Result<Next, ApiError> {
-    let client = manager.client(Controller::CertificateApproval);
+    // The role of the controller's account is upstream's, which does not cover this signer.
+    let client = &*manager.server;
     let Some(servers) = &manager.options.server_names else { return Ok(Next::Done) };
     let user = user_of(&request);
     let is_own = user.name == requested.common_name && user.is_in(node::GROUP);

@@ -67,7 +67,7 @@ pub type MemberNames = Rc<dyn Fn() -> LocalFuture<'static, Vec<String>>>;
 /// What all controllers share.
 pub(crate) struct Manager {
     /// Writes as the server.
-    server: Rc<dyn Client>,
+    pub(super) server: Rc<dyn Client>,
     /// By controller.
     clients: Vec<Identified>,
     pub(super) remotes: Arc<Table>,

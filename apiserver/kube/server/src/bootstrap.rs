@@ -93,14 +93,12 @@ pub(crate) async fn keep(
 ) {
     let mut seen = published.clone();
     let mut was_failing = false;
-    while shutdown
-        .unless_requested(timer::wait_timeout(
-            SYSTEM_OBJECTS_INTERVAL,
-            controllers::until(shutdown, || !options.authorities.are(&seen)),
-        ))
-        .await
-        .is_some()
-    {
+    loop {
+        let rotation = controllers::until(shutdown, || !options.authorities.are(&seen));
+        timer::wait_timeout(SYSTEM_OBJECTS_INTERVAL, rotation).await;
+        if shutdown.is_requested() {
+            return;
+        }
         seen = options.authorities.get();
         // Adding alone would leave a retired CA there.
         let is_rotated = !Arc::ptr_eq(&seen, &published);
