@@ -70,13 +70,14 @@ const OTHERS: [&str; 6] = [
 const ACCESS: [&str; 5] =
     ["authentication-", "authorization-", "oidc-", "requestheader-", "service-account-"];
 
-/// Flags that `init` and the package choose for each machine.
-const OF_MACHINE: [&str; 10] = [
+/// Flags that `init` and the package choose for each machine. The cluster's release is in its data.
+const OF_MACHINE: [&str; 11] = [
     "advertise-address",
     "backup-abandon-history",
     "cluster-init",
     "config-file",
     "data-dir",
+    "emulated-version",
     "force-new-cluster",
     "join",
     "join-token",
