@@ -77,9 +77,15 @@ impl ChunkMut {
         }
         let chunk = Chunk(NonNull::new(start.cast())?);
         chunk.header().references.store(1, Ordering::Relaxed);
-        chunk.header().counted_bytes.store(bytes.min(CAPACITY), Ordering::Relaxed);
-        count_mapped(bytes.min(CAPACITY).cast_signed());
-        Some(ChunkMut(chunk))
+        let chunk = ChunkMut(chunk);
+        chunk.count(bytes.min(CAPACITY));
+        Some(chunk)
+    }
+
+    /// Sets how much of it is used. Pages that were never written take no memory.
+    pub(super) fn count(&self, bytes: usize) {
+        let before = self.0.header().counted_bytes.swap(bytes, Ordering::Relaxed);
+        count_mapped(bytes.cast_signed() - before.cast_signed());
     }
 
     pub(crate) fn bytes_mut(&mut self) -> &mut [u8] {

@@ -59,6 +59,7 @@ impl Packer {
 
     fn finish_chunk(&mut self) {
         if let Some(chunk) = self.chunk.take() {
+            chunk.count(self.used_bytes);
             chunk.freeze().finish_with(self.records);
         }
         self.used_bytes = 0;
