@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use http::Method;
 use mainstay_credentials::kubeconfig::Endpoint;
 use mainstay_machinery::request::path::percent_encode;
+use mainstay_status::health::{Health, Member};
 use serde_json::Value;
 
 use crate::credentials::DataDir;
@@ -15,6 +16,9 @@ use crate::report::printable;
 /// How long a server that was only just started may take to become ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Where every listener of a server has its [`Health`].
+pub(crate) const HEALTH_PATH: &str = "/metrics?view=summary&only=health";
 
 /// The objects in one page of a list, as with kubectl.
 const PAGE_OBJECTS: usize = 500;
@@ -123,6 +127,13 @@ impl Api {
         }
         let text = named(body["message"].as_str().unwrap_or(&status.to_string()));
         Err(Failure::Refused { code: status.as_u16(), text })
+    }
+
+    /// The members of the server's store. A server on an external etcd has none.
+    pub(crate) fn members(&self) -> Result<Vec<Member>, Failure> {
+        let health: Health =
+            serde_json::from_value(self.get(HEALTH_PATH)?).map_err(Failure::other)?;
+        Ok(health.members)
     }
 
     /// The `HOST:PORT` by which other machines reach this server.

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use mainstay_pki::bundle::Expiry;
 use mainstay_tests::api::ApiServer;
-use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
 use mainstay_tests::wait::wait_for;
 use serde_json::json;
 
@@ -28,6 +28,10 @@ fn read(path: &Path, name: &str) -> String {
     fs::read_to_string(path.join(name)).unwrap_or_default()
 }
 
+fn status(path: &Path) -> String {
+    text(&super::command(mainstayctl(), path, "status").output().unwrap().stdout)
+}
+
 fn append(path: &Path, name: &str, text: &str) {
     mainstay_tests::tls::replace(&path.join(name), &(read(path, name) + text));
 }
@@ -35,7 +39,7 @@ fn append(path: &Path, name: &str, text: &str) {
 #[test]
 fn a_program_that_ends_is_restarted_alone_after_growing_pauses() {
     let directory = Directory::new();
-    let (_server, programs, agent) = start(directory.path());
+    let (server, programs, agent) = start(directory.path());
     assert!(ctl_fails(directory.path(), "agent node").contains("already runs"));
     let fails = programs.0.join("kube-controller-manager.fails");
     fs::write(&fails, "").unwrap();
@@ -44,6 +48,11 @@ fn a_program_that_ends_is_restarted_alone_after_growing_pauses() {
         let line = format!("kube-controller-manager ended, and starts again in {pause} s");
         wait_for(&line, || programs.log().contains(&line));
     }
+    let api = ApiServer::of(&server, &directory.path().join("mainstay-data"));
+    assert_eq!(api.post("/api/v1/nodes", &json!({"metadata": {"name": "one"}})).status, 201);
+    wait_for("the status", || {
+        status(directory.path()).contains("kube-controller-manager does not run")
+    });
     fs::remove_file(fails).unwrap();
     wait_for("all programs", || programs.running() == [true; 4]);
     assert_eq!(programs.starts()[..3], [1; 3]);
@@ -111,6 +120,27 @@ fn a_change_of_the_configuration_reaches_the_programs_and_the_node() {
         !is_tainted() && node()["metadata"]["labels"]["rack"].is_null()
     });
     assert!(!path.join("node/signing.key").exists());
+}
+
+#[test]
+fn a_member_outlasts_a_new_configuration_and_a_start_with_a_wrong_one() {
+    let directory = Directory::new();
+    let path = directory.path();
+    let server = serve(path, &[]);
+    let api = ApiServer::of(&server, &path.join("mainstay-data"));
+    assert_eq!(api.post("/api/v1/nodes", &json!({"metadata": {"name": "one"}})).status, 201);
+    ctl(path, "components node --node-name one --pod-cidr 10.244.0.0/16");
+    fs::write(path.join("node/node.yaml"), "kubelet-flags: [--v=2]\n").unwrap();
+    assert_eq!(ctl(path, "agent node --renew"), "kubelet\n");
+    assert_eq!(read(path, "node/node.yaml"), "kubelet-flags: [--v=2]\n");
+
+    append(path, "node/node.yaml", "lables: []\n");
+    assert!(ctl_fails(path, "agent node --renew").contains("lables"));
+    let programs = StandIns::install(path.join("bin"), "1.37");
+    let _agent = programs.start_agent(path, "agent node");
+    wait_for("all programs", || programs.running() == [true; 4]);
+    wait_for("the status", || status(path).contains("\"lables\" is not a setting"));
+    assert!(read(path, "node/kubelet.flags").ends_with("--v=2\n"));
 }
 
 #[test]

@@ -28,7 +28,20 @@ fn a_node_gets_a_serving_certificate_only_for_addresses_that_are_nobody_elses() 
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--tls-san=api.example.com"]);
     let api = ApiServer::of(&server, directory.path());
-    register(&api, "one", &["192.0.2.1", "192.0.2.2", "10.0.0.1", "api.example.com", "one"], 10250);
+    register(
+        &api,
+        "one",
+        &[
+            "192.0.2.1",
+            "192.0.2.2",
+            "10.0.0.1",
+            "10.0.0.50",
+            "hook.default",
+            "api.example.com",
+            "one",
+        ],
+        10250,
+    );
     register(&api, "two", &["192.0.2.2"], 10250);
     let request = |name: &str, user: &str, names: &[&str]| {
         let mut parameters =
@@ -47,6 +60,8 @@ fn a_node_gets_a_serving_certificate_only_for_addresses_that_are_nobody_elses() 
     let refused = [
         ("of-another", "system:node:one", "192.0.2.2"),
         ("of-the-service", "system:node:one", "10.0.0.1"),
+        ("of-a-service", "system:node:one", "10.0.0.50"),
+        ("named-as-a-service", "system:node:one", "hook.default"),
         ("of-the-server", "system:node:one", "api.example.com"),
         ("unlisted", "system:node:one", "192.0.2.3"),
         ("by-another", "", "192.0.2.1"),
@@ -55,8 +70,14 @@ fn a_node_gets_a_serving_certificate_only_for_addresses_that_are_nobody_elses() 
     request("own", "system:node:one", &["one", "192.0.2.1"]);
     let status = |name: &str| api.get(&format!("{REQUESTS}/{name}")).json()["status"].clone();
     wait_for("the certificate", || status("own")["certificate"].is_string());
-    wait_for("the Events", || api.text("/api/v1/events").matches("is not approved").count() >= 3);
+    let is_explained =
+        |name: &&str| api.text("/api/v1/events").contains(&format!("not approved: \\\"{name}\\\""));
+    let forbidden = ["192.0.2.2", "10.0.0.1", "10.0.0.50", "hook.default", "api.example.com"];
+    wait_for("the Events", || forbidden.iter().all(is_explained));
     refused.iter().for_each(|(name, ..)| assert!(status(name)["conditions"].is_null(), "{name}"));
+
+    assert_eq!(api.connect().ask("DELETE", "/api/v1/nodes/two", "", None).status, 200);
+    wait_for("the address is free", || status("of-another")["certificate"].is_string());
 }
 
 #[test]

@@ -64,4 +64,16 @@ fn manifests_are_there_when_the_server_is_ready_and_follow_their_files() {
     wait_for("the change", || {
         api.get(SETTINGS).json()["data"] == serde_json::json!({"a": "two"}) && warnings() == "[]"
     });
+
+    let copy = manifests.join("c.yaml");
+    replace(&copy, &settings("data: {c: three}"));
+    server.wait_for_log("it is in both");
+    assert_eq!(api.get(SETTINGS).json()["data"], serde_json::json!({"a": "two"}));
+
+    replace(
+        &copy,
+        "{apiVersion: v1, kind: Secret, metadata: {name: a}, stringData: {pin: 987654321}}",
+    );
+    server.wait_for_log("c.yaml: Secret");
+    assert!(!server.stderr().contains("987654321"));
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 use mainstay_pki::bundle;
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
-use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
 use mainstay_tests::tls::{self, Identity};
 use mainstay_tests::wait::wait_for;
 use serde_json::json;
@@ -70,7 +70,8 @@ fn a_member_and_a_worker_follow_both_rotations() {
     );
     fs::write(volume.join("token"), request().json()["status"]["token"].as_str().unwrap()).unwrap();
     ctl(path, "service-account-key rotate finish");
-    assert_eq!((member.starts(), worker.starts()), ([2, 1, 1, 2], [2, 1, 0, 0]));
+    // A kubelet restarts for the new key, and again to forget the tokens of the old one.
+    assert_eq!((member.starts(), worker.starts()), ([3, 1, 1, 2], [3, 1, 0, 0]));
     assert_eq!(read(&path.join("node/sa.key")), read(&data.join("pki/sa.key")));
 
     let old = read(&data.join("pki/ca.crt"));
@@ -101,6 +102,10 @@ fn a_member_and_a_worker_follow_both_rotations() {
     let said = ctl_fails(path, "ca rotate all --timeout 3s");
     assert!(said.contains("node two") && said.contains("`start` was taken"), "{said}");
     ctl(path, "ca rotate all --skip two");
+    assert!(
+        text(&super::command(mainstayctl(), path, "status").output().unwrap().stdout)
+            .contains("node two: it has missed a rotation")
+    );
     ctl(path, "join-token worker");
     let _agent = worker.start_agent(path, "agent worker");
     let newest = read(&data.join("pki/ca.crt"));
@@ -123,6 +128,47 @@ fn a_node_without_an_agent_is_not_cut_off_unasked() {
     ctl(path, "ca rotate switch --skip-nodes unmanaged");
     server.stop();
     assert!(ctl_fails(path, "ca rotate finish").contains("\"by-hand\" cannot follow"));
+}
+
+#[test]
+fn repeating_a_whole_rotation_that_has_timed_out_begins_no_other() {
+    let directory = Directory::new();
+    let path = directory.path();
+    let data = path.join("mainstay-data");
+    let server = Mainstay::serve(&data, &[]);
+    let programs = StandIns::install(path.join("bin"), "1.37");
+    let agent = programs.start_agent(path, "components node --node-name one --run");
+    register(&ApiServer::of(&server, &data), "one");
+    ctl(path, "ca rotate start");
+    ctl(path, "ca rotate switch");
+    drop(agent);
+    assert!(ctl_fails(path, "ca rotate all --timeout 3s").contains("`finish` was taken"));
+    let finished = read(&data.join("pki/ca.crt"));
+    assert!(ctl_fails(path, "ca rotate all --skip one").contains("Run `rotate finish`"));
+    ctl(path, "ca rotate finish --skip one");
+    assert_eq!(read(&data.join("pki/ca.crt")), finished);
+    ctl(path, "ca rotate all --skip one");
+    assert_ne!(read(&data.join("pki/ca.crt")), finished);
+}
+
+#[test]
+fn the_report_of_a_removed_member_holds_up_no_rotation() {
+    let directory = Directory::new();
+    let path = directory.path();
+    let data = path.join("mainstay-data");
+    let server = Mainstay::serve(&data, &[]);
+    let api = ApiServer::of(&server, &data);
+    let programs = StandIns::install(path.join("bin"), "1.37");
+    let agent = programs
+        .start_agent(path, "components node --node-name one --programs kube-scheduler --run");
+    let report = "/api/v1/namespaces/kube-system/configmaps/mainstay-agent-one";
+    wait_for("the report", || api.get(report).json()["metadata"]["annotations"].is_object());
+    drop(agent);
+    assert!(ctl_fails(path, "ca rotate start --timeout 3s").contains("node one"));
+    let mut of_another = api.get(report).json();
+    of_another["metadata"]["labels"]["mainstay/agent"] = "00000000000000ff".into();
+    assert_eq!(api.connect().ask("PUT", report, "", Some(of_another.to_string())).status, 200);
+    ctl(path, "ca rotate all");
 }
 
 #[test]

@@ -40,17 +40,16 @@ impl Target {
         let named =
             self.endpoints.or_else(variables::endpoints).filter(|_| self.data_dir.is_none());
         if let Some(endpoints) = named {
-            // After `. DATA_DIR/admin.env`.
-            let beside =
-                variables::variable("KUBECONFIG").map(|path| Path::new(&path).with_file_name(""));
+            // After `. DATA_DIR/admin.env`, these are files in that directory.
+            let files = Vec::from_iter(
+                ["KUBECONFIG", "ETCDCTL_CERT"].into_iter().filter_map(variables::variable),
+            );
+            let mut above =
+                files.iter().flat_map(|path| Path::new(path).ancestors()).map(PathBuf::from);
             let is_its = |path: &PathBuf| {
                 of_directory(path, &self.access).is_ok_and(|its| its.endpoints == endpoints)
             };
-            return Ok(Resolved {
-                data_dir: beside.filter(is_its),
-                endpoints,
-                access: self.access,
-            });
+            return Ok(Resolved { data_dir: above.find(is_its), endpoints, access: self.access });
         }
         let usual = || {
             [DEFAULT_DATA_DIR, PACKAGE_DATA_DIR]

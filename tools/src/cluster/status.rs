@@ -7,24 +7,20 @@ use std::time::Duration;
 
 use clap::Args;
 use futures_util::future::join_all;
+use mainstay_pki::node::{TRUST_PATH, Trust};
 use mainstay_status::health::{Health, Member, SERVING};
 use time::OffsetDateTime;
 
 use super::Target;
-use crate::api::Api;
+use crate::api::{Api, HEALTH_PATH};
 use crate::credentials::DataDir;
 use crate::failure::Failure;
 use crate::node::report::{self, Listed};
 use crate::remote::{self, Access, Client};
 use crate::report::printable;
 
-const PATH: &str = "/metrics?view=summary&only=health";
-
 /// How long a member may take. It waits almost a second for its own peers.
 const MEMBER_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// A node's certificate with less time left than this has missed its renewals.
-const NODE_EXPIRY_SECONDS: i64 = 30 * 86_400;
 
 #[derive(Args)]
 pub(crate) struct Status {
@@ -36,6 +32,24 @@ pub(crate) struct Status {
 struct Asked {
     member: Member,
     health: Result<Health, String>,
+}
+
+/// The nodes, and the keys that they should have if the server has generated them.
+struct Nodes {
+    all: Vec<Listed>,
+    trust: Option<Trust>,
+}
+
+impl Nodes {
+    fn read(data_dir: &DataDir) -> Result<Nodes, Failure> {
+        let api = Api::local(data_dir.admin()?)?;
+        let trust = api
+            .find(TRUST_PATH)?
+            .map(serde_json::from_value)
+            .transpose()
+            .map_err(Failure::other)?;
+        Ok(Nodes { all: report::list(&api)?, trust })
+    }
 }
 
 impl Status {
@@ -54,14 +68,20 @@ impl Status {
             )
             .await)
         })?;
+        let is_remote = target.data_dir.is_none();
         let data_dir = target.data_dir.filter(|path| path.join("admin.kubeconfig").exists());
         let is_serving = members.iter().any(|it| it.member.is_local && it.is_serving());
-        let nodes = data_dir.filter(|_| is_serving).map(|data_dir| {
-            DataDir { data_dir }.admin().and_then(Api::local).and_then(|api| report::list(&api))
-        });
+        let nodes =
+            data_dir.filter(|_| is_serving).map(|data_dir| Nodes::read(&DataDir { data_dir }));
         let problems = problems(&members, nodes.as_ref());
         let mut text = table(&members) + "\n" + &overview(&members, nodes.as_ref());
-        text += if problems.is_empty() { "\nAll is well.\n" } else { "\nProblems:\n" };
+        text += match (problems.is_empty(), is_remote) {
+            (true, false) => "\nAll is well.\n",
+            (true, true) => {
+                "\nThe members are well. Nodes are checked only with a member's --data-dir.\n"
+            }
+            (false, _) => "\nProblems:\n",
+        };
         problems.iter().for_each(|problem| text += &format!("  {}\n", printable(problem)));
         // The exit status counts also if nobody reads to the end.
         let _closed = std::io::stdout().write_all(text.as_bytes());
@@ -70,7 +90,8 @@ impl Status {
 }
 
 async fn ask(urls: &str, access: &Access, timeout: Duration) -> Result<Health, String> {
-    let asking = async { Ok::<_, Failure>(Client::connect(urls, access).await?.get(PATH).await?) };
+    let asking =
+        async { Ok::<_, Failure>(Client::connect(urls, access).await?.get(HEALTH_PATH).await?) };
     let response = tokio::time::timeout(timeout, asking)
         .await
         .map_err(|_| format!("no response within {timeout:?}"))?;
@@ -156,7 +177,7 @@ fn table(members: &[Asked]) -> String {
     rows.iter().map(line).collect()
 }
 
-fn overview(members: &[Asked], nodes: Option<&Result<Vec<Listed>, Failure>>) -> String {
+fn overview(members: &[Asked], nodes: Option<&Result<Nodes, Failure>>) -> String {
     let healths = || members.iter().filter_map(|it| Some((&it.member, it.health.as_ref().ok()?)));
     let voters = Vec::from_iter(members.iter().filter(|it| it.member.role != "learner"));
     // A member that cannot be asked from here counts if its peers reach it.
@@ -193,7 +214,7 @@ fn overview(members: &[Asked], nodes: Option<&Result<Vec<Listed>, Failure>>) -> 
             format!("the first expires on {}: {file} of {}", date(expires), member.label()),
         ));
     }
-    if let Some(Ok(nodes)) = nodes {
+    if let Some(Ok(Nodes { all: nodes, .. })) = nodes {
         let reporting = nodes.iter().filter(|node| node.report.is_some()).count();
         lines.push(("Agents", format!("{reporting} of {} nodes have one", nodes.len())));
     }
@@ -207,7 +228,7 @@ fn overview(members: &[Asked], nodes: Option<&Result<Vec<Listed>, Failure>>) -> 
     })
 }
 
-fn problems(members: &[Asked], nodes: Option<&Result<Vec<Listed>, Failure>>) -> Vec<String> {
+fn problems(members: &[Asked], nodes: Option<&Result<Nodes, Failure>>) -> Vec<String> {
     let mut problems = Vec::new();
     for Asked { member, health } in members {
         let own = health
@@ -215,24 +236,15 @@ fn problems(members: &[Asked], nodes: Option<&Result<Vec<Listed>, Failure>>) -> 
             .map_or_else(|reason| vec![reason.clone()], |health| health.warnings.clone());
         problems.extend(own.iter().map(|problem| format!("member {}: {problem}", member.label())));
     }
-    let soon = OffsetDateTime::now_utc().unix_timestamp() + NODE_EXPIRY_SECONDS;
+    let now = OffsetDateTime::now_utc().unix_timestamp();
     match nodes {
         None => {}
         Some(Err(failure)) => problems.push(format!("the nodes cannot be listed: {failure}")),
-        Some(Ok(nodes)) => {
-            for (name, report) in
-                nodes.iter().filter_map(|node| Some((&node.name, node.report.as_ref()?)))
-            {
-                let expiring = report
-                    .expires
-                    .filter(|at| *at < soon)
-                    .map(|at| format!("its certificate expires on {}", date(at)));
+        Some(Ok(Nodes { all, trust })) => {
+            for node in all {
+                let own = node.problems(trust.as_ref(), now);
                 problems.extend(
-                    report
-                        .problems
-                        .iter()
-                        .chain(&expiring)
-                        .map(|problem| format!("node {name}: {problem:.500}")),
+                    own.iter().map(|problem| format!("node {}: {problem:.500}", node.name)),
                 );
             }
         }

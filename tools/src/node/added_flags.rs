@@ -16,16 +16,7 @@ pub(super) fn adopt(
     record: &mut Record,
 ) -> Result<(), Failure> {
     for program in Program::ALL {
-        let text = directory.read(&program.flags_file())?.unwrap_or_default();
-        let written = record.flags.entry(program).or_default();
-        let fixed = fixed_flags(program);
-        let lines =
-            text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
-        let added = Vec::from_iter(
-            lines
-                .map(str::to_owned)
-                .filter(|line| !written.contains(line) && !fixed.contains(line)),
-        );
+        let added = added_lines(directory, record, program)?;
         for flag in joined(&added) {
             let (name, value) = flag.split_once('=').unwrap_or((&flag, ""));
             let key = program.flags_key();
@@ -49,9 +40,23 @@ pub(super) fn adopt(
             })?;
             note(format!("moved {name} from {} to {}", program.flags_file(), config::FILE));
         }
-        written.extend(added);
+        record.flags.entry(program).or_default().extend(added);
     }
     Ok(())
+}
+
+/// The lines of a program's flags that the agent has not written.
+pub(super) fn added_lines(
+    directory: &Directory,
+    record: &Record,
+    program: Program,
+) -> Result<Vec<String>, Failure> {
+    let text = directory.read(&program.flags_file())?.unwrap_or_default();
+    let mut own = fixed_flags(program);
+    own.extend(record.flags.get(&program).into_iter().flatten().cloned());
+    let lines =
+        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    Ok(lines.map(str::to_owned).filter(|line| !own.contains(line)).collect())
 }
 
 /// A flag's value may have a line of its own.

@@ -4,13 +4,11 @@ use std::collections::BTreeSet;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use mainstay_pki::fingerprints::of_certificates;
-use mainstay_pki::node::Trust;
-use mainstay_pki::rotation::Step;
 use rustix::process::{Signal, set_parent_process_death_signal};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -21,6 +19,7 @@ use super::program::Program;
 use super::reconcile::{Node, Reconciled};
 use super::report::{self, NODES, Report};
 use super::reporter::Reporter;
+use super::runner::{Change, Runner, locked};
 use super::state::Digests;
 use super::supervisor::Supervisor;
 use super::{member, pod_tokens, roles, versions};
@@ -79,7 +78,7 @@ fn exec(directory: &Directory, program: Program, is_supervised: bool) -> Failure
 
 /// One pass, for an operator who starts the programs in another way.
 pub(super) fn renew(node: &mut Node) -> Result<(), Failure> {
-    let digests = node.reconcile()?.digests;
+    let Reconciled { digests, mistake, .. } = node.reconcile()?;
     let started = node.started()?;
     for (program, _) in
         digests.iter().filter(|(program, digest)| started.get(program) != Some(digest))
@@ -87,7 +86,7 @@ pub(super) fn renew(node: &mut Node) -> Result<(), Failure> {
         println!("{program}");
     }
     hand_over(node, digests)?;
-    node.worker.problems().next().map_or(Ok(()), |problem| Err(Failure::Other(problem)))
+    mistake.or(node.worker.problems().next()).map_or(Ok(()), |problem| Err(Failure::Other(problem)))
 }
 
 /// Notes that the operator starts the programs with the present files, unless an agent does.
@@ -103,7 +102,7 @@ pub(super) fn run(node: Node, uses_systemd: bool) -> Result<(), Failure> {
             node.directory.path("").display()
         )));
     };
-    let config = node.config()?;
+    let (config, _) = node.usable_config()?;
     node.directory.write_launchers(config.data_dir.is_some())?;
     if uses_systemd {
         Follower::new(node, Runner::Systemd)?.follow();
@@ -136,50 +135,6 @@ pub(super) fn run(node: Node, uses_systemd: bool) -> Result<(), Failure> {
     .map_err(Failure::other)
 }
 
-fn locked(supervisor: &Mutex<Supervisor>) -> MutexGuard<'_, Supervisor> {
-    supervisor.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Who runs the programs.
-enum Runner {
-    Systemd,
-    Children(Arc<Mutex<Supervisor>>),
-}
-
-#[derive(Clone, Copy)]
-enum Change {
-    Start,
-    Restart,
-    Stop,
-}
-
-impl Runner {
-    /// Returns when no process has the old files any more.
-    fn apply(&self, program: Program, change: Change) -> Result<(), Failure> {
-        match (self, change) {
-            (Runner::Children(supervisor), Change::Stop) => locked(supervisor).stop(&[program]),
-            (Runner::Children(supervisor), _) => locked(supervisor).restart(program),
-            (Runner::Systemd, Change::Start) => systemctl("restart", program)?,
-            // A unit that the operator has stopped stays so.
-            (Runner::Systemd, Change::Restart) => systemctl("try-restart", program)?,
-            (Runner::Systemd, Change::Stop) => systemctl("stop", program)?,
-        }
-        Ok(())
-    }
-}
-
-fn systemctl(verb: &str, program: Program) -> Result<(), Failure> {
-    let unit = format!("mainstay-node@{program}.service");
-    note(format!("systemctl {verb} {unit}"));
-    let status = Command::new("systemctl").args([verb, &unit]).status();
-    let status = status.map_err(Failure::file("running", "systemctl".as_ref()))?;
-    if status.success() {
-        Ok(())
-    } else {
-        Err(Failure::other(format!("`systemctl {verb} {unit}` has failed")))
-    }
-}
-
 /// The agent's loop.
 struct Follower {
     node: Node,
@@ -209,7 +164,12 @@ impl Follower {
     fn follow(mut self) -> ! {
         loop {
             let mut problems = Vec::from_iter(self.pass().err().map(|failure| failure.to_string()));
+            problems.extend(self.last.as_ref().and_then(|last| last.mistake.clone()));
             problems.extend(self.node.worker.problems());
+            let failing = self.runner.failing(&self.started);
+            problems.extend(
+                failing.iter().map(|program| format!("{program} does not run; see its log")),
+            );
             problems.dedup();
             let unreported = self.report(problems.clone()).err();
             problems.extend(
@@ -236,12 +196,7 @@ impl Follower {
             Ok(reconciled) => reconciled,
             Err(failure) => return self.start_with_present_files().and(Err(failure)),
         };
-        let keys = |trust: &Trust| (trust.authorities.clone(), trust.token_key.clone());
-        if self
-            .last
-            .as_ref()
-            .is_some_and(|last| keys(&last.cluster.trust) != keys(&reconciled.cluster.trust))
-        {
+        if self.last.as_ref().is_some_and(|last| last.cluster.trust != reconciled.cluster.trust) {
             self.turn = Some(Instant::now() + self.turn_delay(&reconciled));
         }
         self.turn.take_if(|turn| *turn <= Instant::now());
@@ -326,13 +281,12 @@ impl Follower {
             (self.started != last.digests).then(|| "its programs have yet to restart".to_owned());
         let for_authorities =
             last.has_old_certificate.then(|| "it has no certificate of the new CA yet".to_owned());
-        let old_key =
-            trust.other_token_key.as_ref().filter(|_| Step::after(trust.steps[1]) == Step::Finish);
         let root = self
             .node
             .directory
             .path(config.flag(Program::Kubelet, "--root-dir").unwrap_or("/var/lib/kubelet"));
-        let pod = old_key
+        let pod = trust
+            .retiring_token_key()
             .filter(|_| config.runs(Program::Kubelet))
             .and_then(|key| pod_tokens::pod_with_key(&root, key));
         let for_tokens =
@@ -350,6 +304,7 @@ impl Follower {
         }
         if restarting.is_none() && for_tokens.is_none() {
             report.token_key = trust.token_key.clone();
+            report.retiring_token_key = trust.retiring_token_key().cloned();
         }
         Report { pending: restarting.or(for_authorities).or(for_tokens), ..report }
     }

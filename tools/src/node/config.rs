@@ -31,6 +31,9 @@ const KEYS: [&str; 9] = [
     "taints",
 ];
 
+/// The keys that make a node what it is. They keep their values when a new file lacks them.
+pub(super) const LASTING_KEYS: [&str; 3] = ["data-dir", "name", "pod-cidr"];
+
 /// The flags that other files depend on, each with the key that sets it.
 pub(super) const OWN_FLAGS: [(&str, &str); 3] =
     [("--hostname-override", "name"), ("--node-ip", "address"), ("--cluster-cidr", "pod-cidr")];

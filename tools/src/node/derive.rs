@@ -119,8 +119,10 @@ impl Inputs<'_> {
         flags.iter().chain(files.values()).for_each(|text| hash.update(text.as_bytes()));
         if program == Program::Kubelet {
             self.drop_ins.iter().for_each(|(_, content)| hash.update(content));
-            // Only a kubelet that starts asks for new tokens for all its pods.
-            hash.update(self.cluster.trust.token_key.as_bytes());
+            // Only a kubelet that starts asks for new tokens for all its pods, and forgets those that it has accepted.
+            let trust = &self.cluster.trust;
+            hash.update(trust.token_key.as_bytes());
+            hash.update(trust.retiring_token_key().map_or("", String::as_str).as_bytes());
         }
         Derived { flags, files, digest: hash.digest() }
     }

@@ -32,6 +32,17 @@ pub(super) const RESTART_PAUSE_MIN: Duration = Duration::from_secs(1);
 pub(super) const RESTART_PAUSE_MAX: Duration = Duration::from_secs(30);
 pub(super) const STABLE_RUN: Duration = Duration::from_secs(60);
 
+/// How long a program that had ended must run to count as well again. A wrong flag ends it sooner.
+pub(super) const RECOVERED_RUN: Duration = Duration::from_secs(5);
+
+/// How often a report is written although nothing has changed: as often as a kubelet writes its Node's status.
+/// One that has missed two such writes is of an agent that has stopped or is locked out.
+pub(super) const HEARTBEAT_SECONDS: i64 = 300;
+pub(super) const STALE_REPORT_SECONDS: i64 = 2 * HEARTBEAT_SECONDS + 60;
+
+/// A certificate with less time left than this has missed its renewals.
+pub(super) const EXPIRY_WARNING_SECONDS: i64 = 30 * 86_400;
+
 /// How often the programs' processes are checked, and how long one may take to stop.
 pub(super) const SUPERVISION_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) const STOP_TIMEOUT: Duration = Duration::from_secs(30);

@@ -21,6 +21,7 @@ mod reconcile;
 pub(crate) mod report;
 mod reporter;
 pub(crate) mod roles;
+mod runner;
 pub(crate) mod settings;
 mod state;
 mod supervisor;

@@ -28,6 +28,8 @@ pub(crate) struct Node {
 /// The state of a node whose files are up to date.
 pub(super) struct Reconciled {
     pub(super) config: NodeConfig,
+    /// Why that is the last valid configuration, and not the present one.
+    pub(super) mistake: Option<String>,
     pub(super) cluster: Cluster,
     pub(super) digests: Digests,
     /// When the first of its client certificates expires.
@@ -69,9 +71,17 @@ impl Node {
             Failure::other(format!("{}: {reason}", directory.path(config::FILE).display()))
         };
         let text = directory.read(config::FILE)?;
-        let saved = Config::parse(text.as_deref().unwrap_or(config::TEMPLATE)).map_err(invalid)?;
-        let mut file = saved.clone();
+        let mut saved =
+            Config::parse(text.as_deref().unwrap_or(config::TEMPLATE)).map_err(invalid)?;
         let recorded = Record::read(directory)?;
+        let last =
+            Config::parse(recorded.settings.as_deref().unwrap_or_default()).map_err(invalid)?;
+        for key in config::LASTING_KEYS {
+            if !saved.has(key) && last.has(key) {
+                saved.set_list(key, &last.list(key)).map_err(invalid)?;
+            }
+        }
+        let mut file = saved.clone();
         let mut record = recorded.clone();
         let converted = migration::is_needed(directory)
             .then(|| migration::convert(directory, &mut file))
@@ -85,11 +95,37 @@ impl Node {
         if file != saved {
             directory.write(config::FILE, file.text())?;
         }
+        record.settings = Some(file.text().to_owned());
         if record != recorded {
             record.write(directory)?;
         }
         converted.map_or(Ok(()), |cluster| cluster.write(directory))?;
         Ok(config)
+    }
+
+    /// The settings from before a mistake. `None` also if writing their files would lose a line of the operator's.
+    fn last_valid(&self) -> Option<NodeConfig> {
+        let record = Record::read(&self.directory).ok()?;
+        let is_unchanged = |program| {
+            added_flags::added_lines(&self.directory, &record, program)
+                .is_ok_and(|it| it.is_empty())
+        };
+        let text =
+            record.settings.as_ref().filter(|_| Program::ALL.into_iter().all(is_unchanged))?;
+        NodeConfig::parse(&Config::parse(text).ok()?).ok()
+    }
+
+    /// The settings to run with, and the mistake for which they are not those of `node.yaml`.
+    pub(super) fn usable_config(&self) -> Result<(NodeConfig, Option<String>), Failure> {
+        let _lock = self.directory.lock()?;
+        self.load_usable()
+    }
+
+    fn load_usable(&self) -> Result<(NodeConfig, Option<String>), Failure> {
+        self.load(|_| Ok(())).map(|config| (config, None)).or_else(|failure| {
+            let mistake = failure.to_string();
+            Ok((self.last_valid().ok_or(failure)?, Some(mistake)))
+        })
     }
 
     /// Changes what the node knows of its cluster.
@@ -112,7 +148,7 @@ impl Node {
     /// Makes the files what the configuration and the cluster's keys demand.
     pub(super) fn reconcile(&mut self) -> Result<Reconciled, Failure> {
         let _lock = self.directory.lock()?;
-        let config = self.load(|_| Ok(()))?;
+        let (config, mistake) = self.load_usable()?;
         let (cluster, credentials) = self.credentials(&config)?;
         let inputs = Inputs {
             config: &config,
@@ -134,6 +170,7 @@ impl Node {
                 && clients()
                     .any(|own| worker::has_old_certificate(&self.directory, own, &cluster.trust)),
             config,
+            mistake,
             cluster,
         })
     }

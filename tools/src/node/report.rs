@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::config::Taint;
-use super::limits::{TURN_SECONDS, TURNS};
+use super::limits::{EXPIRY_WARNING_SECONDS, STALE_REPORT_SECONDS, TURN_SECONDS, TURNS};
 use super::versions::minor_of;
 use crate::api::Api;
 use crate::failure::Failure;
@@ -19,7 +19,7 @@ use crate::failure::Failure;
 pub(super) const NODES: &str = "/api/v1/nodes";
 pub(super) const CONFIG_MAPS: &str = "/api/v1/namespaces/kube-system/configmaps";
 
-/// The annotation, and the label of the ConfigMaps.
+/// The annotation, and the label of the ConfigMaps. That has the member's ID, so a removed member's is passed over.
 pub(super) const KEY: &str = "mainstay/agent";
 
 /// What precedes a node's name in that of its ConfigMap.
@@ -38,11 +38,15 @@ pub(crate) struct Report {
     pub(crate) authorities: Vec<Fingerprint>,
     /// The service account key that the controller manager and the pods have.
     pub(crate) token_key: Fingerprint,
-    /// Why one of those is empty.
+    /// The key before that, while the kubelet may have accepted its tokens.
+    pub(super) retiring_token_key: Option<Fingerprint>,
+    /// Why the CAs or the key are empty.
     pub(crate) pending: Option<String>,
     pub(crate) problems: Vec<String>,
     /// When the first client certificate expires, in Unix seconds.
     pub(crate) expires: Option<i64>,
+    /// When it was written, in Unix seconds.
+    pub(super) written: i64,
     /// What the agent has given the Node, so that it can take that away again.
     pub(super) labels: BTreeMap<String, String>,
     pub(super) taints: BTreeSet<Taint>,
@@ -56,6 +60,11 @@ impl Report {
     pub(crate) fn has_authorities(&self, trust: &Trust) -> bool {
         self.authorities == of_certificates(trust.authorities.as_bytes())
     }
+
+    pub(crate) fn has_token_keys(&self, trust: &Trust) -> bool {
+        self.token_key == trust.token_key
+            && self.retiring_token_key.as_ref() == trust.retiring_token_key()
+    }
 }
 
 /// A Node, or a member that runs only the control plane's programs.
@@ -65,6 +74,37 @@ pub(crate) struct Listed {
     pub(crate) report: Option<Report>,
     /// If its kubelet has to take a turn: the delay that it has.
     turn_seconds: Option<u64>,
+    /// The controller manager has found that its kubelet no longer reports.
+    is_silent: bool,
+}
+
+impl Listed {
+    /// What its agent reports, and what an agent that is stopped or locked out cannot. `now` is in Unix seconds.
+    pub(crate) fn problems(&self, trust: Option<&Trust>, now: i64) -> Vec<String> {
+        let Some(report) = &self.report else { return Vec::new() };
+        let has_other_keys = |trust: &Trust| {
+            report.pending.is_none()
+                && !(report.has_authorities(trust) && report.has_token_keys(trust))
+        };
+        let age = now - report.written;
+        let days_left = report
+            .expires
+            .map(|at| at - now)
+            .filter(|left| *left < EXPIRY_WARNING_SECONDS)
+            .map(|left| left.max(0) / 86_400);
+        let mut problems = report.problems.clone();
+        if age > STALE_REPORT_SECONDS {
+            problems.push(format!("its agent has not reported for {} minutes", age / 60));
+        }
+        if self.is_silent {
+            problems.push("its kubelet has stopped reporting".to_owned());
+        }
+        if trust.is_some_and(|trust| !trust.is_rotating() && has_other_keys(trust)) {
+            problems.push("it has missed a rotation of the cluster's keys".to_owned());
+        }
+        problems.extend(days_left.map(|days| format!("its certificate has {days} days left")));
+        problems
+    }
 }
 
 pub(crate) fn list(api: &Api) -> Result<Vec<Listed>, Failure> {
@@ -75,12 +115,26 @@ pub(crate) fn list(api: &Api) -> Result<Vec<Listed>, Failure> {
             name: name(node),
             report: Report::of(node),
             turn_seconds: turn_of(node),
+            is_silent: node["status"]["conditions"]
+                .as_array()
+                .into_iter()
+                .flatten()
+                .any(|one| one["type"] == "Ready" && one["status"] == "Unknown"),
         });
     })?;
-    api.list(CONFIG_MAPS, KEY, |map| {
-        let name = name(map).trim_start_matches(CONFIG_MAP_PREFIX).to_owned();
-        all.push(Listed { name, report: Report::of(map), turn_seconds: None });
-    })?;
+    let mut maps = Vec::new();
+    api.list(CONFIG_MAPS, KEY, |map| maps.push(map.clone()))?;
+    if !maps.is_empty() {
+        let members = api.members()?;
+        let is_member = |id: &Value| *id == "" || members.iter().any(|member| *id == member.id);
+        maps.retain(|map| is_member(&map["metadata"]["labels"][KEY]));
+    }
+    all.extend(maps.iter().map(|map| Listed {
+        name: name(map).trim_start_matches(CONFIG_MAP_PREFIX).to_owned(),
+        report: Report::of(map),
+        turn_seconds: None,
+        is_silent: false,
+    }));
     Ok(all)
 }
 
@@ -105,4 +159,28 @@ pub(crate) fn assign_turns(api: &Api, nodes: &[Listed]) -> Result<(), Failure> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_old_report_is_no_evidence_of_health() {
+        let trust = Trust { token_key: "new".to_owned(), ..Trust::default() };
+        let problems = |token_key: &str, is_silent, now| {
+            let report = Report { token_key: token_key.to_owned(), ..Report::default() };
+            let node = Listed {
+                name: "a".to_owned(),
+                report: Some(report),
+                turn_seconds: None,
+                is_silent,
+            };
+            node.problems(Some(&trust), now).join("; ")
+        };
+        assert_eq!(problems("new", false, 600), "");
+        assert_eq!(problems("new", false, 720), "its agent has not reported for 12 minutes");
+        assert_eq!(problems("new", true, 0), "its kubelet has stopped reporting");
+        assert_eq!(problems("old", false, 0), "it has missed a rotation of the cluster's keys");
+    }
 }

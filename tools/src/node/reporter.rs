@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use serde_json::{Map, Value, json};
+use time::OffsetDateTime;
 
 use super::config::{NodeConfig, Taint};
-use super::limits::REFRESH_INTERVAL;
+use super::limits::{HEARTBEAT_SECONDS, REFRESH_INTERVAL};
 use super::program::Program;
 use super::report::{CONFIG_MAP_PREFIX, CONFIG_MAPS, KEY, NODES, Report};
 use crate::api::Api;
@@ -43,8 +44,11 @@ impl Reporter {
             let Some(node) = api.find(&path)? else { return Ok(()) };
             self.update_node(api, &path, &node, config, report.clone())?;
         } else {
-            api.ensure(CONFIG_MAPS, &json!({"metadata": {"name": name, "labels": {KEY: ""}}}))?;
-            annotate(api, &config_map, &report)?;
+            let member = api.members()?.into_iter().find(|member| member.is_local);
+            let labels = json!({KEY: member.map(|member| member.id).unwrap_or_default()});
+            api.ensure(CONFIG_MAPS, &json!({"metadata": {"name": name}}))?;
+            api.merge(&config_map, &json!({"metadata": {"labels": labels}}))?;
+            annotate(api, &config_map, report.clone())?;
         }
         self.sent = Some((config.clone(), report, Instant::now()));
         Ok(())
@@ -80,11 +84,22 @@ impl Reporter {
         report.labels = if is_labelled { config.labels.clone() } else { applied.labels };
         report.problems.extend(refusals.iter().cloned());
         self.refusals = refusals;
-        if stored.as_ref() == Some(&report) { Ok(()) } else { annotate(api, path, &report) }
+        report.written = applied.written;
+        let is_recent = (0..HEARTBEAT_SECONDS).contains(&(now() - report.written));
+        if is_recent && stored.as_ref() == Some(&report) {
+            Ok(())
+        } else {
+            annotate(api, path, report)
+        }
     }
 }
 
-fn annotate(api: &Api, path: &str, report: &Report) -> Result<(), Failure> {
+fn now() -> i64 {
+    OffsetDateTime::now_utc().unix_timestamp()
+}
+
+fn annotate(api: &Api, path: &str, report: Report) -> Result<(), Failure> {
+    let report = Report { written: now(), ..report };
     api.merge(path, &json!({"metadata": {"annotations": {KEY: json!(report).to_string()}}}))
 }
 

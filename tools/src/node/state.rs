@@ -36,6 +36,9 @@ pub(super) struct Record {
     pub(super) flags: BTreeMap<Program, Vec<String>>,
     /// What each program was last started with.
     pub(super) started: Digests,
+    /// The last valid content of `node.yaml`.
+    #[serde(default)]
+    pub(super) settings: Option<String>,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -11,7 +11,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::directory::Directory;
 use super::limits::{
-    LOG_TAIL_BYTES, RESTART_PAUSE_MAX, RESTART_PAUSE_MIN, STABLE_RUN, STOP_TIMEOUT,
+    LOG_TAIL_BYTES, RECOVERED_RUN, RESTART_PAUSE_MAX, RESTART_PAUSE_MIN, STABLE_RUN, STOP_TIMEOUT,
     SUPERVISION_INTERVAL,
 };
 use super::program::Program;
@@ -64,6 +64,17 @@ impl Supervisor {
                 std::thread::sleep(SUPERVISION_INTERVAL / 10);
             }
         }
+    }
+
+    /// The programs that have ended by themselves, and have not run for long since.
+    pub(super) fn failing(&self) -> Vec<Program> {
+        let is_failing =
+            |slot: &Slot| slot.pause > RESTART_PAUSE_MIN && slot.start.elapsed() < RECOVERED_RUN;
+        self.slots
+            .iter()
+            .filter(|(_, slot)| is_failing(slot))
+            .map(|(program, _)| *program)
+            .collect()
     }
 
     /// Starts the programs that are due, and notices those that have ended.

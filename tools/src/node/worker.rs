@@ -66,6 +66,7 @@ impl Worker {
         own.take_if(|own| bundle::common_name(own.certificate.as_bytes()).as_ref() != Some(&user));
         let bootstrap = directory.endpoint(BOOTSTRAP).unwrap_or_default();
         let token = bootstrap.authorization.strip_prefix("Bearer ");
+        let known = cluster.clone();
         let is_urgent = cluster.trust.is_rotating() || own.is_none();
         if is_urgent || self.asked.is_none_or(|asked| asked.elapsed() >= TRUST_INTERVAL) {
             self.asked = Some(Instant::now());
@@ -74,10 +75,13 @@ impl Worker {
                 .err()
                 .map(|error| error.to_string());
         }
-        // Before the certificate changes, which only the new CAs may verify.
-        cluster.write(directory)?;
-        if let Some(token) = token {
-            directory.write(BOOTSTRAP, &bootstrap_kubeconfig(cluster, token))?;
+        // Before the certificate changes, which only the new CAs may verify. Only news is written, since a new
+        // directory from `join-token` may have been copied here during a request that has failed.
+        if *cluster != known {
+            cluster.write(directory)?;
+            if let Some(token) = token {
+                directory.write(BOOTSTRAP, &bootstrap_kubeconfig(cluster, token))?;
+            }
         }
         let usable = own.clone().filter(|own| self.refused.as_ref() != Some(own));
         if usable

@@ -5,6 +5,7 @@
 
 mod waiting;
 
+use std::fs;
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -80,6 +81,14 @@ impl Subject {
         keys.steps()[usize::from(self == Subject::TokenKey)]
     }
 
+    /// The file in the data directory that exists while `finish` is taken here, and not yet in effect everywhere.
+    fn unconfirmed_file(self) -> &'static str {
+        match self {
+            Subject::Authority => "pki/ca.unconfirmed",
+            Subject::TokenKey => "pki/sa.unconfirmed",
+        }
+    }
+
     fn take(self, step: Step, keys: &Shared) -> Result<Shared, Failure> {
         match self {
             Subject::Authority => keys.rotate(step, OffsetDateTime::now_utc()),
@@ -137,6 +146,14 @@ impl Rotate {
             Steps::Finish => Step::Finish,
             Steps::All => Step::after(taken),
         };
+        // The user may mean to go on with the last rotation, or to begin another.
+        let is_unconfirmed = data_dir.join(subject.unconfirmed_file()).exists();
+        if matches!(self.step, Steps::All) && step == Step::Start && is_unconfirmed {
+            return Err(Failure::other(
+                "the last rotation was not seen to end. Run `rotate finish` to go on waiting for it; \
+                 after that, `rotate all` begins a new one",
+            ));
+        }
         // The last step may be repeated, to go on waiting for it.
         let is_repeated = taken > 0 && step == Step::after(taken - 1);
         if step != Step::after(taken) && !is_repeated {
@@ -178,20 +195,32 @@ impl Rotate {
         waiting.wait().and_then(|()| waiting.prepare_nodes()).map_err(unchanged)?;
         let next = subject.take(step, &keys)?;
         next.write(&self.directory.data_dir).map_err(Failure::other)?;
+        if step == Step::Finish {
+            let path = self.directory.data_dir.join(subject.unconfirmed_file());
+            fs::write(&path, "").map_err(Failure::file("writing", &path))?;
+        }
         self.confirm(subject, &next, step)?;
         Ok(next)
     }
 
     /// Waits until all have the step that has led to `keys`.
     fn confirm(&self, subject: Subject, keys: &Shared, step: Step) -> Result<(), Failure> {
-        Waiting { options: self, subject, keys, nodes: Nodes::WithAgent }.wait().map_err(
-            |failure| {
+        let waited = Waiting { options: self, subject, keys, nodes: Nodes::WithAgent }.wait();
+        if let Err(failure) = waited {
+            let is_overtaken = self.directory.secrets()?.fingerprints() != keys.fingerprints();
+            let name = step.name();
+            return Err(if is_overtaken {
+                failure
+            } else {
                 Failure::other(format!(
-                    "{failure}. The step `{}` was taken; repeat it to go on waiting",
-                    step.name()
+                    "{failure}. The step `{name}` was taken; `rotate {name}` goes on waiting"
                 ))
-            },
-        )?;
+            });
+        }
+        let path = self.directory.data_dir.join(subject.unconfirmed_file());
+        if path.exists() {
+            fs::remove_file(&path).map_err(Failure::file("removing", &path))?;
+        }
         println!("The step `{}` is in effect.", step.name());
         Ok(())
     }

@@ -126,7 +126,7 @@ impl Waiting<'_> {
             };
             let has_followed = match self.subject {
                 Subject::Authority => report.has_authorities(&trust),
-                Subject::TokenKey => report.token_key == trust.token_key,
+                Subject::TokenKey => report.has_token_keys(&trust),
             };
             let reason = report
                 .pending

@@ -2,11 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use mainstay_engine::request::{KeyRange, RangeRequest};
+use mainstay_engine::{Store, StoreError};
 use serde::{Deserialize, Serialize};
 
 /// A member's key is this and its ID.
 pub fn prefix() -> String {
     mainstay_net::own_keys::prefix_of("settings")
+}
+
+/// What the members have recorded.
+pub async fn of_members(store: &Store) -> Result<Vec<Record>, StoreError> {
+    let stored = store.range(RangeRequest::new(KeyRange::prefix(prefix().as_bytes()))).await?;
+    Ok(stored.records.iter().filter_map(|it| Record::decode(it.value())).collect())
 }
 
 const FORMAT: u32 = 1;

@@ -30,6 +30,11 @@ impl Trust {
     pub fn is_rotating(&self) -> bool {
         self.steps.iter().any(|steps| Step::after(*steps) != Step::Start)
     }
+
+    /// The service account key that has signed before, while its tokens are still accepted.
+    pub fn retiring_token_key(&self) -> Option<&Fingerprint> {
+        self.other_token_key.as_ref().filter(|_| Step::after(self.steps[1]) == Step::Finish)
+    }
 }
 
 impl Shared {

@@ -25,7 +25,9 @@ use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
-use crate::limits::{KUBELET_ADDRESS_RETRY_MS, KUBELET_ADDRESS_WAIT_SECONDS};
+use crate::limits::{
+    KUBELET_ADDRESS_RETRY_MS, KUBELET_ADDRESS_WAIT_SECONDS, KUBELET_REFUSAL_RETRY_MS,
+};
 
 const GROUP: &str = "certificates.k8s.io";
 pub(super) const PLURAL: &str = "certificatesigningrequests";
@@ -129,17 +131,16 @@ async fn approve_server(
     let Some(name) = name.filter(|name| is_own && names::dns_subdomain(name).is_empty()) else {
         return Ok(Next::Done);
     };
-    let servers = [servers.clone(), (manager.member_names)().await].concat();
+    let servers = [servers.clone(), (manager.member_names)().await?].concat();
     let created = parse_time(object::meta_text(&request, "creationTimestamp")).unwrap_or_default();
+    let age_seconds = write::now().unix_seconds() - created;
     match kubelet_names::check(client, name, requested, &servers).await? {
         None => {
             let message =
                 "Auto approving a kubelet serving certificate for the node's own addresses.";
             add_approval(client, target, request, message).await
         }
-        Some(Refusal::NotListed(_))
-            if write::now().unix_seconds() < created + KUBELET_ADDRESS_WAIT_SECONDS =>
-        {
+        Some(Refusal::NotListed(_)) if age_seconds < KUBELET_ADDRESS_WAIT_SECONDS => {
             Ok(Next::Again { after_ms: KUBELET_ADDRESS_RETRY_MS })
         }
         Some(Refusal::NotListed(reason) | Refusal::Forbidden(reason)) => {
@@ -149,7 +150,10 @@ async fn approve_server(
             client
                 .warn("certificate-controller", &node, "ServingCertificateNotApproved", &message)
                 .await;
-            Ok(Next::Done)
+            // The reason may end, as when the Node of a replaced machine is deleted.
+            let (least_ms, most_ms) = KUBELET_REFUSAL_RETRY_MS.into_inner();
+            let half_of_age_ms = age_seconds.unsigned_abs().saturating_mul(500);
+            Ok(Next::Again { after_ms: half_of_age_ms.clamp(least_ms, most_ms) })
         }
     }
 }

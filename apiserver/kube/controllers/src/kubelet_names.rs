@@ -5,6 +5,7 @@
 
 use std::net::IpAddr;
 
+use mainstay_admission::allocator;
 use mainstay_kube_base::client::Client;
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::ApiError;
@@ -39,6 +40,11 @@ pub(super) async fn check(
     {
         return Ok(Some(Refusal::Forbidden(format!("{name:?} is {owner}"))));
     }
+    for name in &names {
+        if may_be_of_service(client, name).await? {
+            return Ok(Some(Refusal::Forbidden(format!("{name:?} could be a Service's"))));
+        }
+    }
     let target = write::target(client, "", "nodes", node)?;
     let own = client.find(&target).await?.map(|(own, _)| own).unwrap_or_default();
     if let Some(name) = names.iter().find(|name| !has_address(&own, name)) {
@@ -63,6 +69,20 @@ pub(super) async fn check(
     };
     client.lister().scan(&target.entry.directory(""), &mut compare).await?;
     Ok(refusal)
+}
+
+/// Whether it is an address in a range of Services, or has the form `SERVICE.NAMESPACE`.
+async fn may_be_of_service(client: &dyn Client, name: &str) -> Result<bool, ApiError> {
+    let lister = client.lister();
+    if let Ok(address) = name.parse::<IpAddr>() {
+        let stored = lister.list("networking.k8s.io", "servicecidrs", "").await?;
+        let mut ranges = stored.iter().flat_map(|object| allocator::ranges_of(object));
+        return Ok(ranges.any(|range| range.contains(address)));
+    }
+    match name.split_once('.') {
+        Some((_, namespace)) => Ok(lister.get("", "namespaces", "", namespace).await?.is_some()),
+        None => Ok(false),
+    }
 }
 
 fn has_address(node: &Object, name: &str) -> bool {

@@ -48,6 +48,9 @@ pub(crate) const CONTROLLER_WORKERS: usize = 64;
 pub(crate) const KUBELET_ADDRESS_WAIT_SECONDS: i64 = 20;
 pub(crate) const KUBELET_ADDRESS_RETRY_MS: u64 = 1000;
 
+/// The pauses before a refused request is checked again. Each check reads all Nodes, and writes an Event.
+pub(crate) const KUBELET_REFUSAL_RETRY_MS: std::ops::RangeInclusive<u64> = 5000..=300_000;
+
 /// The names and addresses in a kubelet's request. A machine has a few, and each is looked for in all Nodes.
 pub(crate) const KUBELET_NAMES: usize = 64;
 

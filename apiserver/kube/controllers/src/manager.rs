@@ -62,7 +62,7 @@ pub enum Next {
 }
 
 /// Gives the names and addresses of the store's members, including those that are down.
-pub type MemberNames = Rc<dyn Fn() -> LocalFuture<'static, Vec<String>>>;
+pub type MemberNames = Rc<dyn Fn() -> LocalFuture<'static, Result<Vec<String>, ApiError>>>;
 
 /// What all controllers share.
 pub(crate) struct Manager {

@@ -3,6 +3,7 @@
 //! Every server applies its own directory, as a forced server-side apply. Nothing is ever deleted. An object
 //! may need a later one, such as its namespace, so whatever fails is tried again.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
@@ -31,9 +32,16 @@ const FIELD_MANAGER: &str = "mainstay-manifests";
 /// What changes with a file: its inode, its length and its ctime.
 type Stamp = (u64, u64, i64, i64);
 
+/// The group, the kind, the namespace and the name of an object.
+type Identity = [String; 4];
+
+/// The files that have each object, once for each time that they have it.
+type Places = BTreeMap<Identity, Vec<PathBuf>>;
+
 /// A file as it was last read.
 struct File {
     stamp: Stamp,
+    objects: Vec<Identity>,
     /// The positions of its objects that are applied.
     applied: BTreeSet<usize>,
     /// Why the others are not.
@@ -134,26 +142,51 @@ impl Manifests {
         };
         self.problem = None;
         self.files.retain(|path, file| stamps.get(path) == Some(&file.stamp));
-        let mut has_progressed = false;
         for (path, stamp) in stamps {
-            let file = self.files.entry(path.clone()).or_insert_with(|| File {
-                stamp,
-                applied: BTreeSet::new(),
-                problems: BTreeSet::new(),
-                pause_ms: 0,
-                retry_at_ms: 0,
-            });
-            if timer::monotonic_ms() >= file.retry_at_ms {
-                has_progressed |= file.apply(&path, &self.client).await;
+            if let Entry::Vacant(entry) = self.files.entry(path) {
+                let file = File::new(entry.key().clone(), stamp).await;
+                entry.insert(file);
             }
         }
+        let now_ms = timer::monotonic_ms();
+        if self.files.values().all(|file| now_ms < file.retry_at_ms) {
+            return false;
+        }
+        let places = self.places();
+        let mut has_progressed = false;
+        for (path, file) in self.files.iter_mut().filter(|(_, file)| now_ms >= file.retry_at_ms) {
+            has_progressed |= file.apply(path, &places, &self.client).await;
+        }
         has_progressed
+    }
+
+    fn places(&self) -> Places {
+        let mut places = Places::new();
+        for (path, file) in &self.files {
+            for object in &file.objects {
+                places.entry(object.clone()).or_default().push(path.clone());
+            }
+        }
+        places
     }
 }
 
 impl File {
+    /// A file that cannot be read is reported when it is applied.
+    async fn new(path: PathBuf, stamp: Stamp) -> File {
+        let manifests = blocking(move || read(&path)).await.unwrap_or_default();
+        File {
+            stamp,
+            objects: manifests.iter().map(Manifest::identity).collect(),
+            applied: BTreeSet::new(),
+            problems: BTreeSet::new(),
+            pause_ms: 0,
+            retry_at_ms: 0,
+        }
+    }
+
     /// Applies the objects that are not applied yet. Returns whether any was.
-    async fn apply(&mut self, path: &Path, client: &dyn Client) -> bool {
+    async fn apply(&mut self, path: &Path, places: &Places, client: &dyn Client) -> bool {
         let applied_before = self.applied.len();
         let owned = path.to_owned();
         let mut problems = Vec::new();
@@ -165,7 +198,14 @@ impl File {
                         continue;
                     }
                     let Manifest { line, kind, name, .. } = manifest;
-                    match manifest.apply(client).await {
+                    // Each application would remove the fields of the other.
+                    let result = match places.get(&manifest.identity()).map(Vec::as_slice) {
+                        Some([one, other, ..]) => {
+                            Err(format!("it is in both {} and {}", one.display(), other.display()))
+                        }
+                        _ => manifest.apply(client).await,
+                    };
+                    match result {
                         Ok(()) => _ = self.applied.insert(position),
                         Err(reason) => {
                             problems.push(format!("{kind} {name:?} at line {line}: {reason:.2000}"))
@@ -204,6 +244,11 @@ impl Manifest {
         })
     }
 
+    fn identity(&self) -> Identity {
+        let group = self.api_version.rsplit_once('/').map_or("", |(group, _)| group);
+        [group, &self.kind, &self.namespace, &self.name].map(str::to_owned)
+    }
+
     async fn apply(&self, client: &dyn Client) -> Result<(), String> {
         let entry = client.catalog().all().into_iter().find(|entry| {
             entry.api_version == self.api_version
@@ -225,10 +270,14 @@ impl Manifest {
             field_validation: FieldValidation::Strict,
             ..WriteOptions::default()
         };
-        client
-            .apply(&target, self.json.as_bytes(), &context)
-            .await
-            .map_err(|error| error.to_string())
+        let applied = client.apply(&target, self.json.as_bytes(), &context).await;
+        applied.map_err(|error| match error.code().as_u16() {
+            // The message may quote a value, and goes to the log.
+            400 | 422 | 500 if self.kind == "Secret" => {
+                "it is refused; `kubectl apply --dry-run=server` shows why".to_owned()
+            }
+            _ => error.to_string(),
+        })
     }
 }
 

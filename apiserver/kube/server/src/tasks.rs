@@ -12,11 +12,13 @@ use mainstay_admission::allocator;
 use mainstay_admission::extension::programs;
 use mainstay_controllers::manifests::Manifests;
 use mainstay_controllers::{self as controllers, ControllerOptions, endpoint_reconciler};
-use mainstay_engine::Store;
+use mainstay_engine::{Store, StoreError};
+use mainstay_join::recorded;
 use mainstay_kube_base::client::AuditLog;
 use mainstay_kube_base::storage::contention::claims;
 use mainstay_kube_base::storage::encryption;
 use mainstay_kube_base::{compaction, crd, detached};
+use mainstay_machinery::status::ApiError;
 use mainstay_net::serving::Service;
 use mainstay_runtime::{spawn_local, timer};
 
@@ -389,13 +391,20 @@ impl Kube {
     }
 }
 
-/// The names of the members, and the hosts of their peer URLs.
-async fn member_names(store: Option<Store>) -> Vec<String> {
-    let Some(store) = store.filter(Store::is_clustered) else { return Vec::new() };
+/// The names of the members, the hosts of their URLs, and the `--tls-san` of each.
+async fn member_names(store: Option<Store>) -> Result<Vec<String>, ApiError> {
+    let Some(store) = store.filter(Store::is_clustered) else { return Ok(Vec::new()) };
     let host = |url: &String| {
         Some(url.parse::<http::Uri>().ok()?.host()?.trim_matches(['[', ']']).to_owned())
     };
-    let members = store.members(false).await.unwrap_or_default();
-    let hosts = members.iter().flat_map(|member| &member.peer_urls).filter_map(host);
-    hosts.chain(members.iter().map(|member| member.name.clone())).collect()
+    let failed = |error: StoreError| ApiError::internal(error.to_string());
+    let members = store.members(false).await.map_err(failed)?;
+    let urls = members.iter().flat_map(|member| member.peer_urls.iter().chain(&member.client_urls));
+    let mut names = Vec::from_iter(urls.filter_map(host));
+    names.extend(members.iter().map(|member| member.name.clone()));
+    for mut record in recorded::of_members(&store).await.map_err(failed)? {
+        let lists = record.flags.remove("tls-san").unwrap_or_default();
+        names.extend(lists.iter().flat_map(|list| list.split(',')).map(|it| it.trim().to_owned()));
+    }
+    Ok(names)
 }

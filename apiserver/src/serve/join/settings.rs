@@ -15,9 +15,7 @@ pub(super) async fn names_in_use(
     store: &Store,
     own: &Record,
 ) -> Result<BTreeSet<String>, StoreError> {
-    let request = RangeRequest::new(KeyRange::prefix(recorded::prefix().as_bytes()));
-    let stored = store.range(request).await?.records;
-    let records = Vec::from_iter(stored.iter().filter_map(|it| Record::decode(it.value())));
+    let records = recorded::of_members(store).await?;
     Ok(records.iter().chain([own]).flat_map(Record::shared_names).cloned().collect())
 }
 
