@@ -172,11 +172,8 @@ retry 120 on worker curl -fsS -m 5 http://10.96.0.80
 
 section "A pod finds the Service by name through both rotations and the replacement of a member"
 retry 120 admin -n kube-system rollout status deployment/coredns --timeout=5s
-# The wget of a static busybox cannot resolve names. The last word of nslookup is the address.
 # shellcheck disable=SC2016
-admin run client --image="$bed_image" -- sh -c 'while sleep 0.5; do
-    found=$(nslookup -type=a web.default.svc.cluster.local) && wget -qO- -T 10 "http://${found##* }" || echo "failed at $(date)"
-done'
+admin run client --image="$bed_image" -- sh -c 'while sleep 0.5; do timeout 10 wget -qO- http://web.default.svc.cluster.local || echo "failed at $(date)"; done'
 answers() { admin logs client | grep -x hello; }
 retry 120 answers
 at one cat /var/lib/mainstay/admin.kubeconfig >retired
