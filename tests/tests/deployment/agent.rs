@@ -144,6 +144,23 @@ fn a_member_outlasts_a_new_configuration_and_a_start_with_a_wrong_one() {
 }
 
 #[test]
+fn a_worker_keeps_the_name_of_its_certificate_and_the_status_names_a_node_that_is_not_ready() {
+    let directory = Directory::new();
+    let path = directory.path();
+    let server = serve(path, &["--enable-bootstrap-token-auth"]);
+    ctl(path, "join-token worker");
+    let certified = ctl(path, "kubeconfig --user system:node:former --group system:nodes");
+    fs::write(path.join("worker/kubelet.kubeconfig"), certified).unwrap();
+    ctl(path, "agent worker --renew");
+    assert!(read(path, "worker/kubelet.flags").contains("--hostname-override=former\n"));
+
+    let ready = json!({"type": "Ready", "status": "False", "message": "the runtime is down"});
+    let node = json!({"metadata": {"name": "former"}, "status": {"conditions": [ready]}});
+    ApiServer::of(&server, &path.join("mainstay-data")).connect().create("/api/v1/nodes", &node);
+    assert!(status(path).contains("node former: it is not ready: the runtime is down"));
+}
+
+#[test]
 fn flags_that_were_added_to_a_file_survive_until_they_are_removed_from_the_configuration() {
     let directory = Directory::new();
     let path = directory.path();

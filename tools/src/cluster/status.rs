@@ -216,7 +216,9 @@ fn overview(members: &[Asked], nodes: Option<&Result<Nodes, Failure>>) -> String
     }
     if let Some(Ok(Nodes { all: nodes, .. })) = nodes {
         let reporting = nodes.iter().filter(|node| node.report.is_some()).count();
-        lines.push(("Agents", format!("{reporting} of {} nodes have one", nodes.len())));
+        let without = nodes.iter().find(|node| node.report.is_none());
+        let example = without.map(|node| format!("; {} has none", node.name)).unwrap_or_default();
+        lines.push(("Agents", format!("{reporting} of {} nodes have one{example}", nodes.len())));
     }
     let steps = BTreeSet::from_iter(healths().flat_map(|(_, health)| &health.next_steps));
     lines.extend(

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 
 use mainstay_credentials::kubeconfig::{Endpoint, Kubeconfig, read_file};
 use mainstay_net::atomic_file;
+use mainstay_pki::bundle;
+use mainstay_pki::node::USER_PREFIX;
 use mainstay_runtime::shell::quoted;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -88,6 +90,12 @@ impl Directory {
         let identity =
             Identity { certificate: certificate.try_into().ok()?, key: key.try_into().ok()? };
         (!identity.key.is_empty()).then_some(identity)
+    }
+
+    /// The node that the kubelet's certificate is for.
+    pub(super) fn certified_name(&self) -> Option<String> {
+        let user = bundle::common_name(self.identity(Program::Kubelet)?.certificate.as_bytes())?;
+        user.strip_prefix(USER_PREFIX).map(str::to_owned)
     }
 
     /// The names and contents of the kubelet's drop-ins, in order.

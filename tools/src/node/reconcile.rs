@@ -81,6 +81,10 @@ impl Node {
                 saved.set_list(key, &last.list(key)).map_err(invalid)?;
             }
         }
+        // The host name may change, and a node with another name is another node.
+        if !saved.has("name") {
+            saved.set("name", directory.certified_name().as_deref()).map_err(invalid)?;
+        }
         let mut file = saved.clone();
         let mut record = recorded.clone();
         let converted = migration::is_needed(directory)

@@ -74,14 +74,16 @@ pub(crate) struct Listed {
     pub(crate) report: Option<Report>,
     /// If its kubelet has to take a turn: the delay that it has.
     turn_seconds: Option<u64>,
-    /// The controller manager has found that its kubelet no longer reports.
-    is_silent: bool,
+    /// Why its Node is not ready, if it is not.
+    unready: Option<String>,
 }
 
 impl Listed {
     /// What its agent reports, and what an agent that is stopped or locked out cannot. `now` is in Unix seconds.
     pub(crate) fn problems(&self, trust: Option<&Trust>, now: i64) -> Vec<String> {
-        let Some(report) = &self.report else { return Vec::new() };
+        let mut problems =
+            Vec::from_iter(self.unready.iter().map(|why| format!("it is not ready: {why}")));
+        let Some(report) = &self.report else { return problems };
         let has_other_keys = |trust: &Trust| {
             report.pending.is_none()
                 && !(report.has_authorities(trust) && report.has_token_keys(trust))
@@ -92,12 +94,9 @@ impl Listed {
             .map(|at| at - now)
             .filter(|left| *left < EXPIRY_WARNING_SECONDS)
             .map(|left| left.max(0) / 86_400);
-        let mut problems = report.problems.clone();
+        problems.extend(report.problems.iter().cloned());
         if age > STALE_REPORT_SECONDS {
             problems.push(format!("its agent has not reported for {} minutes", age / 60));
-        }
-        if self.is_silent {
-            problems.push("its kubelet has stopped reporting".to_owned());
         }
         if trust.is_some_and(|trust| !trust.is_rotating() && has_other_keys(trust)) {
             problems.push("it has missed a rotation of the cluster's keys".to_owned());
@@ -115,11 +114,7 @@ pub(crate) fn list(api: &Api) -> Result<Vec<Listed>, Failure> {
             name: name(node),
             report: Report::of(node),
             turn_seconds: turn_of(node),
-            is_silent: node["status"]["conditions"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .any(|one| one["type"] == "Ready" && one["status"] == "Unknown"),
+            unready: unready(node),
         });
     })?;
     let mut maps = Vec::new();
@@ -133,9 +128,15 @@ pub(crate) fn list(api: &Api) -> Result<Vec<Listed>, Failure> {
         name: name(map).trim_start_matches(CONFIG_MAP_PREFIX).to_owned(),
         report: Report::of(map),
         turn_seconds: None,
-        is_silent: false,
+        unready: None,
     }));
     Ok(all)
+}
+
+fn unready(node: &Value) -> Option<String> {
+    let mut conditions = node["status"]["conditions"].as_array()?.iter();
+    let ready = conditions.find(|one| one["type"] == "Ready" && one["status"] != "True")?;
+    Some(ready["message"].as_str().unwrap_or("no reason is given").to_owned())
 }
 
 /// The seconds that this Node's kubelet waits before it restarts for a rotation, unless it needs no turn.
@@ -168,19 +169,18 @@ mod tests {
     #[test]
     fn an_old_report_is_no_evidence_of_health() {
         let trust = Trust { token_key: "new".to_owned(), ..Trust::default() };
-        let problems = |token_key: &str, is_silent, now| {
+        let problems = |token_key: &str, now| {
             let report = Report { token_key: token_key.to_owned(), ..Report::default() };
             let node = Listed {
                 name: "a".to_owned(),
                 report: Some(report),
                 turn_seconds: None,
-                is_silent,
+                unready: None,
             };
             node.problems(Some(&trust), now).join("; ")
         };
-        assert_eq!(problems("new", false, 600), "");
-        assert_eq!(problems("new", false, 720), "its agent has not reported for 12 minutes");
-        assert_eq!(problems("new", true, 0), "its kubelet has stopped reporting");
-        assert_eq!(problems("old", false, 0), "it has missed a rotation of the cluster's keys");
+        assert_eq!(problems("new", 600), "");
+        assert_eq!(problems("new", 720), "its agent has not reported for 12 minutes");
+        assert_eq!(problems("old", 0), "it has missed a rotation of the cluster's keys");
     }
 }

@@ -7,7 +7,6 @@ use super::program::Program;
 use super::state::Digests;
 use super::supervisor::Supervisor;
 use crate::failure::Failure;
-use crate::link::on_path;
 use crate::report::note;
 
 pub(super) fn locked(supervisor: &Mutex<Supervisor>) -> MutexGuard<'_, Supervisor> {
@@ -46,9 +45,8 @@ impl Runner {
         match self {
             Runner::Children(supervisor) => locked(supervisor).failing(),
             Runner::Systemd => {
-                let installed = started.keys().filter(|program| on_path(program.name()).is_some());
-                let installed = Vec::from_iter(installed.copied());
-                let states = states(&installed).into_iter().zip(installed);
+                let programs = Vec::from_iter(started.keys().copied());
+                let states = states(&programs).into_iter().zip(programs);
                 states.filter(|(state, _)| state != "active").map(|(_, program)| program).collect()
             }
         }
