@@ -137,8 +137,6 @@ pub const LATE_SEND_GRACE: Duration = Duration::from_secs(1);
 pub(crate) const SATURATED: f64 = 0.9;
 /// Other processes may use this many cores before a warning.
 pub const OTHER_CORES_MAX: f64 = 0.25;
-/// Bytes that running servers may read from disk before a warning: file system metadata stays below.
-pub(crate) const SERVER_READ_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// The open files of a server in which its disks are looked for. Its data comes before its connections.
 pub(crate) const DESCRIPTORS_EXAMINED: usize = 256;
 /// The servers' major faults before a warning. A program has a few when it first runs rare code.
@@ -181,6 +179,16 @@ pub const RESULT_FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 pub(crate) const GENERATORS_MAX: u32 = 256;
 /// How long a claim waits for one of several endpoints before it tries the next.
 pub(crate) const CLAIM_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How often a run looks at the size of a database that is not its own: as often as etcd commits to it.
+pub(crate) const QUOTA_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// The share of the quota at which a run stops. The rest is for the deletion of its keys, and for other clients.
+pub(crate) const QUOTA_SHARE_MAX: f64 = 0.8;
+/// For how many checks a database may go on growing before the load has stopped.
+pub(crate) const QUOTA_CHECKS_AHEAD: u64 = 3;
+/// The sizes of the load test's pods, in kilobytes. Its template is no smaller, and etcd takes little more.
+pub(crate) const POD_KILOBYTES: std::ops::RangeInclusive<u64> = 8..=1000;
+/// The file of `--pod-template`: the largest request that an API server takes.
+pub(crate) const POD_TEMPLATE_BYTES_MAX: u64 = 3 << 20;
 /// The period at which a run renews its claim.
 pub(crate) const CLAIM_RENEWAL: Duration = Duration::from_secs(15);
 /// When the claim of a killed generator expires: late enough to outlast an overloaded server.

@@ -66,6 +66,20 @@ pub(crate) fn timer_drain(timer: &OwnedFd) -> io::Result<()> {
     if read < 0 { Err(io::Error::last_os_error()) } else { Ok(()) }
 }
 
+/// Keeps the command from raising its priority, as root otherwise may.
+pub(crate) fn forbid_priority(command: &mut Command) {
+    const CAP_SYS_NICE: libc::c_ulong = 23;
+    // SAFETY: these system calls are async-signal-safe, and the closure touches no memory of the parent.
+    unsafe {
+        command.pre_exec(|| {
+            // It fails for an ordinary user, who lacks the capability anyway.
+            libc::prctl(libc::PR_CAPBSET_DROP, CAP_SYS_NICE);
+            let none = rustix::process::Rlimit { current: Some(0), maximum: Some(0) };
+            Ok(rustix::process::setrlimit(rustix::process::Resource::Rtprio, none)?)
+        });
+    }
+}
+
 /// Makes the command a process group of its own that the kernel kills when we die first.
 pub(crate) fn end_with_parent(command: &mut Command) {
     command.process_group(0);

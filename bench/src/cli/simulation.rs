@@ -108,6 +108,9 @@ pub(crate) struct ClusterOptions {
         help_heading = "Servers to start"
     )]
     pub(crate) scheduler_bin: PathBuf,
+    /// How often each server is measured, in alternating order. Results are medians with their ranges.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..), requires = "peer", conflicts_with = "find_max", help_heading = "Servers to start")]
+    pub(crate) rounds: u8,
     /// Members of each control plane.
     #[arg(long, default_value_t = 1, requires = "peer", help_heading = "Servers to start")]
     pub(crate) members: usize,
@@ -228,6 +231,7 @@ impl ClusterOptions {
             &["pod_churn", "token_interval"],
             "with --pods-per-node 0",
         )?;
+        given.refuse(!shape.is_load_test(), &["pod_size", "pod_template"], "with this --shape")?;
         given.refuse(shape.services == 0, &["endpoint_interval"], "with --services 0")?;
         given.refuse(
             !starts && !is_etcd,

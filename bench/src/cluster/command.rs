@@ -127,7 +127,7 @@ fn checkpoint(
     server: &ServerResult,
 ) -> Result<(), String> {
     let mut report = report.clone();
-    report.servers.push(server.clone());
+    report.add(server.clone());
     output::checkpoint(&options.json, &report)
 }
 
@@ -184,16 +184,21 @@ fn on_started_servers(
         report.settings.insert("controllers".to_owned(), versions.join(", ").into());
     }
     match_release(&mut peers, &programs.iter().map(Program::path).collect::<Vec<_>>())?;
-    for peer in peers.into_iter().take_while(|_| !interrupt::requested()) {
-        let peer = peer.with_large_quota();
+    let peers = Vec::from_iter(peers.into_iter().map(Peer::with_large_quota));
+    // Every other round goes backward, so that a drift of the host favours no server.
+    let turns = (0..options.rounds).flat_map(|round| {
+        let last = peers.len() - 1;
+        (0..=last).map(move |turn| if round % 2 == 0 { turn } else { last - turn })
+    });
+    for peer in turns.map(|turn| &peers[turn]).take_while(|_| !interrupt::requested()) {
         let facts = match options.api {
-            Api::Etcd => peer_info(&peer, options.members),
-            Api::Kubernetes => api_server_info(&peer),
+            Api::Etcd => peer_info(peer, options.members),
+            Api::Kubernetes => api_server_info(peer),
         };
         let is_kubernetes = options.api == Api::Kubernetes;
         // The heap and the backlog that one size leaves must not count against the next.
         let on_new_server = |size| {
-            let mut servers = Subject::start(testbed, &peer, is_kubernetes, "cluster")?;
+            let mut servers = Subject::start(testbed, peer, is_kubernetes, "cluster")?;
             let (members, target) = servers.address()?;
             let controllers = match &target {
                 Some(target) if !programs.is_empty() => {
@@ -219,7 +224,7 @@ fn on_started_servers(
         report.conditions = Some(testbed.record());
         let result =
             search(options, facts, |server| checkpoint(options, report, server), on_new_server);
-        report.servers.push(result.map_err(|error| format!("{}: {error}", peer.name))?);
+        report.add(result.map_err(|error| format!("{}: {error}", peer.name))?);
     }
     Ok(())
 }
@@ -269,8 +274,8 @@ fn search(
         notes.retain(|note| !result.notes.contains(note));
         result.notes.extend(notes);
         measurement.overloaded_by_nodes = search.fails.filter(|_| options.peer.is_empty());
-        measurement.verdict = options.objectives().judge(&measurement);
-        if options.find_max || options.peer.len() > 1 {
+        measurement.verdict = options.objectives().judge(&mut measurement);
+        if options.find_max || options.peer.len() > 1 || options.rounds > 1 {
             eprintln!("{}: {}", result.peer.name, text::headline(&measurement));
         }
         let costs = &measurement.costs;

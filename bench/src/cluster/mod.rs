@@ -4,5 +4,6 @@
 pub(crate) mod command;
 pub(crate) mod page;
 pub(crate) mod perfdash;
+mod rounds;
 mod search;
 pub(crate) mod text;

@@ -1,6 +1,8 @@
 //! The page of cluster simulations.
 
+use super::rounds::{self, worst_p99_us};
 use super::text::{self, count};
+use crate::compare::statistics::Spread;
 use crate::report::bars::ratio_text;
 use crate::report::html::{self, Cell, escape};
 use crate::report::latency;
@@ -9,7 +11,8 @@ use mainstay_generator::cluster::options::Scenario;
 use mainstay_generator::cluster::result::{
     Class, ClusterReport, Measurement, Outcome, ServerResult,
 };
-use mainstay_generator::cluster::verdict::{Objectives, p99_us};
+use mainstay_generator::cluster::verdict::Objectives;
+use mainstay_generator::result::histogram::SavedHistogram;
 use mainstay_generator::result::unit::Unit;
 use std::fmt::Write;
 
@@ -36,16 +39,19 @@ pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
     };
     let peers: Vec<_> = report.servers.iter().map(|server| server.peer.clone()).collect();
     let mut out = html::head(&title, &report.machine, &peers);
-    html::conditions(&mut out, report.conditions.as_ref());
     html::alarms(&mut out, violations);
     conclusions(&mut out, report);
-    table(&mut out, text::phases(report));
+    let shown =
+        Vec::from_iter(report.servers.iter().map(|server| (server, text::decisive(server).next())));
+    first_histogram(&mut out, report, &shown);
+    table(&mut out, rounds::totals(report));
+    doubts(&mut out, report);
+    html::conditions(&mut out, report.conditions.as_ref());
     html::paragraph(&mut out, &text::description(report));
-    if report.servers.iter().any(|server| server.measurements.len() > 1) {
+    table(&mut out, rounds::phases(report));
+    if searched && report.servers.iter().any(|server| server.measurements.len() > 1) {
         sizes(&mut out, report);
     }
-    let largest = |server| text::decisive(server).next();
-    let shown: Vec<_> = report.servers.iter().map(|server| (server, largest(server))).collect();
     latencies(&mut out, report, &shown);
     for server in &report.servers {
         text::decisive(server).for_each(|one| details(&mut out, report, server, one));
@@ -57,7 +63,7 @@ pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
     out
 }
 
-/// One card per server with its result, and everything that casts doubt on it.
+/// One card per server with its result.
 fn conclusions(out: &mut String, report: &ClusterReport) {
     let max_nodes = |server: &ServerResult| server.search.as_ref().map(|search| search.max_nodes);
     let is_lower_bound = |server: &ServerResult| {
@@ -74,11 +80,13 @@ fn conclusions(out: &mut String, report: &ClusterReport) {
                 ("Not measured".to_owned(), "")
             }
             _ if report.shape.has_real_controllers() => {
-                let complete = server.largest_holding().and_then(Measurement::all_phases);
-                match complete.map(|all| (all.cpu_seconds, all.seconds)) {
-                    Some((Some(cpu), _)) => (format!("{cpu:.1} s of CPU time"), ""),
-                    Some((None, seconds)) => (format!("{seconds:.1} s"), ""),
-                    None => ("Failed".to_owned(), " bad"),
+                let all = rounds::all_phases(server);
+                let cpu = Spread::of(all.iter().filter_map(|one| one.cpu_seconds));
+                let time = Spread::of(all.iter().map(|one| one.seconds));
+                match (cpu, time.filter(|_| server.largest_holding().is_some())) {
+                    (_, None) => ("Failed".to_owned(), " bad"),
+                    (Some(cpu), _) => (format!("{:.1} s of CPU time", cpu.median), ""),
+                    (None, Some(time)) => (format!("{:.1} s", time.median), ""),
                 }
             }
             (Some(nodes), _) => {
@@ -114,20 +122,18 @@ fn conclusions(out: &mut String, report: &ClusterReport) {
         out.push_str("</div>");
     }
     out.push_str("</div>\n");
+}
+
+/// Everything that casts doubt on the results.
+fn doubts(out: &mut String, report: &ClusterReport) {
     for server in &report.servers {
         let name = &server.peer.name;
         for one in text::decisive(server) {
-            let warning = |text| format!("{name}, {} nodes: {text}.", count(one.nodes));
-            html::alarms(out, &one.verdict.warnings.iter().map(warning).collect::<Vec<_>>());
+            let warning = |text: &String| format!("{name}, {} nodes: {text}.", count(one.nodes));
+            html::alarms(out, &text::warnings(server, one).iter().map(warning).collect::<Vec<_>>());
         }
         server.notes.iter().for_each(|note| html::paragraph(out, &format!("{name}: {note}")));
     }
-}
-
-/// The worst p99 of a class's rows.
-fn worst_p99_us(measurement: &Measurement, class: Class) -> f64 {
-    let rows = measurement.rows.iter().filter(|row| row.class == class);
-    rows.map(p99_us).fold(0.0, f64::max)
 }
 
 fn sorted(server: &ServerResult) -> Vec<&Measurement> {
@@ -149,7 +155,7 @@ fn sizes(out: &mut String, report: &ClusterReport) {
     };
     html::heading(out, "By cluster size");
     let latency = |class, title| {
-        let mut plot = plot(Axis::latency(), &|one| Some(worst_p99_us(one, class)));
+        let mut plot = plot(Axis::latency(), &|one| Some(worst_p99_us(one, class).unwrap_or(0.0)));
         plot.limit = Some(report.objectives.limit_us(class));
         plot.card(title, "p99 of the slowest row; a size where over 1 % failed has no point")
     };
@@ -175,7 +181,7 @@ fn sizes(out: &mut String, report: &ClusterReport) {
         "Loader cores",
     ];
     let row = |server: &ServerResult, one: &Measurement| {
-        let p99 = |class| match worst_p99_us(one, class) {
+        let p99 = |class| match worst_p99_us(one, class).unwrap_or(0.0) {
             0.0 => Cell::plain("–"),
             value if value.is_finite() => Cell::bad_if(
                 value > report.objectives.limit_us(class),
@@ -209,6 +215,43 @@ fn sizes(out: &mut String, report: &ClusterReport) {
     html::table(out, &columns, rows);
 }
 
+/// The latencies of all rounds of each server's size, and the timeline of the round that is shown.
+fn subjects<'a>(
+    shown: &[(&'a ServerResult, Option<&'a Measurement>)],
+    class: Class,
+) -> Vec<latency::Subject<'a>> {
+    let subject =
+        |(colour, (server, one)): (usize, &(&'a ServerResult, Option<&'a Measurement>))| {
+            let one = (*one)?;
+            let mut histogram = SavedHistogram::default();
+            server.rounds(one.nodes).for_each(|round| histogram.add(&round.histogram(class)));
+            Some(latency::Subject {
+                name: format!("{}, {} nodes", server.peer.name, count(one.nodes)),
+                colour,
+                histogram,
+                timeline: if class == Class::Write {
+                    &one.write_timeline
+                } else {
+                    &one.watch_timeline
+                },
+            })
+        };
+    shown.iter().enumerate().filter_map(subject).collect()
+}
+
+fn first_histogram(
+    out: &mut String,
+    report: &ClusterReport,
+    shown: &[(&ServerResult, Option<&Measurement>)],
+) {
+    let (class, title) = if report.shape.has_real_controllers() {
+        (Class::Startup, "Pod startup")
+    } else {
+        (Class::Write, "Writes")
+    };
+    latency::opening(out, title, &subjects(shown, class));
+}
+
 /// Distributions and timelines of one measurement per server.
 fn latencies(
     out: &mut String,
@@ -232,13 +275,7 @@ fn latencies(
         );
     }
     for (class, title) in [(Class::Write, "Writes"), (Class::Watch, "Watch delivery")] {
-        let subjects = present().map(|(colour, server, one)| latency::Subject {
-            name: format!("{}, {} nodes", server.peer.name, count(one.nodes)),
-            colour,
-            histogram: one.histogram(class),
-            timeline: if class == Class::Write { &one.write_timeline } else { &one.watch_timeline },
-        });
-        let subjects: Vec<_> = subjects.collect();
+        let subjects = subjects(shown, class);
         if subjects.iter().all(|subject| subject.timeline.is_empty()) {
             continue;
         }
@@ -246,13 +283,11 @@ fn latencies(
         let names: Vec<_> = subjects.iter().map(|subject| subject.name.as_str()).collect();
         html::paragraph(out, &names.join("; "));
         let [over_time, throughput] = latency::timelines(&subjects, &marks);
-        let cards = [
-            latency::histograms(&subjects),
-            latency::percentiles(&subjects),
-            over_time,
-            throughput,
-        ];
-        html::cards(out, &cards);
+        // The page begins with those of the writes.
+        if class != Class::Write {
+            html::cards(out, &[latency::histograms(&subjects), latency::percentiles(&subjects)]);
+        }
+        html::cards(out, &[over_time, throughput]);
     }
 }
 
@@ -263,8 +298,8 @@ fn details(out: &mut String, report: &ClusterReport, server: &ServerResult, one:
     html::definitions(out, text::details(report, one));
 }
 
-fn table(out: &mut String, table: text::Table) {
+fn table(out: &mut String, table: text::Table<'_>) {
     if !table.rows.is_empty() {
-        html::table(out, table.columns, table.rows.into_iter());
+        html::table(out, &table.columns, table.rows.into_iter());
     }
 }

@@ -13,7 +13,8 @@ pub(crate) fn perfdash(report: &ClusterReport) -> PerfData {
             ("Server", server.peer.name.clone()),
             ("Shape", text::shape_name(&report.shape).to_owned()),
         ]);
-        for one in server.measurements.iter().filter(|one| one.outcome() != Outcome::NotMeasured) {
+        let rounds = (1..).zip(&server.measurements);
+        for (round, one) in rounds.filter(|(_, one)| one.outcome() != Outcome::NotMeasured) {
             let mark = if one.has_short_window() { " (short)" } else { "" };
             if one.is_judged_by_slos() {
                 labels.insert("Window", format!("{:.0}s{mark}", one.window_seconds))
@@ -22,6 +23,7 @@ pub(crate) fn perfdash(report: &ClusterReport) -> PerfData {
             };
             let mut labels = labels.clone();
             labels.insert("Nodes", one.nodes.to_string());
+            labels.extend(server.has_rounds().then(|| ("Round", format!("{round}"))));
             measurement(&mut all, &labels, one, &report.objectives);
         }
         if let Some(search) = server.search.as_ref().filter(|_| labels.contains_key("Window")) {

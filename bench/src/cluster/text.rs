@@ -1,25 +1,27 @@
 //! The results of cluster simulations in words and tables, which the terminal and the page both show.
 
+use super::rounds;
 use crate::report::html::{self, Cell};
 use mainstay_generator::cluster::options::{Api, Scenario};
 use mainstay_generator::cluster::result::{
-    Class, ClusterReport, Fault, Measurement, Outcome, PhaseResult, RowResult, ServerResult,
+    Class, ClusterReport, Fault, Measurement, Outcome, RowResult, ServerResult,
 };
 use mainstay_generator::cluster::shape::{Shape, ShapeName};
 use mainstay_generator::cluster::verdict::{Objectives, loader_lag, p99_us};
+use mainstay_generator::result::identity::distinct;
 use mainstay_generator::result::summary::{grouped, microseconds, printable};
 use mainstay_generator::result::unit::Unit;
 use std::fmt::Write;
 use std::time::Duration;
 
-pub(super) struct Table {
-    pub(super) columns: &'static [&'static str],
+pub(super) struct Table<'a> {
+    pub(super) columns: Vec<&'a str>,
     pub(super) rows: Vec<Vec<Cell>>,
 }
 
-impl Table {
+impl Table<'_> {
     fn lines(self) -> Vec<String> {
-        html::text_table(self.columns, self.rows.into_iter())
+        html::text_table(&self.columns, self.rows.into_iter())
     }
 }
 
@@ -74,7 +76,20 @@ pub(super) fn headline(measurement: &Measurement) -> String {
 /// The conclusion for one server.
 pub(super) fn conclusion(server: &ServerResult) -> String {
     let Some(search) = &server.search else {
-        return server.measurements.iter().map(headline).collect::<Vec<_>>().join("; ");
+        let rounds = server.measurements.len();
+        let failed = server.measurements.iter().filter(|one| !one.verdict.holds).count();
+        return match decisive(server).last() {
+            Some(one) if rounds == 1 => headline(one),
+            Some(one) if failed > 0 => format!("in {failed} of {rounds} rounds, {}", headline(one)),
+            Some(one) if one.is_judged_by_slos() => {
+                format!("in all {rounds} rounds, {}", headline(one))
+            }
+            Some(one) => format!(
+                "in all {rounds} rounds, {} nodes went through all phases",
+                count(one.nodes)
+            ),
+            None => String::new(),
+        };
     };
     let mark = decisive(server).next().map(window_mark).unwrap_or_default();
     match (search.max_nodes, &search.lower_bound_because) {
@@ -113,8 +128,9 @@ pub(super) fn description(report: &ClusterReport) -> String {
             Some(format!("{what} every {} s", period.as_secs_f64()))
         }
     };
+    let pods = shape.pods().map(|pods| format!(" ({pods})")).unwrap_or_default();
     let parts = [
-        Some(format!("Shape {}. Per node: {} pods", shape_name(shape), shape.pods_per_node)),
+        Some(format!("Shape {}. Per node: {} pods{pods}", shape_name(shape), shape.pods_per_node)),
         (report.api == Api::Kubernetes).then(|| {
             let follow = shape.watches_follow_pods && !shape.has_real_controllers();
             let more = if follow { " and those of its pods' volumes" } else { "" };
@@ -213,7 +229,7 @@ pub(super) fn lease_gap(measurement: &Measurement) -> Option<String> {
 }
 
 /// The requests and events of a measurement. The p99 includes the failures.
-pub(super) fn rows(measurement: &Measurement, objectives: &Objectives) -> Table {
+pub(super) fn rows(measurement: &Measurement, objectives: &Objectives) -> Table<'static> {
     const COLUMNS: &[&str] = &["", "completed", "failed", "p50", "p99", "max", "p99 limit", ""];
     let shown = if measurement.is_judged_by_slos() { COLUMNS } else { &COLUMNS[..6] };
     let cells = |row: &RowResult| {
@@ -234,58 +250,7 @@ pub(super) fn rows(measurement: &Measurement, objectives: &Objectives) -> Table 
         ];
         cells.into_iter().take(shown.len()).collect()
     };
-    Table { columns: shown, rows: measurement.rows.iter().map(cells).collect() }
-}
-
-/// Each phase with real controllers, and then all of them, for each server.
-pub(super) fn phases(report: &ClusterReport) -> Table {
-    let columns = &[
-        "Server",
-        "Phase",
-        "Time",
-        "Pods/s",
-        "Startup p50",
-        "Startup p99",
-        "CPU time",
-        "Memory",
-        "To disk",
-        "Controllers' CPU",
-    ];
-    let row = |colour, server: &ServerResult, name: &str, phase: &PhaseResult| {
-        let seconds = |value: f64| format!("{value:.1} s");
-        let bytes = |value| Unit::Bytes.format(value);
-        let startup = |value| (phase.pods_started > 0).then(|| microseconds(value));
-        let figures = [
-            Some(name.to_owned()),
-            Some(seconds(phase.seconds)),
-            Some(grouped(phase.pods_per_second(), 0)),
-            startup(phase.pod_startup.p50_us),
-            startup(phase.pod_startup.p99_us),
-            phase.cpu_seconds.map(seconds),
-            phase.resident_peak_bytes.map(bytes),
-            phase.written_bytes.map(bytes),
-            phase.controllers_cpu_seconds.map(seconds),
-        ];
-        let cells = figures.map(|text| Cell::plain(text.unwrap_or_else(|| "-".to_owned())));
-        [Cell::plain(&server.peer.name).with_colour(colour)].into_iter().chain(cells).collect()
-    };
-    let measured = || {
-        let servers = report.servers.iter().enumerate();
-        servers.filter_map(|(colour, server)| Some((colour, server, server.measurements.first()?)))
-    };
-    let mut rows = Vec::new();
-    for (index, phase) in report.shape.phases.iter().enumerate() {
-        rows.extend(measured().filter_map(|(colour, server, one)| {
-            Some(row(colour, server, phase.name(), one.phases.get(index)?))
-        }));
-    }
-    let complete = measured().filter(|(.., one)| one.aborted.is_none());
-    rows.extend(
-        complete.filter_map(|(colour, server, one)| {
-            Some(row(colour, server, "all", &one.all_phases()?))
-        }),
-    );
-    Table { columns, rows }
+    Table { columns: shown.to_vec(), rows: measurement.rows.iter().map(cells).collect() }
 }
 
 /// The details of a measurement beside its rows.
@@ -410,6 +375,11 @@ pub(super) fn decisive(server: &ServerResult) -> impl Iterator<Item = &Measureme
     server.largest_holding().into_iter().chain(server.smallest_failing())
 }
 
+/// The warnings of all rounds of a measurement's size.
+pub(super) fn warnings(server: &ServerResult, of: &Measurement) -> Vec<String> {
+    distinct(server.rounds(of.nodes).flat_map(|one| one.verdict.warnings.iter().cloned()))
+}
+
 /// The report for a terminal.
 pub(crate) fn report(report: &ClusterReport) -> String {
     let mut lines = vec![description(report)];
@@ -421,15 +391,17 @@ pub(crate) fn report(report: &ClusterReport) -> String {
                 format!("{}: {}", server.peer.name, headline(measurement)),
             ]);
             lines.extend(rows(measurement, &report.objectives).lines());
-            let warnings =
-                measurement.verdict.warnings.iter().map(|text| ("warning", text.clone()));
+            let warnings = warnings(server, measurement).into_iter().map(|text| ("warning", text));
             let details = details(report, measurement).into_iter().chain(warnings);
             lines.extend(details.map(|(name, text)| format!("  {name:<8} {text}")));
         }
         lines.extend(server.notes.iter().map(|note| format!("  note     {note}")));
     }
     lines.push(String::new());
-    lines.extend(phases(report).lines());
+    for table in [rounds::phases(report), rounds::totals(report)] {
+        let table = table.lines();
+        lines.extend(table.iter().cloned().chain(table.first().map(|_| String::new())));
+    }
     for server in &report.servers {
         lines.push(format!("{}: {}", server.peer.name, conclusion(server)));
         lines.extend(first_to_give_way(server).map(|text| format!("  {text}")));

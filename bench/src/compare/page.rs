@@ -28,9 +28,16 @@ pub(crate) fn page(comparison: &Comparison, saved: &[SavedRun], record: Option<&
         members => format!("{}, clusters of {members}, side by side", names.join(" and ")),
     };
     let mut out = html::head(&title, &comparison.facts, &comparison.peers);
-    html::conditions(&mut out, record);
     html::alarms(&mut out, &validity_warnings(comparison));
     short(&mut out, comparison);
+    if let Some(load @ (workload, clients)) = loads(comparison).next() {
+        let subject = |(colour, name): (usize, &&str)| {
+            Subject::of_rounds(name, colour, &rounds(comparison, saved, name, load))
+        };
+        let subjects = Vec::from_iter(names.iter().enumerate().map(subject));
+        latency::opening(&mut out, &load_label(workload, clients), &subjects);
+    }
+    html::conditions(&mut out, record);
     if record.is_some() {
         against_the_floor(&mut out, comparison, saved);
     }
@@ -71,7 +78,8 @@ fn validity_warnings(comparison: &Comparison) -> Vec<String> {
             grouped(unsent as f64, 0)
         ));
     }
-    let limited = comparison.runs.iter().filter(|run| warnings::loader_was_the_limit(&run.figures));
+    let limited =
+        comparison.runs.iter().filter(|run| warnings::generator_limit(&run.figures).is_some());
     if let limited @ 1.. = limited.count() {
         texts.push(format!(
             "The load generator was the limit in {limited} runs, which understate their server."

@@ -41,7 +41,7 @@ pub(crate) fn head(title: &str, machine: &MachineInfo, peers: &[PeerInfo]) -> St
     out
 }
 
-/// The conditions of the measurements, if they are known. They belong below the head.
+/// The conditions of the measurements, if they are known.
 pub(crate) fn conditions(out: &mut String, record: Option<&Record>) {
     if let Some(record) = record {
         definitions(out, record.details());

@@ -1,6 +1,6 @@
 //! The charts of one load on several servers: distribution, percentiles, and course over time.
 
-use super::html::Card;
+use super::html::{self, Card};
 use super::plot::{Axis, Plot, Series};
 use crate::compare::comparison::CurvePoint;
 use crate::compare::statistics::Spread;
@@ -25,6 +25,14 @@ impl<'a> Subject<'a> {
             rounds.iter().max_by(|one, other| one.latency.p99_us.total_cmp(&other.latency.p99_us));
         let timeline = worst.map_or(&[][..], |run| &run.details.timeline);
         Self { name: name.to_owned(), colour, histogram, timeline }
+    }
+}
+
+/// The charts that follow a page's verdict. `what` has these latencies.
+pub(crate) fn opening(out: &mut String, what: &str, subjects: &[Subject<'_>]) {
+    if subjects.iter().any(|subject| !subject.histogram.0.is_empty()) {
+        html::subheading(out, what);
+        html::cards(out, &[histograms(subjects), percentiles(subjects)]);
     }
 }
 

@@ -160,9 +160,9 @@ impl Findings {
         let name = &own.peer.name;
         self.check_events(own);
         let is_measured = |one: &&Measurement| one.outcome() != Outcome::NotMeasured;
-        let common = base.measurements.iter().filter(is_measured).filter_map(|base| {
-            Some([own.measurements.iter().find(|own| own.nodes == base.nodes)?, base])
-        });
+        let sizes = base.measurements.iter().filter(is_measured).map(|one| one.nodes);
+        let common =
+            sizes.filter_map(|nodes| Some([median_round(own, nodes)?, median_round(base, nodes)?]));
         let searches =
             own.search.as_ref().zip(base.search.as_ref()).filter(|(_, base)| base.max_nodes > 0);
         // Near its limit, a search may miss a size that the other held, and still pass.
@@ -446,4 +446,14 @@ impl Thresholds {
         findings.violations = distinct(findings.violations.into_iter());
         Ok(findings)
     }
+}
+
+/// The round of a size whose server took the median CPU time, or one that failed.
+fn median_round(server: &ServerResult, nodes: u64) -> Option<&Measurement> {
+    let seconds = |one: &Measurement| {
+        one.costs.server.as_ref().map_or(0.0, |cost| cost.cpu_cores * one.window_seconds)
+    };
+    let mut rounds = Vec::from_iter(server.rounds(nodes));
+    rounds.sort_by(|one, other| seconds(one).total_cmp(&seconds(other)));
+    rounds.iter().find(|one| !one.verdict.holds).or(rounds.get(rounds.len() / 2)).copied()
 }

@@ -15,7 +15,7 @@ use mainstay_generator::result::histogram::SavedHistogram;
 use mainstay_generator::result::metrics::FirstMetrics;
 use mainstay_generator::result::saved::{Details, RunResult};
 use mainstay_generator::result::unit::Unit;
-use mainstay_generator::result::warnings::warnings;
+use mainstay_generator::result::warnings::{generator_limit, warnings};
 use mainstay_generator::servers::fleet::Fleet;
 use mainstay_generator::servers::peer::Peer;
 use mainstay_generator::servers::server::Server;
@@ -297,16 +297,11 @@ impl Ended {
         };
         let mut figures = Figures::of(&job.plan, &finished, self.loader_cpu);
         figures.asked.workload = job.name;
-        let costs = self.window.costs(figures.operations);
+        let mut costs = self.window.costs(figures.operations);
+        costs.host.set_generator_limit(generator_limit(&figures));
         let (timeline, samples) = span.course(self.length);
         let mut details = Details {
-            warnings: [
-                warnings(&figures),
-                by_endpoint.warnings(),
-                costs.host.warnings(),
-                Vec::from_iter(costs.other_processes_warning()),
-            ]
-            .concat(),
+            warnings: [warnings(&figures), by_endpoint.warnings(), costs.host.warnings()].concat(),
             settings: job.settings(),
             phase: Some(PhaseDetails { name: self.phase, work, recovered, samples }),
             histogram: Some(SavedHistogram(finished.measures.latencies)),

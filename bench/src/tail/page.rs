@@ -147,13 +147,7 @@ pub(crate) fn sections(out: &mut String, runs: &[SavedRun]) {
     for (title, rows) in loads(runs) {
         let runs: Vec<_> = rows.iter().flat_map(|row| row.runs.iter().copied()).collect();
         html::heading(out, &title);
-        let costs = runs.iter().map(|run| &run.details.costs);
-        let busiest = costs
-            .reduce(|one, other| if other.other_cores > one.other_cores { other } else { one });
-        let warning = busiest.and_then(|costs| costs.other_processes_warning());
-        html::alarms(out, warning.map(|text| format!("In the worst phase, {text}.")).as_slice());
-        let disturbed = runs.iter().filter(|run| run.details.costs.host.disturbed);
-        let disturbed = disturbed.flat_map(|run| run.details.costs.host.warnings_of(&run.name()));
+        let disturbed = runs.iter().flat_map(|run| run.details.costs.host.warnings_of(&run.name()));
         html::alarms(out, &distinct(disturbed));
         html::paragraph(
             out,

@@ -37,6 +37,47 @@ fn the_search_reports_a_lower_bound_or_the_first_violation() {
 }
 
 #[test]
+fn rounds_alternate_and_give_ranges_below_the_first_histogram() {
+    if !has("etcd") {
+        return;
+    }
+    let files = scratch("test-rounds");
+    let rounds = "--peer one=etcd:etcd --peer two=etcd:etcd --nodes 2 --pods-per-node 2 --rounds 2";
+    let printed =
+        bench_in(&files, 0, &format!("{SMALL} {rounds} --json run.json --output run.html"));
+    assert!(printed.contains("two: in all 2 rounds, 2 nodes hold"), "{printed}");
+    assert!(
+        printed.lines().any(|line| line.contains("Cores") && line.matches(" to ").count() == 2),
+        "{printed}"
+    );
+    let report = read_json(&files.path().join("run.json"));
+    let began = [(0, 0), (1, 0), (1, 1), (0, 1)].map(|(server, round)| {
+        report["servers"][server]["measurements"][round]["began_unix_seconds"].as_f64().unwrap()
+    });
+    assert!(began.is_sorted(), "{began:?}");
+    let page = std::fs::read_to_string(files.path().join("run.html")).unwrap();
+    let places =
+        ["SLOs held", "Latency histogram", "<table", "<dl"].map(|part| page.find(part).unwrap());
+    assert!(places.is_sorted(), "{places:?}");
+    bench_in(&files, 0, "report run.json --min-nodes 2");
+}
+
+#[test]
+fn a_wrong_pod_template_is_named() {
+    let files = scratch("test-template");
+    for (text, reason) in [
+        ("kind: Deployment\napiVersion: apps/v1", "Deployment"),
+        ("spec: {containers: [{name: a, imag: b}]}", "imag"),
+        ("metadata: {name: a}", "no containers"),
+        ("kind: Pod\n---\nkind: Pod", "more than one document"),
+    ] {
+        std::fs::write(files.path().join("pod.yaml"), text).unwrap();
+        let printed = bench_in(&files, 2, "cluster --pod-template pod.yaml");
+        assert!(printed.contains(reason), "{text}: {printed}");
+    }
+}
+
+#[test]
 fn a_search_on_a_running_server_names_the_size_that_overloaded_it() {
     let Some(server) = etcd("test-running") else { return };
     let files = scratch("test-running-files");

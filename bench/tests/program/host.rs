@@ -16,7 +16,7 @@ fn etcdctl(server: &Server, words: &str) -> bool {
 }
 
 #[test]
-fn a_server_that_reads_its_disk_is_reported() {
+fn the_direct_reads_of_a_server_are_recorded_and_are_no_disturbance() {
     let Some(server) = etcd("test-reads") else { return };
     // A tmpfs would not be read from a disk.
     let directory = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
@@ -31,13 +31,50 @@ fn a_server_that_reads_its_disk_is_reported() {
     let printed = bench_in(&files, 0, &format!("{load} --server-pids {}", reader.id()));
     reader.kill().unwrap();
     reader.wait().unwrap();
-    assert!(printed.contains("from disk"), "{printed}");
+    assert!(!printed.contains("from disk") || printed.contains("major faults"), "{printed}");
     let run = read_json(&files.path().join("run.json"));
     assert!(run["host"]["read_bytes"].as_u64() >= Some(8 << 20), "{}", run["host"]);
 
     let series = run["metrics"][address]["series"].as_object().unwrap();
     let (_, puts) = series.iter().find(|(name, _)| name.ends_with("mvcc_put_total")).unwrap();
     assert!(puts[1].as_f64().unwrap() - puts[0].as_f64().unwrap() >= 60.0, "{puts}");
+}
+
+#[test]
+fn a_run_stops_below_the_quota_and_leaves_an_alarm_that_it_finds() {
+    if !has("etcd") || !has("etcdctl") {
+        return;
+    }
+    let peer = Peer::parse("etcd=etcd:etcd --quota-backend-bytes=16777216").unwrap();
+    let server = Server::start(&peer.locate().unwrap(), scratch("test-quota")).unwrap();
+    let files = scratch("test-quota-files");
+    let address = server.endpoint().authority();
+    let load = format!(
+        "etcd --endpoints {address} --value-size 20000 --clients 4 --rate 150 --total 2500"
+    );
+    let printed = bench_in(&files, 1, &load);
+    assert!(printed.contains("stopping, because") && printed.contains("quota of 16"), "{printed}");
+    assert!(etcdctl(&server, "put a b"));
+
+    let fill = format!("put a {}", "b".repeat(100_000));
+    assert!((0..200).any(|_| !etcdctl(&server, &fill)));
+    assert!(bench_in(&files, 1, &load).contains("alarm disarm"));
+    assert!(!etcdctl(&server, "put a b"));
+}
+
+#[test]
+fn no_server_that_the_benchmark_starts_can_raise_its_priority() {
+    if !has("etcd") || !has("chrt") {
+        return;
+    }
+    let files = scratch("test-priority");
+    write_server(&files, "chrt --fifo 1 true; echo $? >status");
+    bench_in(
+        &files,
+        0,
+        "data --keys 10 --clients 1 --settle 1s --rewrite 0s --peer one=etcd:./server",
+    );
+    assert_eq!(std::fs::read_to_string(files.path().join("status")).unwrap(), "1\n");
 }
 
 #[test]

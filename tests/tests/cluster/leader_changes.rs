@@ -104,7 +104,7 @@ fn a_hundred_nodes_lose_no_request_and_no_event_in_fifty_moves() {
     let of_startup = server_errors();
     let mut nodes = Command::new(mainstay_bench());
     nodes
-        .args(["cluster", "--nodes=100", "--duration=40s", "--pod-churn=20"])
+        .args(["cluster", "--nodes=100", "--pod-size=10", "--duration=40s", "--pod-churn=20"])
         .args(["--request-slo=20s", "--watch-slo=20s", "--json"])
         .arg(&report)
         .env("KUBECONFIG", cluster.data(0).join("admin.kubeconfig"));

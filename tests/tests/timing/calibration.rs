@@ -133,7 +133,7 @@ fn measure(arguments: &[String]) -> Figures {
             add(format!("{resource}: bytes"), event.bytes);
         }
     }
-    assert!((9_500..11_000).contains(&largest_pod), "a pod has {largest_pod} bytes");
+    assert!((29_000..33_000).contains(&largest_pod), "a pod has {largest_pod} bytes");
     assert!((3000.0..4000.0).contains(&pods), "{pods} pods: {printed}");
     figures.into_iter().map(|(name, total)| (name, total / pods)).collect()
 }

@@ -134,6 +134,10 @@ async fn records_under(client: Rc<EtcdClient>, prefix: String) -> Result<Vec<Str
 impl Scope for KeyScope {
     type Client = Rc<EtcdClient>;
 
+    fn members(&self) -> &[Endpoint] {
+        &self.endpoints
+    }
+
     /// Prefers the first endpoint that responds, since a load may be aimed at a stalled member.
     async fn connect(&self) -> Result<Rc<EtcdClient>, CallError> {
         let mut endpoints = self.endpoints.clone();

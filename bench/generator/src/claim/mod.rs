@@ -7,12 +7,14 @@
 
 pub mod keys;
 pub(crate) mod objects;
+mod quota;
 mod record;
 
-use crate::load::grpc::CallError;
+use crate::load::grpc::{CallError, Endpoint};
 use crate::load::runtime::block_on;
 use crate::result::summary::printable;
 use crate::{interrupt, limits};
+use quota::Quotas;
 pub(crate) use record::Area;
 use record::{Record, Stored};
 use std::collections::BTreeSet;
@@ -25,6 +27,9 @@ use tokio::sync::oneshot;
 #[expect(async_fn_in_trait, reason = "each future stays on the thread that made it")]
 pub trait Scope: Clone + Display + Send + 'static {
     type Client;
+
+    /// The etcd members that store it, if the run knows them.
+    fn members(&self) -> &[Endpoint];
 
     async fn connect(&self) -> Result<Self::Client, CallError>;
 
@@ -95,6 +100,8 @@ pub(crate) enum Refusal {
     Overlap(String),
     #[error("a run with {0} shards has left its data there; repeat its --shard to remove that")]
     Shards(u64),
+    #[error("{0}")]
+    Full(String),
     #[error(transparent)]
     Failed(#[from] CallError),
 }
@@ -115,7 +122,8 @@ pub struct Claim<S> {
     scope: S,
     record: Record,
     is_inherited: bool,
-    renewer: (oneshot::Sender<()>, JoinHandle<()>),
+    /// One renews the record, and one guards the quota. Each ends when its sender is dropped.
+    threads: [(oneshot::Sender<()>, JoinHandle<()>); 2],
 }
 
 impl<S: Scope> Claim<S> {
@@ -133,13 +141,14 @@ impl<S: Scope> Claim<S> {
         {
             return Err(Refusal::Foreign(name));
         }
+        let quotas = Box::pin(Quotas::read(scope.members())).await.map_err(Refusal::Full)?;
         let version = earlier.as_ref().map_or(0, |earlier| earlier.version);
         if !Box::pin(scope.write(&client, &record.renewed(), version)).await? {
             return Err(Refusal::Active);
         }
-        let renewer = start_renewer(scope.clone(), record.clone());
+        let threads = [start_renewer(scope.clone(), record.clone()), quotas.guard()];
         let mut claim =
-            Self { scope: scope.clone(), record, is_inherited: earlier.is_some(), renewer };
+            Self { scope: scope.clone(), record, is_inherited: earlier.is_some(), threads };
         // Each run writes before it looks, so at least one of two sees the other.
         let refusal = match Box::pin(scope.overlap(&client, intent.shards)).await {
             Ok(None) => {
@@ -168,7 +177,10 @@ impl<S: Scope> Claim<S> {
             let scope = numbered(number);
             match Box::pin(Self::acquire(&scope, intent)).await {
                 Ok(claim) => return Ok((number, claim)),
-                Err(refusal) if number == count || matches!(refusal, Refusal::Failed(_)) => {
+                Err(refusal)
+                    if number == count
+                        || matches!(refusal, Refusal::Failed(_) | Refusal::Full(_)) =>
+                {
                     return Err(refusal.of(&scope));
                 }
                 Err(refusal) => eprintln!("not using {scope}: {refusal}"),
@@ -204,9 +216,11 @@ impl<S: Scope> Claim<S> {
     }
 
     async fn release(self, client: &S::Client, has_data: bool) -> Result<(), CallError> {
-        let Self { scope, record, renewer: (stop, thread), .. } = self;
-        drop(stop);
-        drop(thread.join());
+        let Self { scope, record, threads, .. } = self;
+        for (stop, thread) in threads {
+            drop(stop);
+            drop(thread.join());
+        }
         let version = own_version(&scope, client, &record).await?.ok_or(LOST)?;
         if has_data {
             scope.write(client, &record.released(), version).await?.then_some(()).ok_or(LOST)

@@ -127,6 +127,10 @@ impl ObjectScope {
 impl Scope for ObjectScope {
     type Client = SetupClient;
 
+    fn members(&self) -> &[crate::load::grpc::Endpoint] {
+        &[]
+    }
+
     async fn connect(&self) -> Result<SetupClient, CallError> {
         let client = Rc::new(Client::lazy(&self.target, &self.members, 0, JSON));
         Ok(SetupClient { client, timeout: self.timeout })

@@ -4,7 +4,8 @@
 
 use super::backend::{Backend, Source, Stream, WatchMessage};
 use super::layout::{Object, Pod};
-use super::objects::{NAMESPACE_PREFIX, Objects, SOME_UID, node_name, pod_named};
+use super::objects::{NAMESPACE_PREFIX, Objects, SOME_UID, node_name};
+use super::pods::Found;
 use super::recorder::Recorder;
 use super::request::{Change, List, Phase, Request, Watched};
 use crate::claim::Area;
@@ -253,9 +254,21 @@ impl Backend for EtcdBackend {
                     .filter(|(key, _)| key.get(prefix.len()..).is_some_and(is_of_shard))
                 {
                     let key = String::from_utf8_lossy(&key).into_owned();
-                    let pod =
-                        key.rsplit('/').next().filter(|_| directory == "pods").and_then(pod_named);
-                    pods.extend(pod.filter(|pod| self.objects.layout.contains(*pod)));
+                    let found = key.rsplit_once('/').filter(|_| directory == "pods").and_then(
+                        |(above, name)| {
+                            let namespace =
+                                self.objects.namespace_number(above.rsplit('/').next()?)?;
+                            self.objects.pod_named(namespace, name)
+                        },
+                    );
+                    match found {
+                        Some(Found::Known(pod)) => pods.push(pod),
+                        Some(Found::Surplus) => {
+                            self.clients[0].delete_keys(&key, <[u8]>::is_empty).await?;
+                            continue;
+                        }
+                        None => {}
+                    }
                     self.revisions.borrow_mut().insert(key, revision);
                 }
             }
@@ -322,7 +335,7 @@ impl Backend for EtcdBackend {
             }
             Request::RemovePod(pod) => ("pods", self.pod_location(pod), None),
             Request::Event(pod, reason) => {
-                let location = (objects.layout.namespace_of(pod), objects.event_name(pod, reason));
+                let location = (objects.layout.namespace_of(pod), objects.event_name(pod));
                 ("events", location, Some(objects.event(pod, reason)))
             }
             Request::Update(object, change) => {

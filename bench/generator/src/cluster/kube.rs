@@ -6,6 +6,7 @@ use super::layout::{Object, Pod};
 use super::objects::{self, GRACE_SECONDS, Identified, Objects, node_name};
 use super::options::Identity;
 use super::pod_events::{PodEvent, Watcher};
+use super::pods::Found;
 use super::recorder::Recorder;
 use super::request::{Change, List, Request, Watched};
 use crate::claim::Area;
@@ -376,20 +377,21 @@ impl KubeBackend {
             self.each(&objects.collection(namespace, "apps/v1", resource), "", visit).await?;
         }
         let pods = objects.collection(namespace, "v1", "pods");
-        let mut unstarted = Vec::new();
-        let ours =
-            |name: &str| objects::pod_named(name).filter(|pod| objects.layout.contains(*pod));
-        let adopt = |name: &str, uid: &str| {
-            if let Some(pod) = ours(name) {
-                objects.set_uid(Identified::Pod(pod), uid);
-                running.push(pod);
-            }
-        };
-        self.each(&pods, "status.phase=Running", adopt).await?;
-        let collect =
-            |name: &str, _: &str| unstarted.extend(ours(name).map(|_| format!("{pods}/{name}")));
-        self.each(&pods, "status.phase!=Running", collect).await?;
-        setup_client.delete_all(unstarted.into_iter()).await
+        let mut unwanted = Vec::new();
+        for is_running in [true, false] {
+            let adopt = |name: &str, uid: &str| match objects.pod_named(namespace, name) {
+                Some(Found::Known(pod)) if is_running => {
+                    objects.set_uid(Identified::Pod(pod), uid);
+                    running.push(pod);
+                }
+                Some(_) => unwanted.push(format!("{pods}/{name}")),
+                _ => {}
+            };
+            let selector =
+                if is_running { "status.phase=Running" } else { "status.phase!=Running" };
+            self.each(&pods, selector, adopt).await?;
+        }
+        setup_client.delete_all(unwanted.into_iter()).await
     }
 
     /// Visits the name and UID of each object that a field selector matches.

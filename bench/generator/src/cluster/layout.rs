@@ -343,11 +343,24 @@ impl Layout {
         Some(Deployment { namespace, number: number as u32 })
     }
 
+    /// The number of a pod among those of its Deployment, unless it is placed.
+    pub(super) fn replica_number(&self, pod: Pod) -> Option<u64> {
+        let deployment = self.deployment_of(pod).filter(|_| pod.slot() != PLACED_SLOT)?;
+        Some(self.position(pod.node, pod.slot()) - self.extent(deployment).positions.start)
+    }
+
+    /// The pod with this [number](Self::replica_number), if there is one.
+    pub(super) fn replica(&self, of: Deployment, number: u64) -> Option<Pod> {
+        let is_known = of.namespace < self.namespaces()
+            && of.number < deployment_count(self.namespace_positions(of.namespace));
+        let position = is_known.then(|| self.extent(of).positions)?.nth(number as usize)?;
+        Some(self.pod_at(position))
+    }
+
     /// The EndpointSlice that lists a pod, if it is behind a Service.
     pub(super) fn slice_of(&self, pod: Pod) -> Option<Object> {
         let deployment = self.deployment_of(pod).filter(|one| self.has_service(*one))?;
-        let offset = self.position(pod.node, pod.slot()) - self.extent(deployment).positions.start;
-        Some(Object::Slice(deployment, (offset / ENDPOINTS_PER_SLICE) as u8))
+        Some(Object::Slice(deployment, (self.replica_number(pod)? / ENDPOINTS_PER_SLICE) as u8))
     }
 
     /// The contents of an EndpointSlice.

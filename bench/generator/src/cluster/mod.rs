@@ -30,6 +30,8 @@ pub mod options;
 pub mod phases;
 mod pod_events;
 mod pod_life;
+mod pod_template;
+mod pods;
 mod progress;
 mod recorder;
 mod request;

@@ -1,7 +1,7 @@
 //! The objects of a simulated cluster. Each follows from its number.
 
 use super::layout::{Deployment, Endpoint, Layout, Object, Pod};
-use super::request::{Change, Edit, Phase};
+use super::request::{Change, Edit};
 use crate::kube::encoder::{Encoder, Format, encode};
 use crate::kube::objects::{self as common, CONDITIONS, LEASE_NAMESPACE};
 use crate::load::random::Random;
@@ -14,21 +14,17 @@ use time::OffsetDateTime;
 const ENDPOINTS: u64 = 20;
 /// The taint that keeps a live cluster's pods off simulated nodes. With real controllers it is also
 /// their label, which keeps our pods off other nodes.
-const TAINT: &str = "mainstay-bench/simulated";
+pub(super) const TAINT: &str = "mainstay-bench/simulated";
 /// The annotation that makes an update differ from the stored object.
 const CHANGE: &str = "mainstay-bench/change";
 /// The annotation of a pod template that has been changed, and of its pods.
 pub(super) const ROLLED: &str = "mainstay-bench/rolled";
 /// How long a pod of the load test takes to stop.
 pub(super) const GRACE_SECONDS: u64 = 1;
-/// The length of the variable that brings a running pod of the load test to 10 KB in protobuf.
-const PAYLOAD_BYTES: usize = 5120;
 /// The UID of an owner whose own is unknown, because no API server gave it one.
 pub(super) const SOME_UID: &str = "5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11";
 const NODE_PREFIX: &str = "mainstay-bench-node-";
 pub(super) const NAMESPACE_PREFIX: &str = "mainstay-bench-cluster-";
-const CONTAINERS: [&str; 2] = ["server", "sidecar"];
-const VOLUMES: [&str; 2] = ["config", "secret"];
 /// The lifetime of the token that the ServiceAccount admission plugin mounts.
 const TOKEN_SECONDS: u64 = 3607;
 
@@ -40,7 +36,7 @@ pub(super) struct Objects {
     /// The UIDs that the server gave to pods and to their owners.
     uids: RefCell<HashMap<Identified, Box<str>>>,
     /// The names of the pods of real controllers.
-    names: RefCell<HashMap<Pod, Box<str>>>,
+    pub(super) names: RefCell<HashMap<Pod, Box<str>>>,
 }
 
 /// Something whose UID appears in other objects.
@@ -58,13 +54,8 @@ pub(super) fn node_named(name: &str) -> Option<u64> {
     name.strip_prefix(NODE_PREFIX)?.parse().ok().filter(|node| node_name(*node) == name)
 }
 
-pub(super) fn pod_named(name: &str) -> Option<Pod> {
-    let (node, serial) = name.strip_prefix("bench-pod-")?.split_once('-')?;
-    Some(Pod { node: node.parse().ok()?, serial: u64::from_str_radix(serial, 16).ok()? })
-}
-
 /// The name of a Deployment, and of everything that belongs to it.
-fn application(deployment: Deployment) -> String {
+pub(super) fn application(deployment: Deployment) -> String {
     format!("bench-app-{}", deployment.number)
 }
 
@@ -110,7 +101,7 @@ impl Object {
 }
 
 /// An address in 198.18.0.0/15, which is reserved for benchmarks.
-fn address(number: u64) -> String {
+pub(super) fn address(number: u64) -> String {
     format!("198.{}.{}.{}", 18 + (number >> 16 & 1), number >> 8 & 255, number & 255)
 }
 
@@ -118,7 +109,7 @@ fn zone(node: u64) -> String {
     format!("zone-{}", node % 3)
 }
 
-fn hex(random: &mut Random, words: usize) -> String {
+pub(super) fn hex(random: &mut Random, words: usize) -> String {
     (0..words).map(|_| format!("{:016x}", random.bits())).collect()
 }
 
@@ -131,24 +122,20 @@ impl Objects {
         Self { format, layout, seed, uids: RefCell::default(), names: RefCell::default() }
     }
 
-    pub(super) fn pod_name(&self, pod: Pod) -> String {
-        match self.names.borrow().get(&pod) {
-            Some(name) => name.to_string(),
-            None => format!("bench-pod-{}-{:x}", pod.node, pod.serial),
-        }
-    }
-
     pub(super) fn set_pod_name(&self, pod: Pod, name: &str) {
         self.names.borrow_mut().insert(pod, name.into());
     }
 
     /// The Deployment of this name, if it is in one of this shard's namespaces.
     pub(super) fn deployment_in(&self, namespace: &str, name: &str) -> Option<Deployment> {
-        let number = match namespace.strip_prefix(&self.namespace(0))? {
-            "" => 0,
-            suffix => suffix.strip_prefix('-')?.parse().ok()?,
-        };
-        deployment_named(number, name)
+        deployment_named(self.namespace_number(namespace)?, name)
+    }
+
+    pub(super) fn namespace_number(&self, namespace: &str) -> Option<u32> {
+        match namespace.strip_prefix(&self.namespace(0))? {
+            "" => Some(0),
+            suffix => suffix.strip_prefix('-')?.parse().ok(),
+        }
     }
 
     pub(super) fn namespace(&self, number: u32) -> String {
@@ -185,18 +172,17 @@ impl Objects {
         self.layout.forget(pod);
     }
 
-    fn uid(&self, of: Identified) -> Box<str> {
+    pub(super) fn uid(&self, of: Identified) -> Box<str> {
         self.uids.borrow().get(&of).cloned().unwrap_or_else(|| SOME_UID.into())
     }
 
     /// Everything that decides which objects the setup creates, in words.
     pub(super) fn setup(&self) -> String {
         let Layout { shape, shard, nodes, .. } = &self.layout;
-        let kind = match shape.is_load_test() {
-            true if shape.has_real_controllers() => " of real controllers",
-            true => " of 10 KB",
-            false => "",
-        };
+        let mut kind = shape.pods().map(|pods| format!(" ({pods})")).unwrap_or_default();
+        if shape.has_real_controllers() {
+            kind += " of real controllers";
+        }
         format!(
             "{nodes} nodes as shard {}/{}, {} pods{kind}, {} Deployments, {} Services, {}",
             shard.number,
@@ -212,7 +198,7 @@ impl Objects {
         )
     }
 
-    fn random(&self, first: u64, second: u64) -> Random {
+    pub(super) fn random(&self, first: u64, second: u64) -> Random {
         Random::new(Random::new(self.seed ^ first << 32).bits() ^ second)
     }
 
@@ -283,137 +269,6 @@ impl Objects {
         })
     }
 
-    /// A pod of two containers. Once it runs, its JSON has 5 to 8 KB, or more in the load test.
-    pub(super) fn pod(&self, pod: Pod, is_bound: bool) -> Vec<u8> {
-        let mut random = self.random(pod.node, pod.serial);
-        let namespace = self.layout.namespace_of(pod);
-        let deployment = self.layout.deployment_of(pod);
-        encode(self.format, ("v1", "Pod"), |object| {
-            self.metadata(object, (namespace, &self.pod_name(pod)), |metadata| {
-                let app =
-                    deployment.map_or_else(|| format!("app-{}", random.below(100)), application);
-                metadata.map((11, "labels"), &[("app", &app), ("tier", "web")]);
-                metadata.map((12, "annotations"), &[("checksum/config", &hex(&mut random, 2))]);
-                if let Some(deployment) = deployment {
-                    self.owned_by(metadata, Object::ReplicaSet(deployment));
-                }
-            });
-            object.message((2, "spec"), |spec| {
-                if let Some(of) = deployment.filter(|_| self.layout.shape.is_load_test()) {
-                    random = self.template_random(of);
-                }
-                self.pod_spec(spec, deployment, &mut random);
-                if is_bound {
-                    spec.text((10, "nodeName"), &node_name(pod.node));
-                }
-            });
-        })
-    }
-
-    fn template_random(&self, of: Deployment) -> Random {
-        self.random(of.namespace.into(), of.number.into())
-    }
-
-    fn pod_spec(&self, spec: &mut Encoder, deployment: Option<Deployment>, random: &mut Random) {
-        if let Some(name) = deployment.map(application) {
-            spec.messages((1, "volumes"), VOLUMES, |volume, kind| {
-                volume.text((1, "name"), kind).inline(2, |source| match kind {
-                    "secret" => {
-                        _ = source
-                            .message((6, "secret"), |to| _ = to.text((1, "secretName"), &name))
-                    }
-                    _ => _ = source.message((19, "configMap"), |to| local_reference(to, &name)),
-                });
-            });
-        }
-        spec.messages((2, "containers"), CONTAINERS, |container, name| {
-            let image = format!("registry.example/{name}:{}", hex(random, 1));
-            container.text((1, "name"), name).text((2, "image"), &image);
-            if name == CONTAINERS[0] {
-                self.main_container(container, random);
-            }
-            if name == CONTAINERS[0] && deployment.is_some() {
-                container.messages((9, "volumeMounts"), VOLUMES, |mount, kind| {
-                    mount.text((1, "name"), kind).text((3, "mountPath"), &format!("/var/{kind}"));
-                });
-            }
-        });
-        if self.layout.shape.is_load_test() {
-            spec.number((4, "terminationGracePeriodSeconds"), GRACE_SECONDS);
-        }
-        if self.layout.shape.has_real_controllers() {
-            spec.map((7, "nodeSelector"), &[(TAINT, "true")]);
-            spec.messages((22, "tolerations"), [TAINT], |toleration, key| {
-                toleration.text((1, "key"), key).text((2, "operator"), "Exists");
-            });
-        } else {
-            // No real scheduler takes it.
-            spec.text((19, "schedulerName"), "mainstay-bench");
-        }
-    }
-
-    fn main_container(&self, container: &mut Encoder, random: &mut Random) {
-        container.messages((6, "ports"), [8080], |port, number| {
-            port.number((3, "containerPort"), number);
-        });
-        let is_load_test = self.layout.shape.is_load_test();
-        container.messages((7, "env"), 0..1 + random.below(8), |variable, number| {
-            let words = if is_load_test && number == 0 { PAYLOAD_BYTES / 16 } else { 2 };
-            variable.text((1, "name"), &format!("SETTING_{number}"));
-            variable.text((2, "value"), &hex(random, words));
-        });
-        container.message((8, "resources"), |resources| {
-            resources.quantities((1, "limits"), &[("memory", "256Mi")]);
-            let cpu = if is_load_test { "5m" } else { "100m" };
-            resources.quantities((2, "requests"), &[("cpu", cpu), ("memory", "128Mi")]);
-        });
-        container.message((11, "readinessProbe"), |probe| {
-            probe.inline(1, |handler| {
-                handler.message((2, "httpGet"), |get| {
-                    get.text((1, "path"), "/ready").port((2, "port"), 8080);
-                });
-            });
-        });
-        container.messages((19, "envFrom"), self.layout.shared(0), |from, source| {
-            let is_secret = source.kind().1 == "Secret";
-            let field = if is_secret { (3, "secretRef") } else { (2, "configMapRef") };
-            from.message(field, |reference| local_reference(reference, &source.location().1));
-        });
-    }
-
-    /// A kubelet's status patch.
-    pub(super) fn pod_status(&self, pod: Pod, phase: Phase) -> String {
-        let mut random = self.random(pod.node, !pod.serial);
-        let now = common::time(OffsetDateTime::now_utc());
-        let running = matches!(phase, Phase::Running | Phase::Stopping);
-        let (name, state) = match phase {
-            Phase::Creating => ("Pending", json!({"waiting": {"reason": "ContainerCreating"}})),
-            Phase::Running | Phase::Stopping => ("Running", json!({"running": {"startedAt": now}})),
-            Phase::Stopped => ("Succeeded", json!({"terminated": {"exitCode": 0}})),
-        };
-        let conditions = ["Ready", "ContainersReady"].map(|kind| {
-            let status = if running { "True" } else { "False" };
-            json!({"type": kind, "status": status, "lastTransitionTime": now})
-        });
-        let containers = CONTAINERS.map(|name| {
-            json!({
-                "name": name, "ready": running, "restartCount": 0, "state": state,
-                "image": format!("registry.example/{name}"),
-                "imageID": format!("sha256:{}", hex(&mut random, 4)),
-                "containerID": format!("containerd://{}", hex(&mut random, 4)),
-            })
-        });
-        let mut status = json!({
-            "phase": name, "hostIP": address(pod.node), "podIP": self.pod_address(pod),
-            "conditions": conditions, "containerStatuses": containers,
-        });
-        if phase == Phase::Stopping {
-            // A kubelet changes observedGeneration. An older server would drop that, and write nothing.
-            status["message"] = "stopping".into();
-        }
-        format!(r#"{{"status":{status}}}"#)
-    }
-
     pub(super) fn binding(&self, pod: Pod) -> Vec<u8> {
         encode(self.format, ("v1", "Binding"), |object| {
             self.metadata(object, (self.layout.namespace_of(pod), &self.pod_name(pod)), |_| {});
@@ -423,8 +278,9 @@ impl Objects {
         })
     }
 
-    pub(super) fn event_name(&self, pod: Pod, reason: &str) -> String {
-        format!("{}.{}", self.pod_name(pod), reason.to_lowercase())
+    /// A new name at each call, as client-go makes it.
+    pub(super) fn event_name(&self, pod: Pod) -> String {
+        format!("{}.{:x}", self.pod_name(pod), OffsetDateTime::now_utc().unix_timestamp_nanos())
     }
 
     pub(super) fn event(&self, pod: Pod, reason: &str) -> Vec<u8> {
@@ -432,11 +288,7 @@ impl Objects {
         let node = node_name(pod.node);
         let now = now();
         encode(self.format, ("v1", "Event"), |object| {
-            self.metadata(
-                object,
-                (self.layout.namespace_of(pod), &self.event_name(pod, reason)),
-                |_| {},
-            );
+            self.metadata(object, (self.layout.namespace_of(pod), &self.event_name(pod)), |_| {});
             object.message((2, "involvedObject"), |involved| {
                 involved.text((1, "kind"), "Pod").text((2, "namespace"), &self.namespace_of(pod));
                 involved.text((3, "name"), &name).text((5, "apiVersion"), "v1");
@@ -596,12 +448,11 @@ impl Objects {
         out.message((2, "spec"), |spec| {
             spec.number((1, "replicas"), if is_real { self.layout.replicas(of) } else { 0 });
             spec.message((2, "selector"), |selector| _ = selector.map((1, "matchLabels"), &labels));
-            spec.message((3, "template"), |template| {
-                template
-                    .message((1, "metadata"), |metadata| _ = metadata.map((11, "labels"), &labels));
-                let mut random = self.template_random(of);
-                template.message((2, "spec"), |spec| self.pod_spec(spec, Some(of), &mut random));
-            });
+            let mut template = self.template(Some(of), &mut self.template_random(of));
+            for (key, value) in labels {
+                template["metadata"]["labels"][key] = value.into();
+            }
+            spec.value((3, "template"), "io.k8s.api.core.v1.PodTemplateSpec", &template);
             if !is_set && !is_real {
                 spec.flag((7, "paused"), true);
             }
@@ -649,13 +500,9 @@ impl Objects {
         out.text((4, "addressType"), "IPv4");
     }
 
-    fn pod_address(&self, pod: Pod) -> String {
+    pub(super) fn pod_address(&self, pod: Pod) -> String {
         address(self.random(pod.node, pod.serial).bits())
     }
-}
-
-fn local_reference(reference: &mut Encoder, name: &str) {
-    reference.inline(1, |local| _ = local.text((1, "name"), name));
 }
 
 fn node_status(status: &mut Encoder, node: u64, heartbeat: i64, random: &mut Random) {
@@ -717,10 +564,7 @@ mod tests {
         let [replaced, replacement] = specs(&of_shape("--shape rollouts"));
         assert!(first == second && replaced != replacement);
         assert_eq!(parse(objects.pod(one, true))["spec"]["nodeName"], node_name(7));
-        assert_eq!(
-            (pod_named(&objects.pod_name(one)), node_named(&node_name(7))),
-            (Some(one), Some(7))
-        );
+        assert_eq!(node_named(&node_name(7)), Some(7));
         assert_eq!(parse(objects.node(7, 0))["spec"]["taints"][0]["key"], TAINT);
         assert_eq!(parse(objects.event(one, "Started"))["reason"], "Started");
         assert_eq!(parse(objects.lease(7, "u"))["metadata"]["ownerReferences"][0]["uid"], "u");

@@ -61,9 +61,17 @@ impl<B: Backend> Simulation<B> {
     }
 
     pub(super) async fn send_start_events(&self, node: &Node<B>, pod: Pod) {
-        for reason in ["Pulled", "Created", "Started"] {
+        let (init, others) = self.containers();
+        for reason in ["Pulled", "Created", "Started"].repeat(init + others) {
             self.send_optional(node, Request::Event(pod, reason)).await;
         }
+    }
+
+    /// The init containers and the others that a kubelet reports on. Only the load test counts them.
+    fn containers(&self) -> (usize, usize) {
+        self.layout().shape.template.as_ref().map_or((0, 1), |template| {
+            (template.containers("initContainers").len(), template.containers("containers").len())
+        })
     }
 
     /// The kubelet starts a pod that it has just read.
@@ -79,13 +87,21 @@ impl<B: Backend> Simulation<B> {
             send(Request::Token(pod)).await?;
         }
         // It reads a pod before each update of its status.
-        send(Request::GetPod(pod)).await?;
-        send(Request::PodStatus(pod, Phase::Running)).await.map(drop)
+        let (init, _) = self.containers();
+        let initializing =
+            (0..init).flat_map(|number| [Phase::Initializing(number), Phase::Initialized(number)]);
+        for phase in initializing.chain([Phase::Running]) {
+            send(Request::GetPod(pod)).await?;
+            send(Request::PodStatus(pod, phase)).await?;
+        }
+        Ok(())
     }
 
     /// The kubelet stops a pod whose deletion has begun. Its containers end at `exit`.
     pub(super) async fn stop_pod(&self, node: &Node<B>, pod: Pod, exit: Instant) {
-        self.send_optional(node, Request::Event(pod, "Killing")).await;
+        for _ in 0..self.containers().1 {
+            self.send_optional(node, Request::Event(pod, "Killing")).await;
+        }
         self.send_optional(node, Request::GetPod(pod)).await;
         self.send_optional(node, Request::PodStatus(pod, Phase::Stopping)).await;
         if exit > Instant::now() {

@@ -8,6 +8,10 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
     Creating,
+    /// The init container of this number runs.
+    Initializing(usize),
+    /// It has ended, and the next container has not started.
+    Initialized(usize),
     Running,
     /// It still runs, and the kubelet has seen its deletion.
     Stopping,

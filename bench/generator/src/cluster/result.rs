@@ -52,7 +52,7 @@ pub struct ServerResult {
     #[serde(default, skip_serializing_if = "Origin::is_unset")]
     pub origin: Origin,
     pub notes: Vec<String>,
-    /// One per cluster size, in the order in which they ran.
+    /// One per cluster size or round, in the order in which they ran.
     pub measurements: Vec<Measurement>,
     /// Present with `--find-max`.
     pub search: Option<SearchResult>,
@@ -244,10 +244,33 @@ impl RowResult {
     }
 }
 
+impl ClusterReport {
+    /// Adds a server, or a further round of one that it has.
+    pub fn add(&mut self, mut server: ServerResult) {
+        let Some(known) = self.servers.iter_mut().find(|known| known.peer.name == server.peer.name)
+        else {
+            return self.servers.push(server);
+        };
+        server.notes.retain(|note| !known.notes.contains(note));
+        known.notes.extend(server.notes);
+        known.measurements.extend(server.measurements);
+    }
+}
+
 impl ServerResult {
-    /// The largest size that held the SLOs.
+    /// The measurements of one size.
+    pub fn rounds(&self, nodes: u64) -> impl Iterator<Item = &Measurement> {
+        self.measurements.iter().filter(move |one| one.nodes == nodes)
+    }
+
+    /// The last round of the largest size that held the SLOs in every round.
     pub fn largest_holding(&self) -> Option<&Measurement> {
-        self.measurements.iter().filter(|one| one.verdict.holds).max_by_key(|one| one.nodes)
+        let holds = |one: &&Measurement| self.rounds(one.nodes).all(|round| round.verdict.holds);
+        self.measurements.iter().filter(holds).max_by_key(|one| one.nodes)
+    }
+
+    pub fn has_rounds(&self) -> bool {
+        self.search.is_none() && self.measurements.len() > 1
     }
 
     /// The smallest size that did not. One that was cut short counts only if no other failed.

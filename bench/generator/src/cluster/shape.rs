@@ -2,6 +2,7 @@
 
 use super::options::Api;
 use super::phases::LoadPhase;
+use super::pod_template::PodTemplate;
 use crate::duration::parse_duration;
 use crate::limits;
 use clap::{Args, ValueEnum};
@@ -12,7 +13,7 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq, Serialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum ShapeName {
-    /// Kubernetes' load test (clusterloader2) for 5,000 nodes: 30 pods of 10 KB a node, and
+    /// Kubernetes' load test (clusterloader2) for 5,000 nodes: 30 pods of 30 KB a node, and
     /// Deployments that are created, scaled and deleted at 50 pods a second.
     LoadTest,
     /// A storm of rollouts: 30 pods of 6 KB a node, which are replaced one by one. Each replacement
@@ -37,6 +38,8 @@ pub enum Controllers {
 
 /// The pods that the 5,000-node job starts or stops in a second.
 const LOAD_TEST_PODS_PER_SECOND: f64 = 50.0;
+/// The size of that job's pods.
+const LOAD_TEST_POD_KILOBYTES: u64 = 30;
 /// That job's `--endpointslice-updates-batch-period`.
 pub(super) const SLICE_BATCH: Duration = Duration::from_millis(500);
 
@@ -55,6 +58,12 @@ pub struct ShapeOptions {
     /// Running pods on each node [default: 30; light: 2].
     #[arg(long, value_parser = clap::value_parser!(u64).range(..=limits::PODS_PER_NODE_MAX))]
     pods_per_node: Option<u64>,
+    /// With --shape load-test: the size of a running pod in protobuf, in kilobytes [default: 30].
+    #[arg(long, value_name = "KB", value_parser = clap::value_parser!(u64).range(limits::POD_KILOBYTES))]
+    pod_size: Option<u64>,
+    /// With --shape load-test: a file with a Pod, whose labels, annotations and spec all pods get.
+    #[arg(long, value_name = "FILE", value_parser = PodTemplate::read, conflicts_with = "pod_size")]
+    pod_template: Option<PodTemplate>,
     /// Watches of each node's kubelet and kube-proxy. Those beyond 9 are of the ConfigMaps and
     /// Secrets that its pods use [default: as many as its pods need; light: 18].
     #[arg(long, value_parser = clap::value_parser!(u64).range(..=limits::WATCHES_PER_NODE_MAX))]
@@ -102,6 +111,15 @@ pub struct Shape {
     #[serde(default)]
     pub phases: Vec<LoadPhase>,
     pub pods_per_node: u64,
+    /// The size of the load test's pods, or else the checksum of the user's template. Results with the padded
+    /// pods of 0.4.0 have neither.
+    #[serde(default)]
+    pod_kilobytes: Option<u64>,
+    #[serde(default)]
+    pod_template_checksum: Option<String>,
+    /// `None` in the other shapes.
+    #[serde(skip)]
+    pub(super) template: Option<PodTemplate>,
     /// The watches that all nodes have alike.
     pub watches_per_node: u64,
     /// Each kubelet also watches the mutable ConfigMaps and Secrets of its pods' Deployments.
@@ -157,7 +175,13 @@ impl ShapeOptions {
         let slices_follow_pods = deployment_services && self.endpoint_interval.is_none();
         let (services, endpoint_seconds) = if slices_follow_pods { (0, 0) } else { (5, 10) };
         let token_minutes = if is_full && !is_etcd { 48 } else { 0 };
+        let given = self.pod_template.as_ref().filter(|_| is_load_test);
+        let pod_kilobytes = (is_load_test && given.is_none())
+            .then(|| self.pod_size.unwrap_or(LOAD_TEST_POD_KILOBYTES));
         Shape {
+            pod_kilobytes,
+            pod_template_checksum: given.map(PodTemplate::checksum),
+            template: given.cloned().or(pod_kilobytes.map(PodTemplate::of_size)),
             name: self.name,
             controllers: self.controllers,
             phases: if is_real { self.phases.clone() } else { Vec::new() },
@@ -190,6 +214,13 @@ impl ShapeOptions {
 impl Shape {
     pub fn is_load_test(&self) -> bool {
         self.name == ShapeName::LoadTest
+    }
+
+    /// What the load test's pods are, in words.
+    pub fn pods(&self) -> Option<String> {
+        let given =
+            self.pod_template_checksum.as_ref().map(|checksum| format!("template {checksum}"));
+        given.or(self.pod_kilobytes.map(|kilobytes| format!("{kilobytes} KB each")))
     }
 
     pub(crate) fn has_deployments(&self) -> bool {

@@ -45,7 +45,26 @@ impl Objectives {
         }
     }
 
-    pub fn judge(&self, measurement: &Measurement) -> Verdict {
+    /// What shows that the load generator was the limit, if it was.
+    fn generator_limit(&self, measurement: &Measurement) -> Option<String> {
+        let cores = measurement.costs.loader_cores;
+        let is_limit = cores > limits::SATURATED
+            || measurement.loader_lag_p99_us > self.limit_us(Class::Write) / 4.0
+            || measurement.loader_read_lag_p99_us > self.limit_us(Class::Watch) / 4.0;
+        let advice = if measurement.phases.is_empty() { "; split it with --shard" } else { "" };
+        is_limit.then(|| {
+            let lag = loader_lag(measurement);
+            format!(
+                "it used {cores:.2} of its one core and {lag}, which the latencies include{advice}"
+            )
+        })
+    }
+
+    /// Also notes among the measurement's disturbances whether the load generator was the limit.
+    pub fn judge(&self, measurement: &mut Measurement) -> Verdict {
+        let limit = self.generator_limit(measurement);
+        let loader_was_the_limit = limit.is_some();
+        measurement.costs.host.set_generator_limit(limit);
         let mut violations = measurement.hard_failures();
         let counts = measurement.counts;
         let excess = |row: &RowResult| p99_us(row) / self.limit_us(row.class);
@@ -64,20 +83,7 @@ impl Objectives {
         if violations.is_empty() && measurement.requests() == 0 {
             violations.push("no request was due in the window; lengthen --duration".to_owned());
         }
-        let costs = &measurement.costs;
-        let loader_was_the_limit = costs.loader_cores > limits::SATURATED
-            || measurement.loader_lag_p99_us > self.limit_us(Class::Write) / 4.0
-            || measurement.loader_read_lag_p99_us > self.limit_us(Class::Watch) / 4.0;
-        let mut warnings = costs.warnings();
-        if loader_was_the_limit {
-            let advice = if measurement.phases.is_empty() { "; split it with --shard" } else { "" };
-            warnings.push(format!(
-                "the load generator was the limit: it used {:.2} of its one core and {}, \
-                 which the latencies include{advice}",
-                costs.loader_cores,
-                loader_lag(measurement)
-            ));
-        }
+        let mut warnings = measurement.costs.warnings();
         warnings.extend(measurement.by_endpoint.warnings());
         warnings.extend(caveats(measurement));
         let refusal = measurement.last_watch_error.as_ref();
@@ -176,7 +182,7 @@ mod tests {
             (Class::Read, 0, 0, 1, Some("row: 1 of 1 failed (refused)")),
             (Class::List, 0, 10, 0, None),
         ] {
-            let verdict = OBJECTIVES.judge(&measurement(class, fast, slow, failed));
+            let verdict = OBJECTIVES.judge(&mut measurement(class, fast, slow, failed));
             assert_eq!(verdict.violations.first().map(String::as_str), expected);
             assert_eq!(verdict.holds, expected.is_none());
         }
@@ -184,15 +190,17 @@ mod tests {
 
     #[test]
     fn the_error_of_watches_that_stay_closed_is_named() {
-        let refused =
+        let mut refused =
             Measurement { last_watch_error: Some("HTTP 429".into()), ..Measurement::default() };
-        assert!(OBJECTIVES.judge(&refused).warnings.iter().any(|text| text.ends_with("HTTP 429")));
+        assert!(
+            OBJECTIVES.judge(&mut refused).warnings.iter().any(|text| text.ends_with("HTTP 429"))
+        );
     }
 
     #[test]
     fn a_loader_that_reads_events_late_is_the_limit() {
         let judge = |loader_read_lag_p99_us| {
-            OBJECTIVES.judge(&Measurement { loader_read_lag_p99_us, ..Measurement::default() })
+            OBJECTIVES.judge(&mut Measurement { loader_read_lag_p99_us, ..Measurement::default() })
         };
         assert!(!judge(1e6).loader_was_the_limit);
         let verdict = judge(2e6);
@@ -204,9 +212,9 @@ mod tests {
         let mut lost = measurement(Class::Write, 1000, 0, 0);
         lost.counts.events_lost = 1;
         lost.loader_lag_p99_us = 300_000.0;
-        let verdict = OBJECTIVES.judge(&lost);
+        let verdict = OBJECTIVES.judge(&mut lost);
         assert_eq!(verdict.violations, ["1 watch events were lost"]);
         assert!(verdict.loader_was_the_limit && verdict.warnings[0].contains("was the limit"));
-        assert!(!OBJECTIVES.judge(&Measurement::default()).holds);
+        assert!(!OBJECTIVES.judge(&mut Measurement::default()).holds);
     }
 }

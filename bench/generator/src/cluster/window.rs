@@ -190,8 +190,8 @@ impl<B: Backend> Simulation<B> {
         (measurement.write_timeline, measurement.watch_timeline) = Default::default();
         let controllers = measurement.phases.iter().filter_map(|one| one.controllers_cpu_seconds);
         let cores = controllers.sum::<f64>() / measurement.window_seconds;
-        measurement.costs.other_cores =
-            measurement.costs.other_cores.map(|all| (all - cores).max(0.0));
+        let others = measurement.costs.other_cores.map(|all| (all - cores).max(0.0));
+        measurement.costs.set_other_cores(others);
         Ok(())
     }
 

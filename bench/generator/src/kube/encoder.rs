@@ -3,6 +3,9 @@
 
 use super::objects;
 use crate::load::wire::{put_bytes, put_varint};
+use mainstay_json::Value;
+use mainstay_machinery::codec::protobuf::encode_message;
+use mainstay_machinery::schema::Schema;
 use time::OffsetDateTime;
 
 /// A field's protobuf number and JSON name.
@@ -75,14 +78,6 @@ impl Encoder {
         self.instant(field, at, objects::micro_time)
     }
 
-    /// An `IntOrString` that holds a number.
-    pub(crate) fn port(&mut self, field: FieldId, port: u64) -> &mut Self {
-        match self.format {
-            Format::Json => self.number(field, port),
-            Format::Protobuf => self.message(field, |value| _ = value.number((2, ""), port)),
-        }
-    }
-
     pub(crate) fn message(&mut self, field: FieldId, fields: impl FnOnce(&mut Self)) -> &mut Self {
         match self.format {
             Format::Json => self.key(field.1),
@@ -92,11 +87,18 @@ impl Encoder {
         self
     }
 
-    /// An embedded struct, whose fields JSON inlines.
-    pub(crate) fn inline(&mut self, number: u64, fields: impl FnOnce(&mut Self)) -> &mut Self {
+    /// A message of the type that has this name in OpenAPI, from its JSON.
+    pub(crate) fn value(&mut self, field: FieldId, type_name: &str, value: &Value) -> &mut Self {
         match self.format {
-            Format::Json => fields(self),
-            Format::Protobuf => _ = self.message((number, ""), fields),
+            Format::Json => {
+                self.key(field.1);
+                self.out.extend(value.to_string().as_bytes());
+            }
+            Format::Protobuf => {
+                let schema = Schema::builtin();
+                let type_id = schema.type_named(type_name).expect("a built-in type");
+                put_bytes(&mut self.out, field.0, &encode_message(schema, type_id, value));
+            }
         }
         self
     }
@@ -231,7 +233,7 @@ mod tests {
         encode(format, ("v1", "K"), |object| {
             object.map((1, "m"), &[("a", "\"")]).texts((2, "t"), &["x", "y"]);
             object.messages((3, "l"), [0], |item, number| {
-                item.inline(1, |inner| _ = inner.number((1, "n"), number));
+                item.number((1, "n"), number);
             });
         })
     }
@@ -240,8 +242,8 @@ mod tests {
     fn one_description_yields_both_formats() {
         let json = r#"{"apiVersion":"v1","kind":"K","m":{"a":"\""},"t":["x","y"],"l":[{"n":0}]}"#;
         assert_eq!(String::from_utf8(example(Format::Json)).unwrap(), json);
-        let protobuf = b"k8s\0\x0a\x07\x0a\x02v1\x12\x01K\x12\x14\
-            \x0a\x06\x0a\x01a\x12\x01\"\x12\x01x\x12\x01y\x1a\x04\x0a\x02\x08\x00";
+        let protobuf = b"k8s\0\x0a\x07\x0a\x02v1\x12\x01K\x12\x12\
+            \x0a\x06\x0a\x01a\x12\x01\"\x12\x01x\x12\x01y\x1a\x02\x08\x00";
         assert_eq!(example(Format::Protobuf), protobuf);
     }
 }

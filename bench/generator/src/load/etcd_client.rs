@@ -17,7 +17,7 @@ pub(crate) const TXN: &str = "/etcdserverpb.KV/Txn";
 pub(crate) const LEASE_GRANT: &str = "/etcdserverpb.Lease/LeaseGrant";
 pub(crate) const LEASE_REVOKE: &str = "/etcdserverpb.Lease/LeaseRevoke";
 pub(crate) const COMPACT: &str = "/etcdserverpb.KV/Compact";
-const STATUS: &str = "/etcdserverpb.Maintenance/Status";
+pub(crate) const STATUS: &str = "/etcdserverpb.Maintenance/Status";
 const AUTHENTICATE: &str = "/etcdserverpb.Auth/Authenticate";
 
 /// A client that moves to the next endpoint when its connection breaks.

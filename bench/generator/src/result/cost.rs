@@ -219,7 +219,7 @@ impl EndedWindow {
             ),
         };
         let own = proc::sample(std::process::id()).unwrap_or_default();
-        Costs {
+        let mut costs = Costs {
             server: spent.as_ref().ok().map(|(cpu, resident)| ServerCost {
                 source: source.to_owned(),
                 cpu_cores: cpu.as_secs_f64() / self.seconds,
@@ -234,9 +234,11 @@ impl EndedWindow {
             loader_cores: self.own.as_secs_f64() / self.seconds,
             loader_resident_peak_bytes: own.resident_peak_bytes as f64,
             conditions_cores: self.delays.as_secs_f64() / self.seconds,
-            other_cores: other.map(|other| other.as_secs_f64() / self.seconds),
+            other_cores: None,
             machine_cores: std::thread::available_parallelism().map_or(1, usize::from),
-        }
+        };
+        costs.set_other_cores(other.map(|other| other.as_secs_f64() / self.seconds));
+        costs
     }
 }
 
@@ -279,12 +281,9 @@ impl Costs {
             self.loader_resident_peak_bytes.max(other.loader_resident_peak_bytes);
     }
 
-    pub fn other_processes_warning(&self) -> Option<String> {
-        let others = self.other_cores.filter(|cores| *cores > crate::limits::OTHER_CORES_MAX)?;
-        Some(format!(
-            "other processes kept {others:.1} of this machine's {} cores busy",
-            self.machine_cores
-        ))
+    pub(crate) fn set_other_cores(&mut self, cores: Option<f64>) {
+        self.other_cores = cores;
+        self.host.set_other_cores(cores);
     }
 
     /// Warnings about the host, and about a machine that the servers had to share.
@@ -293,7 +292,6 @@ impl Costs {
         let (Some(server), Some(_)) = (&self.server, self.other_cores) else {
             return warnings;
         };
-        warnings.extend(self.other_processes_warning());
         let busy = server.cpu_cores + self.loader_cores + self.conditions_cores;
         let busy = busy / self.machine_cores as f64;
         if busy > crate::limits::SATURATED && self.conditions_cores > crate::limits::OTHER_CORES_MAX

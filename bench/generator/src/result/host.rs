@@ -1,5 +1,5 @@
-//! Whether the host held up a measurement: the servers' reads from disk, and the lateness of a timer.
-//! Every command measures and words these here.
+//! Whether something other than the servers shaped a measurement. [`HostRecord::disturbances`] is the one list
+//! of such causes, from which the warnings and the flag `disturbed` follow.
 
 use super::summary::{grouped, microseconds};
 use super::unit::Unit;
@@ -15,49 +15,66 @@ use std::time::{Duration, Instant};
 #[serde(default)]
 pub struct HostRecord {
     /// By servers that were already running. This and the next two are known for local servers.
-    pub(crate) read_bytes: Option<u64>,
+    read_bytes: Option<u64>,
     /// By servers that started meanwhile, and had to load their data.
-    pub(crate) startup_read_bytes: Option<u64>,
-    pub(crate) major_faults: Option<u64>,
+    startup_read_bytes: Option<u64>,
+    major_faults: Option<u64>,
     /// The latest wake-up of a sleeping thread of the load generator.
-    pub(crate) timer_late_max_us: f64,
-    /// Whether the figures are the host's rather than the servers'. Reads without major faults do
-    /// not show that: a server with direct I/O reads by its own choice.
-    pub disturbed: bool,
+    timer_late_max_us: f64,
+    /// The cores that other processes kept busy, where that is measured.
+    other_cores: Option<f64>,
+    /// What shows that the load generator was the limit, if it was.
+    generator_limit: Option<String>,
+    /// Whether there is a disturbance, for scripts that read the JSON.
+    disturbed: bool,
 }
 
 impl HostRecord {
-    fn has_major_faults(&self) -> bool {
-        self.major_faults > Some(limits::MAJOR_FAULTS_MAX)
-    }
-
-    fn has_late_timer(&self) -> bool {
-        self.timer_late_max_us > limits::TIMER_LATENESS_MAX.as_secs_f64() * 1e6
-    }
-
-    pub fn warnings(&self) -> Vec<String> {
-        let read_bytes = self.read_bytes.unwrap_or(0);
-        let mut warnings = Vec::new();
-        if self.has_major_faults() {
-            let all = read_bytes.saturating_add(self.startup_read_bytes.unwrap_or(0));
-            warnings.push(format!(
+    /// Reads without major faults are not among them: a server with direct I/O reads by its own choice.
+    fn disturbances(&self) -> Vec<String> {
+        let faults = self.major_faults.filter(|faults| *faults > limits::MAJOR_FAULTS_MAX);
+        let faults = faults.map(|faults| {
+            let read_bytes =
+                self.read_bytes.unwrap_or(0).saturating_add(self.startup_read_bytes.unwrap_or(0));
+            format!(
                 "the servers read {} from disk, with {} major faults; a host that evicts the page \
-                 cache slows etcd, unless it has --memory-mlock",
-                Unit::Bytes.format(all as f64),
-                grouped(self.major_faults.unwrap_or(0) as f64, 0)
-            ));
-        } else if read_bytes > limits::SERVER_READ_BYTES_MAX {
-            let bytes = Unit::Bytes.format(read_bytes as f64);
-            warnings.push(format!("the servers read {bytes} from disk"));
-        }
-        if self.has_late_timer() {
-            warnings.push(format!(
+                 cache slows etcd, so let another process lock its database in memory",
+                Unit::Bytes.format(read_bytes as f64),
+                grouped(faults as f64, 0)
+            )
+        });
+        let is_late = self.timer_late_max_us > limits::TIMER_LATENESS_MAX.as_secs_f64() * 1e6;
+        let timer = is_late.then(|| {
+            format!(
                 "a timer of the load generator was {} late: the host paused or had no free CPU, \
                  which the slowest requests include",
                 microseconds(self.timer_late_max_us)
-            ));
-        }
-        warnings
+            )
+        });
+        let neighbours = self.other_cores.filter(|cores| *cores > limits::OTHER_CORES_MAX);
+        let neighbours =
+            neighbours.map(|cores| format!("other processes kept {cores:.1} cores busy"));
+        let generator = self.generator_limit.as_ref();
+        let generator = generator.map(|sign| format!("the load generator was the limit: {sign}"));
+        [faults, timer, neighbours, generator].into_iter().flatten().collect()
+    }
+
+    /// Each begins with the word by which `bench/measure` recognizes it in printed text.
+    pub fn warnings(&self) -> Vec<String> {
+        self.disturbances().into_iter().map(|cause| format!("disturbed: {cause}")).collect()
+    }
+
+    fn change(&mut self, change: impl FnOnce(&mut Self)) {
+        change(self);
+        self.disturbed = !self.disturbances().is_empty();
+    }
+
+    pub(crate) fn set_other_cores(&mut self, cores: Option<f64>) {
+        self.change(|record| record.other_cores = cores);
+    }
+
+    pub fn set_generator_limit(&mut self, sign: Option<String>) {
+        self.change(|record| record.generator_limit = sign);
     }
 
     /// The warnings about the server `name`.
@@ -67,11 +84,16 @@ impl HostRecord {
 
     /// Adds the view of a concurrent load generator, which saw the same servers.
     pub(crate) fn merge(&mut self, other: &Self) {
-        self.read_bytes = self.read_bytes.max(other.read_bytes);
-        self.startup_read_bytes = self.startup_read_bytes.max(other.startup_read_bytes);
-        self.major_faults = self.major_faults.max(other.major_faults);
-        self.timer_late_max_us = self.timer_late_max_us.max(other.timer_late_max_us);
-        self.disturbed |= other.disturbed;
+        self.change(|record| {
+            record.read_bytes = record.read_bytes.max(other.read_bytes);
+            record.startup_read_bytes = record.startup_read_bytes.max(other.startup_read_bytes);
+            record.major_faults = record.major_faults.max(other.major_faults);
+            record.timer_late_max_us = record.timer_late_max_us.max(other.timer_late_max_us);
+            record.other_cores =
+                [record.other_cores, other.other_cores].into_iter().flatten().reduce(f64::max);
+            record.generator_limit =
+                record.generator_limit.take().or(other.generator_limit.clone());
+        });
     }
 }
 
@@ -151,7 +173,7 @@ impl HostMeter {
         let sum = |part: fn(&ServerReads) -> u64| {
             self.servers.values().map(part).reduce(u64::saturating_add)
         };
-        let record = HostRecord {
+        let mut record = HostRecord {
             read_bytes: sum(|one| {
                 one.first.map_or(0, |first| one.latest.bytes.saturating_sub(first.bytes))
             }),
@@ -159,10 +181,10 @@ impl HostMeter {
             major_faults: sum(|one| {
                 one.latest.major_faults.saturating_sub(one.first.unwrap_or_default().major_faults)
             }),
-            timer_late_max_us: late_max.as_secs_f64() * 1e6,
-            disturbed: false,
+            ..HostRecord::default()
         };
-        HostRecord { disturbed: record.has_major_faults() || record.has_late_timer(), ..record }
+        record.change(|record| record.timer_late_max_us = late_max.as_secs_f64() * 1e6);
+        record
     }
 }
 
@@ -171,15 +193,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_cause_has_a_warning_but_loading_data_at_a_start_has_none() {
-        let quiet = HostRecord::default();
-        for (record, expected) in [
-            (HostRecord { read_bytes: Some(8 << 20), ..quiet }, Some("read 8.0 MiB from disk")),
-            (HostRecord { major_faults: Some(2000), ..quiet }, Some("2,000 major faults")),
-            (HostRecord { timer_late_max_us: 2e6, ..quiet }, Some("was 2.00 s late")),
-            (HostRecord { startup_read_bytes: Some(1 << 30), ..quiet }, None),
-            (HostRecord { major_faults: Some(9), timer_late_max_us: 900.0, ..quiet }, None),
+    fn each_disturbance_has_a_warning_and_sets_the_flag_and_reads_alone_do_neither() {
+        let quiet = HostRecord::default;
+        for (mut record, expected) in [
+            (HostRecord { major_faults: Some(2000), ..quiet() }, Some("2,000 major faults")),
+            (HostRecord { timer_late_max_us: 2e6, ..quiet() }, Some("was 2.00 s late")),
+            (HostRecord { other_cores: Some(1.5), ..quiet() }, Some("kept 1.5 cores busy")),
+            (HostRecord { generator_limit: Some("a".to_owned()), ..quiet() }, Some("the limit: a")),
+            (HostRecord { read_bytes: Some(1 << 30), ..quiet() }, None),
+            (HostRecord { startup_read_bytes: Some(1 << 30), ..quiet() }, None),
+            (HostRecord { major_faults: Some(9), timer_late_max_us: 900.0, ..quiet() }, None),
         ] {
+            record.merge(&quiet());
+            assert_eq!(record.disturbed, expected.is_some(), "{record:?}");
             match (&record.warnings()[..], expected) {
                 ([], None) => {}
                 ([warning], Some(text)) => assert!(warning.contains(text), "{warning}"),

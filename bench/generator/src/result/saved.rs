@@ -8,7 +8,7 @@ use super::histogram::SavedHistogram;
 use super::identity::{Origin, Settings};
 use super::metrics::ServerMetrics;
 use super::roles::ByRole;
-use super::warnings::warnings;
+use super::warnings::{generator_limit, warnings};
 use crate::conditions::Record;
 use crate::load::grpc::Endpoint;
 use crate::load::job::Job;
@@ -228,7 +228,8 @@ impl Collector {
         let costs = self.ended.map(|ended| ended.costs(finished.window_operations));
         let mut figures = Figures::of(&job.plan, finished, loader_cpu);
         figures.asked.workload = job.name;
-        let costs = costs.unwrap_or_default();
+        let mut costs = costs.unwrap_or_default();
+        costs.host.set_generator_limit(generator_limit(&figures));
         let details = Details {
             label: label.to_owned(),
             warnings: [warnings(&figures), self.by_endpoint.warnings(), costs.warnings()].concat(),

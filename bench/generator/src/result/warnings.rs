@@ -11,15 +11,17 @@ pub(super) const STALL_US: f64 = 500_000.0;
 pub const LEADER_CHANGED: &str =
     "there was an election during the run, so a part of the load may have gone to a follower";
 
-fn loader_cores(figures: &Figures) -> f64 {
-    figures.loader_cpu_us_per_operation * figures.operations_per_second / 1e6
-}
-
-/// Whether the load generator's threads had no CPU time to spare.
-pub fn loader_was_the_limit(figures: &Figures) -> bool {
+/// What shows that the load generator's threads had no CPU time to spare, if they had none.
+pub fn generator_limit(figures: &Figures) -> Option<String> {
+    let threads = figures.parameters().threads;
+    let cores = figures.loader_cpu_us_per_operation * figures.operations_per_second / 1e6;
     // Shorter windows are below the resolution of the kernel's CPU accounting.
-    figures.window_seconds >= 0.5
-        && loader_cores(figures) > figures.parameters().threads as f64 * limits::SATURATED
+    (figures.window_seconds >= 0.5 && cores > threads as f64 * limits::SATURATED).then(|| {
+        format!(
+            "its {threads} threads kept {cores:.2} cores busy, so the server may be faster than this; \
+             add --threads or load machines"
+        )
+    })
 }
 
 /// The warnings that follow from the figures alone.
@@ -29,14 +31,7 @@ pub fn warnings(figures: &Figures) -> Vec<String> {
     if failed > 0 {
         warnings.push(failure_warning(figures.operations, failed, figures.unsent));
     }
-    let threads = figures.parameters().threads;
-    let loader_cores = loader_cores(figures);
-    if loader_was_the_limit(figures) {
-        warnings.push(format!(
-            "the load generator was the limit: its {threads} threads kept {loader_cores:.2} cores \
-             busy, so the server may be faster than this; add --threads or load machines"
-        ));
-    } else if figures.unsent > 0 {
+    if figures.unsent > 0 && generator_limit(figures).is_none() {
         warnings.push(format!(
             "{} were waiting for responses: the server cannot sustain this rate, or it needs more \
              --clients",

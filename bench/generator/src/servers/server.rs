@@ -155,6 +155,7 @@ impl Server {
             let path = directory.path();
             user.give(path).map_err(|error| format!("cannot chown {}: {error}", path.display()))?;
         }
+        sys::forbid_priority(&mut command);
         sys::end_with_parent(&mut command);
         let whose = if directory.user.is_some() { " as the user of --run-as" } else { "" };
         let started = Instant::now();

@@ -72,7 +72,7 @@ fn a_kept_cluster_has_tokens_slices_and_compaction_in_each_measurement() {
 fn the_load_test_has_all_phases_and_batches_slices_also_after_a_run_that_left_pods() {
     let directory = Directory::new();
     let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
-    let cluster = "cluster --nodes=4 --pods-per-node=10";
+    let cluster = "cluster --nodes=4 --pods-per-node=10 --pod-size=8";
     bench(directory.path(), &format!("{cluster} --prepare-only"));
     // One round of the phases is 20 pods in 9 s. The first run ends in its second round.
     let load =
@@ -97,12 +97,41 @@ fn the_load_test_has_all_phases_and_batches_slices_also_after_a_run_that_left_po
 }
 
 #[test]
+fn pods_have_the_size_or_the_template_that_is_asked_for_and_a_replica_sets_names() {
+    let template = "\u{feff}kind: Pod\r\nmetadata: {labels: {own: label}}\r\nspec: {nodeName: elsewhere, containers: [{name: a, image: b}]}\r\n";
+    for (flag, kilobytes) in [("", 30.0), ("--pod-size=10", 10.0), ("--pod-template=pod.yaml", 0.0)]
+    {
+        let directory = Directory::new();
+        let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
+        std::fs::write(directory.path().join("pod.yaml"), template).unwrap();
+        bench(
+            directory.path(),
+            &format!("cluster --nodes=1 --pods-per-node=1 --prepare-only {flag}"),
+        );
+        let mut connection = ApiServer::new(directory.path()).connect();
+        let pod = connection.get("/api/v1/pods").json()["items"][0].take();
+        let name = pod["metadata"]["name"].as_str().unwrap();
+        assert_eq!(name.strip_prefix("bench-app-0-").map(str::len), Some(5), "{name}");
+        assert_eq!(pod["status"]["phase"], "Running");
+        if flag.contains("template") {
+            assert_eq!(pod["metadata"]["labels"]["own"], "label");
+            assert_eq!(pod["status"]["containerStatuses"][0]["name"], "a");
+            continue;
+        }
+        let protobuf = "Accept: application/vnd.kubernetes.protobuf\r\n";
+        let bytes = connection.ask("GET", "/api/v1/pods", protobuf, None).body.len() as f64;
+        assert!((0.93..1.07).contains(&(bytes / 1000.0 / kilobytes)), "{flag}: {bytes}");
+        assert_eq!(pod["spec"]["initContainers"].as_array().map(Vec::len), Some(2));
+    }
+}
+
+#[test]
 fn a_pod_that_someone_else_removes_does_not_hold_up_its_deployment() {
     let directory = Directory::new();
     let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
     let api = ApiServer::new(directory.path());
     // The Deployments are created in the first 9 s, and again from 20 s on.
-    let load = "cluster --nodes=1 --pod-churn=10000 --warmup=0s --duration=25s --json=result.json";
+    let load = "cluster --nodes=1 --pod-size=8 --pod-churn=10000 --warmup=0s --duration=25s --json=result.json";
     let mut run = Command::new(mainstay_bench());
     run.args(load.split(' ')).current_dir(directory.path());
     let mut run = run.env("KUBECONFIG", directory.path().join("admin.kubeconfig")).spawn().unwrap();
