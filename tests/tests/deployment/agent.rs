@@ -48,8 +48,10 @@ fn a_program_that_ends_is_restarted_alone_after_growing_pauses() {
         let line = format!("kube-controller-manager ended, and starts again in {pause} s");
         wait_for(&line, || programs.log().contains(&line));
     }
+    wait_for("the missing Node", || status(directory.path()).contains("has not registered"));
     let api = ApiServer::of(&server, &directory.path().join("mainstay-data"));
     assert_eq!(api.post("/api/v1/nodes", &json!({"metadata": {"name": "one"}})).status, 201);
+    wait_for("the Node", || !status(directory.path()).contains("has not registered"));
     wait_for("the status", || {
         status(directory.path()).contains("kube-controller-manager does not run")
     });
@@ -259,6 +261,15 @@ fn the_directories_of_the_last_release_keep_their_settings_and_certificates() {
             "{flags}"
         );
     }
+
+    // A rollback has led the worker to another server.
+    let file = "worker/kubelet.kubeconfig";
+    let url = endpoint(&path.join(file)).url;
+    let moved = url.replace("127.0.0.1", "localhost");
+    fs::write(path.join(file), read(path, file).replace(&url, &moved)).unwrap();
+    fs::write(path.join("worker/run"), "#!/usr/bin/env bash\n").unwrap();
+    super::command(mainstayctl(), path, "agent worker --renew").output().unwrap();
+    assert!(moved != url && endpoint(&path.join("worker/kube-proxy.kubeconfig")).url == moved);
 }
 
 #[test]

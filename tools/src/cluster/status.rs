@@ -68,17 +68,16 @@ impl Status {
             )
             .await)
         })?;
-        let is_remote = target.data_dir.is_none();
         let data_dir = target.data_dir.filter(|path| path.join("admin.kubeconfig").exists());
         let is_serving = members.iter().any(|it| it.member.is_local && it.is_serving());
         let nodes =
             data_dir.filter(|_| is_serving).map(|data_dir| Nodes::read(&DataDir { data_dir }));
         let problems = problems(&members, nodes.as_ref());
         let mut text = table(&members) + "\n" + &overview(&members, nodes.as_ref());
-        text += match (problems.is_empty(), is_remote) {
+        text += match (problems.is_empty(), nodes.is_none()) {
             (true, false) => "\nAll is well.\n",
             (true, true) => {
-                "\nThe members are well. Nodes are checked only with a member's --data-dir.\n"
+                "\nThe members are well. No nodes were checked: that needs a member's admin.kubeconfig.\n"
             }
             (false, _) => "\nProblems:\n",
         };

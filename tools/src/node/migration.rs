@@ -13,8 +13,10 @@ use crate::config_file::Config;
 use crate::credentials::{DataDir, authorities_of};
 use crate::failure::Failure;
 
+/// Also after a rollback, in which that version has written its files beside the agent's.
 pub(super) fn is_needed(directory: &Directory) -> bool {
-    !directory.path(Cluster::FILE).exists()
+    let run = directory.read("run").ok().flatten().unwrap_or_default();
+    (!directory.path(Cluster::FILE).exists() || run.starts_with("#!/usr/bin/env bash"))
         && directory.path(&Program::Kubelet.flags_file()).exists()
 }
 
@@ -62,7 +64,7 @@ pub(super) fn convert(directory: &Directory, file: &mut Config) -> Result<Cluste
             authorities: directory.read("ca.crt")?.unwrap_or_default(),
             ..Trust::default()
         },
-        ..Cluster::default()
+        ..Cluster::read(directory)?.unwrap_or_default()
     })
 }
 

@@ -90,6 +90,9 @@ impl Node {
         let converted = migration::is_needed(directory)
             .then(|| migration::convert(directory, &mut file))
             .transpose()?;
+        if converted.is_some() {
+            record = Record::default();
+        }
         if record.flags.is_empty() {
             record.flags.extend(migration::former_flags());
         }
@@ -103,7 +106,10 @@ impl Node {
         if record != recorded {
             record.write(directory)?;
         }
-        converted.map_or(Ok(()), |cluster| cluster.write(directory))?;
+        if let Some(cluster) = converted {
+            cluster.write(directory)?;
+            directory.write_launchers(config.data_dir.is_some())?;
+        }
         Ok(config)
     }
 

@@ -1,6 +1,6 @@
 //! What each agent tells the cluster, for rotations and `mainstayctl status`.
 //!
-//! A report is an annotation of the agent's Node, which a worker may write. A member without a kubelet has a
+//! A report is an annotation of the agent's Node, which a worker may write. A member without a Node has a
 //! ConfigMap for it.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -17,6 +17,8 @@ use crate::failure::Failure;
 pub(super) struct Reporter {
     /// What was last written, and when.
     sent: Option<(NodeConfig, Report, Instant)>,
+    /// The kubelet has yet to create its Node, which is then to get the report at once.
+    awaits_node: bool,
     /// What the server has refused to change in the Node.
     pub(super) refusals: Vec<String>,
 }
@@ -30,27 +32,36 @@ impl Reporter {
         report: Report,
     ) -> Result<(), Failure> {
         let sent = self.sent.as_ref().filter(|(sent, ..)| sent == config);
-        if sent.is_some_and(|(_, sent, at)| *sent == report && at.elapsed() < REFRESH_INTERVAL) {
+        let is_sent =
+            sent.is_some_and(|(_, sent, at)| *sent == report && at.elapsed() < REFRESH_INTERVAL);
+        if is_sent && !self.awaits_node {
             return Ok(());
         }
         let name = format!("{CONFIG_MAP_PREFIX}{}", config.name);
         let config_map = format!("{CONFIG_MAPS}/{name}");
-        if config.runs(Program::Kubelet) {
-            if sent.is_none() && config.data_dir.is_some() {
+        let path = format!("{NODES}/{}", config.name);
+        let has_kubelet = config.runs(Program::Kubelet);
+        let node = if has_kubelet { api.find(&path)? } else { None };
+        if let Some(node) = &node {
+            if (sent.is_none() || self.awaits_node) && config.data_dir.is_some() {
                 api.delete(&config_map)?;
             }
-            let path = format!("{NODES}/{}", config.name);
-            // The kubelet creates it.
-            let Some(node) = api.find(&path)? else { return Ok(()) };
-            self.update_node(api, &path, &node, config, report.clone())?;
-        } else {
+            self.update_node(api, &path, node, config, report.clone())?;
+        } else if config.data_dir.is_some() && !is_sent {
+            let mut report = report.clone();
+            report
+                .problems
+                .extend(has_kubelet.then(|| "its kubelet has not registered a Node".to_owned()));
             let member = api.members()?.into_iter().find(|member| member.is_local);
             let labels = json!({KEY: member.map(|member| member.id).unwrap_or_default()});
             api.ensure(CONFIG_MAPS, &json!({"metadata": {"name": name}}))?;
             api.merge(&config_map, &json!({"metadata": {"labels": labels}}))?;
-            annotate(api, &config_map, report.clone())?;
+            annotate(api, &config_map, report)?;
         }
-        self.sent = Some((config.clone(), report, Instant::now()));
+        self.awaits_node = has_kubelet && node.is_none();
+        if !is_sent {
+            self.sent = Some((config.clone(), report, Instant::now()));
+        }
         Ok(())
     }
 

@@ -6,6 +6,7 @@
 mod waiting;
 
 use std::fs;
+use std::io::{self, Write as _};
 use std::time::Duration;
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -221,7 +222,8 @@ impl Rotate {
         if path.exists() {
             fs::remove_file(&path).map_err(Failure::file("removing", &path))?;
         }
-        println!("The step `{}` is in effect.", step.name());
+        // A reader that has gone must not keep the next step from being taken.
+        let _closed = writeln!(io::stdout(), "The step `{}` is in effect.", step.name());
         Ok(())
     }
 

@@ -65,6 +65,11 @@ impl Machine {
 
     /// Makes the node's directory that of this member. Fails unless its programs are installed.
     pub(super) fn prepare_node(&self, name: &str) -> Result<(Node, Versions), Failure> {
+        if self.config.get("generate-ca").is_some_and(|value| value == "false") {
+            return Err(Failure::other(format!(
+                "members and nodes get their certificates from the generated CA, so remove generate-ca from {CONFIG_FILE}"
+            )));
+        }
         let node = Node::create(NODE_DIRECTORY.as_ref())?;
         node.edit(|file| {
             file.set("data-dir", self.data_dir.to_str())?;
