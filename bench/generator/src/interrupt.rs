@@ -1,8 +1,10 @@
 //! Ctrl-C and SIGTERM. The first signal requests an orderly stop; the second exits at once.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 static REQUESTED: AtomicBool = AtomicBool::new(false);
+static CAUSE: OnceLock<String> = OnceLock::new();
 
 /// Whether a stop has been requested.
 #[must_use]
@@ -12,11 +14,18 @@ pub fn requested() -> bool {
 
 /// Fails if a stop has been requested.
 pub fn check() -> Result<(), String> {
-    if requested() { Err("stopped by a signal".to_owned()) } else { Ok(()) }
+    if requested() { Err(reason()) } else { Ok(()) }
 }
 
-/// Requests an orderly stop, as the first signal does.
-pub(crate) fn request() {
+/// Why a stop has been requested.
+pub fn reason() -> String {
+    CAUSE.get().map_or("stopped by a signal".to_owned(), |cause| format!("stopped because {cause}"))
+}
+
+/// Requests an orderly stop, as the first signal does, and says why.
+pub(crate) fn request(cause: String) {
+    eprintln!("mainstay-bench: stopping, because {cause}");
+    CAUSE.get_or_init(|| cause);
     REQUESTED.store(true, Ordering::Relaxed);
 }
 

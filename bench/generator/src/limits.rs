@@ -181,6 +181,11 @@ pub(crate) const GENERATORS_MAX: u32 = 256;
 pub(crate) const CLAIM_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// How often a run looks at the size of a database that is not its own: as often as etcd commits to it.
 pub(crate) const QUOTA_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// The first and the longest pause between two readings of an API server's /metrics, which cost it far more.
+pub(crate) const QUOTA_SCRAPE_PAUSES: std::ops::RangeInclusive<Duration> =
+    Duration::from_millis(500)..=Duration::from_secs(8);
+/// etcd's default quota. kube-apiserver does not tell that of its etcd.
+pub(crate) const ETCD_QUOTA_BYTES: u64 = 2 << 30;
 /// The share of the quota at which a run stops. The rest is for the deletion of its keys, and for other clients.
 pub(crate) const QUOTA_SHARE_MAX: f64 = 0.8;
 /// For how many checks a database may go on growing before the load has stopped.

@@ -28,6 +28,9 @@ pub(crate) struct KubeArgs {
     /// the kubeconfig].
     #[arg(long, value_name = "DIR")]
     pub(crate) cert_dir: Option<PathBuf>,
+    /// The quota of the API server's etcd. The run stops before it is full [default: what Mainstay tells, or else 2 GiB].
+    #[arg(long, value_name = "BYTES")]
+    pub(crate) quota_backend_bytes: Option<u64>,
     /// What to send: a built-in mix, a JSON file that weights their actions, or a YAML file with a
     /// load on any resource.
     ///

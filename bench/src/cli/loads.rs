@@ -69,6 +69,7 @@ impl LoadArgs {
             }
             Self::Kube(args) => {
                 let mut target = config::read(&args.kubeconfig, args.context.as_deref())?;
+                target.store_quota_bytes = args.quota_backend_bytes;
                 target.certificates = args.cert_dir.clone().unwrap_or(target.certificates);
                 (vec![target.at(&target.endpoint)], Some(target))
             }

@@ -133,6 +133,9 @@ pub(crate) struct RunningServer {
     /// Directory with ca.crt and ca.key, to sign node certificates [default: pki beside the kubeconfig].
     #[arg(long, value_name = "DIR")]
     pub(crate) cert_dir: Option<PathBuf>,
+    /// The quota of the API server's etcd. The run stops before it is full [default: what Mainstay tells, or else 2 GiB].
+    #[arg(long, value_name = "BYTES")]
+    pub(crate) quota_backend_bytes: Option<u64>,
     /// With --api etcd: client URLs of the servers.
     #[arg(
         long,
@@ -201,7 +204,7 @@ impl ClusterOptions {
 
     /// Refuses values that are out of range, and flags that would have no effect.
     pub(crate) fn check(&self, given: &Given) -> Result<(), String> {
-        const KUBERNETES: [&str; 3] = ["kubeconfig", "context", "cert_dir"];
+        const KUBERNETES: [&str; 4] = ["kubeconfig", "context", "cert_dir", "quota_backend_bytes"];
         const ETCD: [&str; 2] = ["endpoints", "prefix"];
         const RUNNING: [&str; 7] = [
             "server_pids",

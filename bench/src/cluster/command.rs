@@ -141,6 +141,7 @@ fn on_running_server(
         Api::Etcd => (running.etcd.endpoints(&running.endpoints, given)?, None),
         Api::Kubernetes => {
             let mut target = config::read(&running.kubeconfig, running.context.as_deref())?;
+            target.store_quota_bytes = running.quota_backend_bytes;
             if let Some(directory) = &running.cert_dir {
                 mainstay_generator::kube::nodes::Authority::read(directory)?;
                 target.certificates = directory.clone();
@@ -256,6 +257,7 @@ fn search(
         origin: Origin::default(),
         notes: Vec::new(),
         measurements: Vec::new(),
+        planned_rounds: options.rounds.into(),
         search: None,
         unfinished: None,
     };

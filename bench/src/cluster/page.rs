@@ -79,6 +79,7 @@ fn conclusions(out: &mut String, report: &ClusterReport) {
             _ if server.measurements.iter().all(|one| one.outcome() == Outcome::NotMeasured) => {
                 ("Not measured".to_owned(), "")
             }
+            _ if server.lacks_rounds() => ("Incomplete".to_owned(), ""),
             _ if report.shape.has_real_controllers() => {
                 let all = rounds::all_phases(server);
                 let cpu = Spread::of(all.iter().filter_map(|one| one.cpu_seconds));
@@ -106,6 +107,9 @@ fn conclusions(out: &mut String, report: &ClusterReport) {
             escape(&server.peer.name),
             escape(&text::conclusion(server)),
         );
+        if server.measurements.iter().any(|one| !one.costs.host.warnings().is_empty()) {
+            out.push_str("<p class=\"bad\"><b>Disturbed:</b> see the warnings below.</p>");
+        }
         for one in &server.measurements {
             if let Some(fault) = &one.fault {
                 let parts: Vec<_> =

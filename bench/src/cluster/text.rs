@@ -76,10 +76,20 @@ pub(super) fn headline(measurement: &Measurement) -> String {
 /// The conclusion for one server.
 pub(super) fn conclusion(server: &ServerResult) -> String {
     let Some(search) = &server.search else {
-        let rounds = server.measurements.len();
-        let failed = server.measurements.iter().filter(|one| !one.verdict.holds).count();
+        let rounds = server.planned_rounds;
+        let failed = server.count(Outcome::Missed);
+        if server.lacks_rounds() {
+            let cause = server
+                .smallest_failing()
+                .map(|one| format!(": {}", headline(one)))
+                .unwrap_or_default();
+            return format!(
+                "only {} of {rounds} rounds were measured{cause}",
+                server.count(Outcome::Held)
+            );
+        }
         return match decisive(server).last() {
-            Some(one) if rounds == 1 => headline(one),
+            Some(one) if !server.has_rounds() => headline(one),
             Some(one) if failed > 0 => format!("in {failed} of {rounds} rounds, {}", headline(one)),
             Some(one) if one.is_judged_by_slos() => {
                 format!("in all {rounds} rounds, {}", headline(one))
@@ -372,7 +382,8 @@ fn against_the_floor(
 
 /// The measurements that are shown in full.
 pub(super) fn decisive(server: &ServerResult) -> impl Iterator<Item = &Measurement> {
-    server.largest_holding().into_iter().chain(server.smallest_failing())
+    let held = server.measurements.iter().rfind(|one| one.verdict.holds && server.lacks_rounds());
+    server.largest_holding().or(held).into_iter().chain(server.smallest_failing())
 }
 
 /// The warnings of all rounds of a measurement's size.

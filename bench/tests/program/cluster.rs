@@ -60,6 +60,13 @@ fn rounds_alternate_and_give_ranges_below_the_first_histogram() {
         ["SLOs held", "Latency histogram", "<table", "<dl"].map(|part| page.find(part).unwrap());
     assert!(places.is_sorted(), "{places:?}");
     bench_in(&files, 0, "report run.json --min-nodes 2");
+
+    let mut cut_short = report;
+    cut_short["servers"][0]["measurements"].as_array_mut().unwrap().pop();
+    std::fs::write(files.path().join("run.json"), cut_short.to_string()).unwrap();
+    assert!(
+        bench_in(&files, 3, "report run.json --min-nodes 2").contains("one: only 1 of 2 rounds")
+    );
 }
 
 #[test]

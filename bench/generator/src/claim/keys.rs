@@ -1,6 +1,7 @@
 //! A prefix of an etcd server as a scope. Its record is a key under the prefix, so a user needs no
 //! rights beyond it.
 
+use super::quota::Gauge;
 use super::record::{Record, Stored};
 use super::{Area, Scope};
 use crate::limits;
@@ -134,8 +135,8 @@ async fn records_under(client: Rc<EtcdClient>, prefix: String) -> Result<Vec<Str
 impl Scope for KeyScope {
     type Client = Rc<EtcdClient>;
 
-    fn members(&self) -> &[Endpoint] {
-        &self.endpoints
+    fn gauges(&self) -> Vec<Gauge> {
+        self.endpoints.iter().cloned().map(Gauge::Member).collect()
     }
 
     /// Prefers the first endpoint that responds, since a load may be aimed at a stalled member.

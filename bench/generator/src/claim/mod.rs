@@ -10,11 +10,11 @@ pub(crate) mod objects;
 mod quota;
 mod record;
 
-use crate::load::grpc::{CallError, Endpoint};
+use crate::load::grpc::CallError;
 use crate::load::runtime::block_on;
 use crate::result::summary::printable;
 use crate::{interrupt, limits};
-use quota::Quotas;
+use quota::{Gauge, Quotas};
 pub(crate) use record::Area;
 use record::{Record, Stored};
 use std::collections::BTreeSet;
@@ -28,8 +28,8 @@ use tokio::sync::oneshot;
 pub trait Scope: Clone + Display + Send + 'static {
     type Client;
 
-    /// The etcd members that store it, if the run knows them.
-    fn members(&self) -> &[Endpoint];
+    /// Where the size of the database that stores it can be read.
+    fn gauges(&self) -> Vec<Gauge>;
 
     async fn connect(&self) -> Result<Self::Client, CallError>;
 
@@ -70,6 +70,8 @@ pub(crate) struct Intent {
     pub(crate) areas: BTreeSet<Area>,
     /// The number of shards of a simulated cluster; 0 for other loads.
     pub(crate) shards: u64,
+    /// The most that its requests write at one time, if that is known.
+    pub(crate) in_flight_bytes: u64,
     /// The data is meant to outlast the run, or was prepared for it.
     pub(crate) keeps: bool,
     /// The run may take over what an earlier one has kept.
@@ -141,7 +143,9 @@ impl<S: Scope> Claim<S> {
         {
             return Err(Refusal::Foreign(name));
         }
-        let quotas = Box::pin(Quotas::read(scope.members())).await.map_err(Refusal::Full)?;
+        let quotas = Box::pin(Quotas::read(scope.gauges(), intent.in_flight_bytes))
+            .await
+            .map_err(Refusal::Full)?;
         let version = earlier.as_ref().map_or(0, |earlier| earlier.version);
         if !Box::pin(scope.write(&client, &record.renewed(), version)).await? {
             return Err(Refusal::Active);
@@ -261,8 +265,7 @@ fn start_renewer<S: Scope>(scope: S, record: Record) -> (oneshot::Sender<()>, Jo
                 let renewal = async { renew(&scope, &scope.connect().await?, &record).await };
                 // After a failure, more attempts precede the expiry.
                 if let Ok(false) = Box::pin(renewal).await {
-                    eprintln!("mainstay-bench: stopping, because the claim on {scope} is lost");
-                    interrupt::request();
+                    interrupt::request(format!("the claim on {scope} is lost"));
                     break;
                 }
             }

@@ -1,5 +1,6 @@
 //! Namespaces and names of an API server as a scope. Its record is a Lease in the first namespace.
 
+use super::quota::Gauge;
 use super::record::{Record, Stored};
 use super::{Area, Scope};
 use crate::kube::cleanup::{NAMESPACES, OWNER_LABEL, SetupClient, name_of};
@@ -127,8 +128,8 @@ impl ObjectScope {
 impl Scope for ObjectScope {
     type Client = SetupClient;
 
-    fn members(&self) -> &[crate::load::grpc::Endpoint] {
-        &[]
+    fn gauges(&self) -> Vec<Gauge> {
+        vec![Gauge::ApiServer(self.target.at(&self.target.endpoint), self.target.store_quota_bytes)]
     }
 
     async fn connect(&self) -> Result<SetupClient, CallError> {

@@ -3,9 +3,11 @@
 
 use super::backend::Backend;
 use super::layout::{Object, Pod};
+use super::pod_template::is_sidecar;
 use super::request::{POD_STARTUP, Phase, Request, Watched};
 use super::simulation::{Node, Simulation};
 use crate::load::grpc::CallError;
+use mainstay_json::Value;
 use std::time::Instant;
 
 impl<B: Backend> Simulation<B> {
@@ -62,15 +64,15 @@ impl<B: Backend> Simulation<B> {
 
     pub(super) async fn send_start_events(&self, node: &Node<B>, pod: Pod) {
         let (init, others) = self.containers();
-        for reason in ["Pulled", "Created", "Started"].repeat(init + others) {
+        for reason in ["Pulled", "Created", "Started"].repeat(init.len() + others) {
             self.send_optional(node, Request::Event(pod, reason)).await;
         }
     }
 
     /// The init containers and the others that a kubelet reports on. Only the load test counts them.
-    fn containers(&self) -> (usize, usize) {
-        self.layout().shape.template.as_ref().map_or((0, 1), |template| {
-            (template.containers("initContainers").len(), template.containers("containers").len())
+    fn containers(&self) -> (&[Value], usize) {
+        self.layout().shape.template.as_ref().map_or((&[], 1), |template| {
+            (template.containers("initContainers"), template.containers("containers").len())
         })
     }
 
@@ -88,8 +90,10 @@ impl<B: Backend> Simulation<B> {
         }
         // It reads a pod before each update of its status.
         let (init, _) = self.containers();
-        let initializing =
-            (0..init).flat_map(|number| [Phase::Initializing(number), Phase::Initialized(number)]);
+        let initializing = init.iter().enumerate().flat_map(|(number, container)| {
+            let runs = (!is_sidecar(container)).then_some(Phase::Initializing(number));
+            runs.into_iter().chain([Phase::Initialized(number)])
+        });
         for phase in initializing.chain([Phase::Running]) {
             send(Request::GetPod(pod)).await?;
             send(Request::PodStatus(pod, phase)).await?;
@@ -99,7 +103,8 @@ impl<B: Backend> Simulation<B> {
 
     /// The kubelet stops a pod whose deletion has begun. Its containers end at `exit`.
     pub(super) async fn stop_pod(&self, node: &Node<B>, pod: Pod, exit: Instant) {
-        for _ in 0..self.containers().1 {
+        let (init, others) = self.containers();
+        for _ in 0..others + init.iter().filter(|one| is_sidecar(one)).count() {
             self.send_optional(node, Request::Event(pod, "Killing")).await;
         }
         self.send_optional(node, Request::GetPod(pod)).await;

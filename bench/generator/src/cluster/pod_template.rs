@@ -46,6 +46,25 @@ const FIELDS: [(&str, &str); 4] = [
     ("OWN_NODE", "spec.nodeName"),
 ];
 
+/// The fields of a user's pod that a simulated cluster cannot satisfy, or that a Deployment cannot have.
+const OF_ITS_CLUSTER: [&str; 15] = [
+    "activeDeadlineSeconds",
+    "ephemeralContainers",
+    "nodeName",
+    "nodeSelector",
+    "overhead",
+    "preemptionPolicy",
+    "priority",
+    "priorityClassName",
+    "resourceClaims",
+    "restartPolicy",
+    "runtimeClassName",
+    "schedulerName",
+    "schedulingGates",
+    "serviceAccount",
+    "serviceAccountName",
+];
+
 /// The `metadata` and `spec` of a pod, without what ties it to a Deployment.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct PodTemplate(pub(super) Arc<Value>);
@@ -97,17 +116,11 @@ impl PodTemplate {
             return Err(problem);
         }
         let pod = decoded.value;
-        let mut spec = pod["spec"].as_object().cloned().unwrap_or_default();
-        // A pod that was read from a cluster has these. The benchmark's pods have its own.
-        for field in
-            ["nodeName", "schedulerName", "serviceAccount", "serviceAccountName", "priority"]
-        {
-            spec.remove(field);
-        }
+        let spec = portable(&pod["spec"]);
         let metadata = &pod["metadata"];
         let metadata =
             json!({"labels": metadata["labels"], "annotations": metadata["annotations"]});
-        let template = Self(Arc::new(json!({"metadata": metadata, "spec": Value::Object(spec)})));
+        let template = Self(Arc::new(json!({"metadata": metadata, "spec": spec})));
         if template.containers("containers").is_empty() {
             return Err("the pod has no containers".to_owned());
         }
@@ -125,6 +138,45 @@ impl PodTemplate {
         checksum.update(self.0.to_string().as_bytes());
         format!("{:08x}", checksum.sum())
     }
+}
+
+/// A pod's spec without what ties it to its cluster, or to an earlier run.
+fn portable(spec: &Value) -> Value {
+    let mut fields = spec.as_object().cloned().unwrap_or_default();
+    for name in OF_ITS_CLUSTER {
+        fields.remove(name);
+    }
+    let mut spec = Value::Object(fields);
+    if let Some(affinity) = spec.get_mut("affinity").and_then(Value::as_object_mut) {
+        affinity.remove("nodeAffinity");
+    }
+    let is_foreign = |one: &Value| !one["name"].as_str().unwrap_or_default().starts_with("bench-");
+    if let Some(volumes) = spec.get_mut("volumes").and_then(Value::as_array_mut) {
+        volumes.retain(is_foreign);
+        // No claim would be bound.
+        let is_claim = |one: &&mut Value| {
+            one["persistentVolumeClaim"].is_object() || one["ephemeral"].is_object()
+        };
+        for volume in volumes.iter_mut().filter(is_claim) {
+            *volume = json!({"name": volume["name"], "emptyDir": {}});
+        }
+    }
+    for list in ["initContainers", "containers"] {
+        for container in spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
+            if let Some(mounts) = container.get_mut("volumeMounts").and_then(Value::as_array_mut) {
+                mounts.retain(is_foreign);
+            }
+            if let Some(resources) = container.get_mut("resources").and_then(Value::as_object_mut) {
+                resources.remove("claims");
+            }
+        }
+    }
+    spec
+}
+
+/// Whether an init container goes on running beside the others.
+pub(super) fn is_sidecar(container: &Value) -> bool {
+    container["restartPolicy"] == "Always"
 }
 
 /// Appends to a list, which need not exist.

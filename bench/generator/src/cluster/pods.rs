@@ -5,12 +5,13 @@ use super::objects::{
     GRACE_SECONDS, Identified, Objects, TAINT, address, application, deployment_named, hex,
     node_name,
 };
-use super::pod_template::push;
+use super::pod_template::{is_sidecar, push};
 use super::request::Phase;
 use crate::kube::encoder::encode;
 use crate::kube::objects as common;
 use crate::load::random::Random;
 use mainstay_json::{Value, json};
+use std::cmp::Ordering;
 use time::OffsetDateTime;
 
 /// The letters of a generated name, and the number of its endings of five.
@@ -163,7 +164,12 @@ impl Objects {
             "containerStatuses": Vec::from_iter(main),
         });
         for (number, container) in init.iter().enumerate() {
-            let state = [&ended, next, &waiting][(number.cmp(&completed) as isize + 1) as usize];
+            let state = match number.cmp(&completed) {
+                Ordering::Less if is_sidecar(container) && phase != Phase::Stopped => &running,
+                Ordering::Less => &ended,
+                Ordering::Equal => next,
+                Ordering::Greater => &waiting,
+            };
             push(
                 &mut status,
                 "initContainerStatuses",

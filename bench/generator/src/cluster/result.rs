@@ -54,6 +54,9 @@ pub struct ServerResult {
     pub notes: Vec<String>,
     /// One per cluster size or round, in the order in which they ran.
     pub measurements: Vec<Measurement>,
+    /// The rounds that were asked for. A command that ends early leaves fewer.
+    #[serde(default)]
+    pub planned_rounds: usize,
     /// Present with `--find-max`.
     pub search: Option<SearchResult>,
     /// Why its command did not reach its end. Set when the result is read from a file.
@@ -265,12 +268,27 @@ impl ServerResult {
 
     /// The last round of the largest size that held the SLOs in every round.
     pub fn largest_holding(&self) -> Option<&Measurement> {
+        if self.lacks_rounds() {
+            return None;
+        }
         let holds = |one: &&Measurement| self.rounds(one.nodes).all(|round| round.verdict.holds);
         self.measurements.iter().filter(holds).max_by_key(|one| one.nodes)
     }
 
     pub fn has_rounds(&self) -> bool {
-        self.search.is_none() && self.measurements.len() > 1
+        self.planned_rounds > 1
+    }
+
+    /// The number of its measurements with this outcome.
+    pub fn count(&self, outcome: Outcome) -> usize {
+        self.measurements.iter().filter(|one| one.outcome() == outcome).count()
+    }
+
+    /// Whether there is no verdict, since rounds are missing and none of the others has missed.
+    pub fn lacks_rounds(&self) -> bool {
+        self.has_rounds()
+            && self.count(Outcome::Missed) == 0
+            && self.count(Outcome::Held) < self.planned_rounds
     }
 
     /// The smallest size that did not. One that was cut short counts only if no other failed.

@@ -154,6 +154,7 @@ async fn claim_scope<B: Backend>(
         // No run can measure a cluster whose setup was interrupted.
         takes_kept: keeps || backend.marker().await.map_err(failed)?.is_none(),
         is_recognized: options.no_prepare,
+        in_flight_bytes: 0,
     };
     let claim =
         Box::pin(Claim::acquire(&scope, &intent)).await.map_err(|refusal| refusal.of(&scope))?;
@@ -237,7 +238,7 @@ async fn wait_for_start(unix_seconds: Option<u64>) -> Result<(), Aborted> {
         None => "--start-at had passed when the setup ended",
         Some(wait) if wait > limits::DURATION_MAX => "--start-at is more than 30 days away",
         Some(wait) if sleep_until(Instant::now() + wait).await => return Ok(()),
-        Some(_) => "stopped by a signal",
+        Some(_) => &crate::interrupt::reason(),
     };
     Err(Aborted { reason: reason.to_owned(), by_server: false })
 }

@@ -169,7 +169,7 @@ impl<B: Backend> Simulation<B> {
 pub(super) async fn must_stop(deadline: Instant) -> String {
     loop {
         if interrupt::requested() {
-            return "stopped by a signal".to_owned();
+            return interrupt::reason();
         }
         if Instant::now() > deadline {
             return "--time-limit was reached".to_owned();

@@ -114,7 +114,7 @@ impl<B: Backend> Simulation<B> {
         if !sleep_until(end).await {
             self.recorder.shorten(Instant::now());
             activities.abort_all();
-            let reason = "stopped by a signal".to_owned();
+            let reason = interrupt::reason();
             measurement.aborted = Some(Aborted { reason, by_server: false });
         }
         let ended = meter.end();

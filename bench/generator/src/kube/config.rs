@@ -22,6 +22,8 @@ pub struct Target {
     pub tls: Tls,
     /// The directory of the client CA, for loads that sign node certificates.
     pub certificates: PathBuf,
+    /// The quota of its etcd, if the user has named it.
+    pub store_quota_bytes: Option<u64>,
 }
 
 impl Target {
@@ -86,7 +88,12 @@ fn select(config: &Kubeconfig, name: Option<&str>) -> Result<Target, String> {
     };
     let tls = settings.build(&endpoint)?;
     let endpoint = endpoint.with_headers(impersonation, credential);
-    Ok(Target { endpoint, tls, certificates: context.cluster.directory.join("pki") })
+    Ok(Target {
+        endpoint,
+        tls,
+        certificates: context.cluster.directory.join("pki"),
+        store_quota_bytes: None,
+    })
 }
 
 fn endpoint(server: &str) -> Result<Endpoint, String> {

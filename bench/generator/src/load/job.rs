@@ -219,6 +219,8 @@ impl Job {
             announce(format_args!("{}, only to read", numbered(1)));
             return Ok(Held::Nothing);
         }
+        intent.in_flight_bytes =
+            if writes { (plan.clients * plan.value_size_bytes) as u64 } else { 0 };
         let infix = key_shape(&self.padded_plan()).prefix.split_off(plan.prefix.len());
         intent.areas.insert(Area::Numbered {
             infix,

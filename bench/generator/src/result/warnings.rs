@@ -58,7 +58,8 @@ pub fn warnings(figures: &Figures) -> Vec<String> {
 grouped(reads.requests as f64, 0)));
     }
     if figures.interrupted {
-        warnings.push("the run was stopped before its end".to_owned());
+        warnings
+            .push(format!("the run was stopped before its end ({})", crate::interrupt::reason()));
     }
     warnings
 }

@@ -98,7 +98,9 @@ fn the_load_test_has_all_phases_and_batches_slices_also_after_a_run_that_left_po
 
 #[test]
 fn pods_have_the_size_or_the_template_that_is_asked_for_and_a_replica_sets_names() {
-    let template = "\u{feff}kind: Pod\r\nmetadata: {labels: {own: label}}\r\nspec: {nodeName: elsewhere, containers: [{name: a, image: b}]}\r\n";
+    let template = "\u{feff}kind: Pod\r\nmetadata: {labels: {own: label}}\r\nspec: {nodeName: elsewhere, priorityClassName: high, restartPolicy: Never, \
+        volumes: [{name: bench-config}, {name: v, persistentVolumeClaim: {claimName: c}}], \
+        initContainers: [{name: beside, image: b, restartPolicy: Always}], containers: [{name: a, image: b}]}\r\n";
     for (flag, kilobytes) in [("", 30.0), ("--pod-size=10", 10.0), ("--pod-template=pod.yaml", 0.0)]
     {
         let directory = Directory::new();
@@ -116,6 +118,8 @@ fn pods_have_the_size_or_the_template_that_is_asked_for_and_a_replica_sets_names
         if flag.contains("template") {
             assert_eq!(pod["metadata"]["labels"]["own"], "label");
             assert_eq!(pod["status"]["containerStatuses"][0]["name"], "a");
+            assert!(pod["status"]["initContainerStatuses"][0]["state"]["running"].is_object());
+            assert!(pod["spec"]["volumes"][0]["emptyDir"].is_object());
             continue;
         }
         let protobuf = "Accept: application/vnd.kubernetes.protobuf\r\n";
@@ -123,6 +127,31 @@ fn pods_have_the_size_or_the_template_that_is_asked_for_and_a_replica_sets_names
         assert!((0.93..1.07).contains(&(bytes / 1000.0 / kilobytes)), "{flag}: {bytes}");
         assert_eq!(pod["spec"]["initContainers"].as_array().map(Vec::len), Some(2));
     }
+}
+
+#[test]
+fn a_run_stops_below_the_quota_on_live_data_and_saves_the_reason() {
+    let directory = Directory::new();
+    let server = Mainstay::serve(
+        directory.path(),
+        &["--bind-address=127.0.0.1", "--quota-backend-bytes=16000000"],
+    );
+    let overwriting = "--key-space=10 --value-size=100000 --clients=2 --total=400";
+    bench(directory.path(), &format!("etcd --endpoints={} {overwriting}", server.etcd));
+
+    let mut run = Command::new(mainstay_bench());
+    run.args(
+        "cluster --nodes=40 --pod-size=8 --json=result.json --quota-backend-bytes=4000000"
+            .split(' '),
+    );
+    let output =
+        run.current_dir(directory.path()).env("KUBECONFIG", "admin.kubeconfig").output().unwrap();
+    let reason = measurement(directory.path())["aborted"].to_string();
+    assert!(!output.status.success() && reason.contains("of its quota"), "{reason}");
+    assert_eq!(
+        ApiServer::new(directory.path()).get("/api/v1/pods").json()["items"],
+        Value::Array(Vec::new())
+    );
 }
 
 #[test]
