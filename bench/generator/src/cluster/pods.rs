@@ -26,8 +26,9 @@ impl Objects {
         if let Some(name) = self.names.borrow().get(&pod) {
             return name.to_string();
         }
-        let Some(of) = self.layout.deployment_of(pod).filter(|_| self.layout.shape.is_load_test())
-        else {
+        // The endpoints of `--services` name pods that do not exist.
+        let is_replica = self.layout.shape.is_load_test() && self.layout.contains(pod);
+        let Some(of) = is_replica.then(|| self.layout.deployment_of(pod)).flatten() else {
             return format!("bench-pod-{}-{:x}", pod.node, pod.serial);
         };
         let number = self.layout.replica_number(pod).unwrap_or(pod.generation());
