@@ -26,7 +26,7 @@ fn status(data: &Path, is_well: bool, texts: &[&str]) -> String {
 fn the_status_follows_the_loss_and_the_removal_of_members() {
     let mut cluster = Cluster::start(Options::three(Kind::Mainstay));
     let data = cluster.data(0).to_owned();
-    status(&data, true, &["yes: 3 of 3", " leader ", "All is well"]);
+    status(&data, true, &["yes: 3 of 3", " leader ", "The members are well"]);
     let own = cluster.wait_member_id(0);
     let name = "m2";
     cluster.kill(2);
