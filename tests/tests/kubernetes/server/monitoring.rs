@@ -190,7 +190,7 @@ fn the_status_page_shows_live_figures() {
     let page = String::from_utf8_lossy(&output.stdout);
     let shown = page.split("<script").next().unwrap();
     for text in
-        ["serving, updated at", "core 1", "leader", "Free on the file system", "/&lt;b&gt;/"]
+        ["serving, with warnings", "core 1", "leader", "Free on the file system", "/&lt;b&gt;/"]
     {
         assert!(shown.contains(text), "{text} is missing in {shown}");
     }
