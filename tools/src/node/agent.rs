@@ -279,8 +279,7 @@ impl Follower {
         let trust = &cluster.trust;
         let restarting =
             (self.started != last.digests).then(|| "its programs have yet to restart".to_owned());
-        let for_authorities =
-            last.has_old_certificate.then(|| "it has no certificate of the new CA yet".to_owned());
+        let for_authorities = last.lag.map(str::to_owned);
         let root = self
             .node
             .directory

@@ -45,6 +45,8 @@ pub(super) struct MemberKeys {
     pub(super) token_key: Option<String>,
     /// The content of [`KUBELET_SERVING`], if a kubelet runs.
     pub(super) kubelet_serving: Option<String>,
+    /// The server has yet to use these keys, so the CAs that verify it are those of the step before.
+    pub(super) is_ahead_of_server: bool,
 }
 
 pub(super) struct Inputs<'a> {

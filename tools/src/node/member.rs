@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use mainstay_net::host;
 use mainstay_pki::bundle::{self, Expiry};
+use mainstay_pki::repair::Report;
 use mainstay_pki::signing::Signer;
 use mainstay_pki::token_signer::TokenSigner;
 use mainstay_pki::{Shared, node};
@@ -26,6 +27,8 @@ pub(super) fn credentials(
     data_dir: &DataDir,
     cluster: &mut Cluster,
 ) -> Result<Credentials, Failure> {
+    // The server writes this after its kubeconfig, so it is read before.
+    let in_use = Report::read(&data_dir.data_dir).ok().and_then(|report| report.in_use);
     let secrets = data_dir.secrets()?;
     let admin = data_dir.admin()?;
     cluster.server_authorities = authorities_of(&admin)?;
@@ -60,6 +63,7 @@ pub(super) fn credentials(
         authority_key: secrets.authority_key().to_owned(),
         token_key: token_key.transpose()?.flatten(),
         kubelet_serving: serving.transpose()?,
+        is_ahead_of_server: in_use.is_some_and(|keys| keys != secrets.fingerprints()),
     };
     Ok(Credentials { clients, of_member: Some(keys) })
 }

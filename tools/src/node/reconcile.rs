@@ -34,8 +34,8 @@ pub(super) struct Reconciled {
     pub(super) digests: Digests,
     /// When the first of its client certificates expires.
     pub(super) expires: Option<OffsetDateTime>,
-    /// A worker still has a certificate of the CA that a rotation is about to drop.
-    pub(super) has_old_certificate: bool,
+    /// Why its files do not have all of a rotation's present step.
+    pub(super) lag: Option<&'static str>,
 }
 
 impl Node {
@@ -176,9 +176,14 @@ impl Node {
         Ok(Reconciled {
             digests: derived.iter().map(|(program, derived)| (*program, derived.digest)).collect(),
             expires: expiries.map(|expiry| expiry.not_after).min(),
-            has_old_certificate: config.data_dir.is_none()
-                && clients()
-                    .any(|own| worker::has_old_certificate(&self.directory, own, &cluster.trust)),
+            lag: match &credentials.of_member {
+                Some(keys) => {
+                    keys.is_ahead_of_server.then_some("its server has yet to use the keys")
+                }
+                None => clients()
+                    .any(|own| worker::has_old_certificate(&self.directory, own, &cluster.trust))
+                    .then_some("it has no certificate of the new CA yet"),
+            },
             config,
             mistake,
             cluster,

@@ -576,7 +576,7 @@ mod tests {
 
     #[test]
     fn a_slice_lists_the_new_pod_and_the_terminating_one() {
-        let objects = objects();
+        let objects = of_shape("--shape rollouts");
         let mut pods = (0..30).map(|slot| objects.layout.running(3, slot));
         let (old, slice) = pods.find_map(|pod| Some((pod, objects.layout.slice_of(pod)?))).unwrap();
         let new = Pod::new(3, old.slot(), 1);
