@@ -24,6 +24,8 @@ pub(crate) const ERROR_KINDS_MAX: usize = 32;
 pub(crate) const ERROR_MESSAGE_CHARS_MAX: usize = 120;
 /// Writes in flight per thread while keys are prepared before a measurement.
 pub(crate) const PREPARE_IN_FLIGHT: usize = 128;
+/// Their bytes in all threads: enough to keep a disk busy, and little beside a quota.
+pub(crate) const PREPARE_IN_FLIGHT_BYTES: usize = 4 << 20;
 /// Pause after a broken connection before it is opened again, so that a dead server does not
 /// turn into a busy loop.
 pub(crate) const RECONNECT_PAUSE: Duration = Duration::from_millis(100);

@@ -62,7 +62,7 @@ pub(crate) fn run(options: &ClusterOptions, given: &Given) -> Result<ExitCode, S
     };
     if !report.servers.is_empty() {
         print!("{}", text::report(&report));
-        output::write(&options.output, || page::page(&report, &[]))?;
+        output::write_page(&options.output, &finished, || page::page(&report, &[]))?;
         output::conclude(&options.json, &report, &finished)?;
         output::write_json(&options.perfdash, &perfdash(&report))?;
     }

@@ -228,7 +228,9 @@ fn subjects<'a>(
         |(colour, (server, one)): (usize, &(&'a ServerResult, Option<&'a Measurement>))| {
             let one = (*one)?;
             let mut histogram = SavedHistogram::default();
-            server.rounds(one.nodes).for_each(|round| histogram.add(&round.histogram(class)));
+            server
+                .counted_rounds(one.nodes)
+                .for_each(|round| histogram.add(&round.histogram(class)));
             Some(latency::Subject {
                 name: format!("{}, {} nodes", server.peer.name, count(one.nodes)),
                 colour,

@@ -98,9 +98,12 @@ pub(super) fn phases(report: &ClusterReport) -> Table<'_> {
     let mut rows = Vec::new();
     for (index, phase) in report.shape.phases.iter().enumerate() {
         for (colour, server) in report.servers.iter().enumerate() {
-            let rounds = Vec::from_iter(
-                server.measurements.iter().filter_map(|one| one.phases.get(index).cloned()),
-            );
+            let rounds = server
+                .measurements
+                .first()
+                .into_iter()
+                .flat_map(|first| server.counted_rounds(first.nodes));
+            let rounds = Vec::from_iter(rounds.filter_map(|one| one.phases.get(index).cloned()));
             let headings =
                 [Cell::plain(&server.peer.name).with_colour(colour), Cell::plain(phase.name())];
             let figures = OF_PHASES.iter().map(|figure| Cell::plain(text(figure, &rounds)));

@@ -8,7 +8,6 @@ use mainstay_generator::cluster::result::{
 };
 use mainstay_generator::cluster::shape::{Shape, ShapeName};
 use mainstay_generator::cluster::verdict::{Objectives, loader_lag, p99_us};
-use mainstay_generator::result::identity::distinct;
 use mainstay_generator::result::summary::{grouped, microseconds, printable};
 use mainstay_generator::result::unit::Unit;
 use std::fmt::Write;
@@ -388,7 +387,11 @@ pub(super) fn decisive(server: &ServerResult) -> impl Iterator<Item = &Measureme
 
 /// The warnings of all rounds of a measurement's size.
 pub(super) fn warnings(server: &ServerResult, of: &Measurement) -> Vec<String> {
-    distinct(server.rounds(of.nodes).flat_map(|one| one.verdict.warnings.iter().cloned()))
+    let all = (1..).zip(server.rounds(of.nodes)).flat_map(|(round, one)| {
+        let prefix = if server.has_rounds() { format!("round {round}: ") } else { String::new() };
+        one.verdict.warnings.iter().map(move |text| format!("{prefix}{text}"))
+    });
+    all.collect()
 }
 
 /// The report for a terminal.

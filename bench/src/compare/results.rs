@@ -68,7 +68,7 @@ impl Results {
         for line in [tail::page::lines(saved), differences::lines(saved), record.lines()].concat() {
             eprintln!("{}", printable(&line));
         }
-        output::write(&Some(options.output.clone()), || match options.scenario {
+        output::write_page(&Some(options.output.clone()), outcome, || match options.scenario {
             None => page::page(comparison, saved, Some(record)),
             Some(_) => tail::page::page(comparison, saved, record),
         })?;

@@ -33,6 +33,19 @@ pub(crate) fn write(
     std::fs::write(path, contents()).map_err(|error| failure(path, &error))
 }
 
+/// Writes a page, which says below its title if the command has not reached its end.
+pub(crate) fn write_page(
+    path: &Option<PathBuf>,
+    outcome: &Result<(), String>,
+    page: impl FnOnce() -> String,
+) -> Result<(), String> {
+    let mut title_end = "</h1>\n".to_owned();
+    let notice =
+        outcome.as_ref().err().map(|why| format!("Unfinished, so runs are missing: {why}"));
+    super::html::alarms(&mut title_end, notice.as_slice());
+    write(path, || page().replacen("</h1>\n", &title_end, 1))
+}
+
 pub(crate) fn write_json(path: &Option<PathBuf>, value: &impl Serialize) -> Result<(), String> {
     let Some(target) = path else { return Ok(()) };
     let json = serde_json::to_string_pretty(value).map_err(|error| failure(target, &error))?;

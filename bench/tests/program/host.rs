@@ -55,6 +55,10 @@ fn a_run_stops_below_the_quota_and_leaves_an_alarm_that_it_finds() {
     let printed = bench_in(&files, 1, &load);
     assert!(printed.contains("stopping, because") && printed.contains("quota of 16"), "{printed}");
     assert!(etcdctl(&server, "put a b"));
+    let preparing =
+        format!("etcd --endpoints {address} --workload range --value-size 1000000 --clients 1");
+    assert!(bench_in(&files, 1, &preparing).contains("quota of 16"));
+    assert!(etcdctl(&server, "put a b"));
 
     let fill = format!("put a {}", "b".repeat(100_000));
     assert!((0..200).any(|_| !etcdctl(&server, &fill)));

@@ -71,6 +71,11 @@ fn finished_runs_are_saved_when_a_later_server_does_not_start() {
         assert!(document.pointer(saved).is_some(), "{command}");
         assert!(printed.contains(document["unfinished"].as_str().unwrap()), "{printed}");
     }
+    let files = scratch("test-unfinished-page");
+    let compare =
+        "compare --workloads put --clients 1 --duration 1s --warmup 0s --idle 0s --output page";
+    bench_in(&files, 1, &format!("{compare} --peer a=etcd:etcd --peer b=etcd:false"));
+    assert!(std::fs::read_to_string(files.path().join("page")).unwrap().contains("Unfinished, so"));
 }
 
 #[test]

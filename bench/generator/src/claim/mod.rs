@@ -207,7 +207,11 @@ impl<S: Scope> Claim<S> {
     pub(crate) async fn finish(self, keep_data: bool) -> Result<(), CallError> {
         let client = self.scope.connect().await?;
         if !keep_data {
-            self.remove(&client).await?;
+            self.remove(&client).await.inspect_err(|error| {
+                if error.to_string().contains("database space exceeded") {
+                    eprintln!("mainstay-bench: the store refuses all writes; {}", quota::REMEDY);
+                }
+            })?;
         }
         Box::pin(self.release(&client, keep_data)).await
     }

@@ -14,6 +14,9 @@ use crate::load::{scrape, wire};
 use crate::result::unit::Unit;
 use crate::{interrupt, limits};
 
+pub(super) const REMEDY: &str =
+    "if it is etcd, compact and defragment it, and run `etcdctl alarm disarm`";
+
 /// Where the size of a database is read.
 pub enum Gauge {
     /// From the status of one of its members.
@@ -78,11 +81,14 @@ impl Gauge {
             .or(metric(&page, "etcd_server_quota_backend_bytes"));
         let quota_bytes =
             told.or(matches!(self, Self::ApiServer(..)).then_some(limits::ETCD_QUOTA_BYTES))?;
+        let is_mainstay = page.contains("\nmainstay_");
         Some(Database {
             // A negative quota is none.
             quota_bytes: if quota_bytes.cast_signed() > 0 { quota_bytes } else { u64::MAX },
             // Mainstay's quota is on its live data, and its files hold its log too.
-            first_file_bytes: (!page.contains("\nmainstay_")).then_some(size.file_bytes),
+            first_file_bytes: (!is_mainstay).then_some(size.file_bytes),
+            is_behind_kube_apiserver: matches!(self, Self::ApiServer(..)) && !is_mainstay,
+            first_used_bytes: size.used_bytes,
             last: size,
             growth_bytes: 0,
             in_flight_bytes,
@@ -96,6 +102,8 @@ struct Database {
     quota_bytes: u64,
     /// `None` if the quota is not on the file.
     first_file_bytes: Option<u64>,
+    is_behind_kube_apiserver: bool,
+    first_used_bytes: u64,
     last: Size,
     /// The most that it has grown between two checks.
     growth_bytes: u64,
@@ -107,7 +115,10 @@ impl Database {
     fn room_bytes(&self) -> u64 {
         let ahead_bytes = self.in_flight_bytes.max(limits::QUOTA_CHECKS_AHEAD * self.growth_bytes);
         let limit_bytes = (self.quota_bytes as f64 * limits::QUOTA_SHARE_MAX) as u64;
-        limit_bytes.saturating_sub(self.bytes() + ahead_bytes)
+        // kube-apiserver writes a pod once more to delete it, after the two writes of its setup.
+        let grown_bytes = self.bytes().saturating_sub(self.first_used_bytes);
+        let cleanup_bytes = if self.is_behind_kube_apiserver { grown_bytes / 2 } else { 0 };
+        limit_bytes.saturating_sub(self.bytes() + ahead_bytes + cleanup_bytes)
     }
 
     /// A file grows only when its free pages do not suffice.
@@ -125,8 +136,7 @@ impl Database {
     /// Why no more may be written.
     fn obstacle(&self) -> Option<String> {
         if self.last.has_alarm {
-            let remedy = "compact and defragment it, and run `etcdctl alarm disarm`";
-            return Some(format!("refuses all writes, since its quota is full; {remedy}"));
+            return Some(format!("refuses all writes, since its quota is full; {REMEDY}"));
         }
         let [used, quota, in_flight] = [self.bytes(), self.quota_bytes, self.in_flight_bytes]
             .map(|bytes| Unit::Bytes.format(bytes as f64));
@@ -233,6 +243,10 @@ mod tests {
         assert_eq!(stop(Database { in_flight_bytes: 300, ..etcd(0) }, 0, 10), Some(500));
         assert_eq!(stop(etcd(990), 990, 10), Some(770), "free pages are used");
         assert_eq!(stop(etcd(0), 900, 10), Some(0));
+        assert_eq!(
+            stop(Database { is_behind_kube_apiserver: true, ..Database::default() }, 0, 10),
+            Some(520)
+        );
         assert_eq!(stop(Database::default(), 5000, 10), Some(770));
     }
 }

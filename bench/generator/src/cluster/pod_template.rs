@@ -47,8 +47,9 @@ const FIELDS: [(&str, &str); 4] = [
 ];
 
 /// The fields of a user's pod that a simulated cluster cannot satisfy, or that a Deployment cannot have.
-const OF_ITS_CLUSTER: [&str; 15] = [
+const OF_ITS_CLUSTER: [&str; 16] = [
     "activeDeadlineSeconds",
+    "affinity",
     "ephemeralContainers",
     "nodeName",
     "nodeSelector",
@@ -147,9 +148,6 @@ fn portable(spec: &Value) -> Value {
         fields.remove(name);
     }
     let mut spec = Value::Object(fields);
-    if let Some(affinity) = spec.get_mut("affinity").and_then(Value::as_object_mut) {
-        affinity.remove("nodeAffinity");
-    }
     let is_foreign = |one: &Value| !one["name"].as_str().unwrap_or_default().starts_with("bench-");
     if let Some(volumes) = spec.get_mut("volumes").and_then(Value::as_array_mut) {
         volumes.retain(is_foreign);
@@ -165,6 +163,9 @@ fn portable(spec: &Value) -> Value {
         for container in spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
             if let Some(mounts) = container.get_mut("volumeMounts").and_then(Value::as_array_mut) {
                 mounts.retain(is_foreign);
+            }
+            if let Some(fields) = container.as_object_mut() {
+                fields.remove("volumeDevices");
             }
             if let Some(resources) = container.get_mut("resources").and_then(Value::as_object_mut) {
                 resources.remove("claims");

@@ -266,6 +266,13 @@ impl ServerResult {
         self.measurements.iter().filter(move |one| one.nodes == nodes)
     }
 
+    /// The rounds of a size from which figures are taken: those that were not cut short, unless all were.
+    pub fn counted_rounds(&self, nodes: u64) -> impl Iterator<Item = &Measurement> {
+        let is_whole = |one: &Measurement| one.outcome() != Outcome::NotMeasured;
+        let has_whole = self.rounds(nodes).any(is_whole);
+        self.rounds(nodes).filter(move |one| is_whole(one) || !has_whole)
+    }
+
     /// The last round of the largest size that held the SLOs in every round.
     pub fn largest_holding(&self) -> Option<&Measurement> {
         if self.lacks_rounds() {

@@ -219,8 +219,11 @@ impl Job {
             announce(format_args!("{}, only to read", numbered(1)));
             return Ok(Held::Nothing);
         }
-        intent.in_flight_bytes =
-            if writes { (plan.clients * plan.value_size_bytes) as u64 } else { 0 };
+        let puts =
+            if writes { plan.clients * self.variation.txn_ops.unwrap_or(1) as usize } else { 0 };
+        let preparing =
+            if plan.kind == Kind::Put { 0 } else { plan.threads * plan.prepare_in_flight() };
+        intent.in_flight_bytes = (puts.max(preparing) * plan.value_size_bytes) as u64;
         let infix = key_shape(&self.padded_plan()).prefix.split_off(plan.prefix.len());
         intent.areas.insert(Area::Numbered {
             infix,

@@ -121,6 +121,15 @@ pub struct Plan {
     pub prepare: bool,
 }
 
+impl Plan {
+    /// The writes that each thread has in flight while it prepares keys.
+    pub(super) fn prepare_in_flight(&self) -> usize {
+        let fitting =
+            limits::PREPARE_IN_FLIGHT_BYTES / (self.threads * self.value_size_bytes).max(1);
+        fitting.clamp(1, limits::PREPARE_IN_FLIGHT)
+    }
+}
+
 /// Receives the progress of a run.
 pub trait Observer {
     /// The measuring window begins.

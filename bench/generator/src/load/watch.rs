@@ -25,7 +25,6 @@ use super::template::{self, Template};
 use super::wire::{self, Field, Fields, WireError, put_bytes, put_number};
 use super::worker::{Context, Shared, Start, Team, key_shape};
 use super::workload::stamped_value;
-use crate::limits;
 
 const NO_PREVIOUS: &str = "watch events without the previous value";
 
@@ -172,10 +171,10 @@ async fn prepare(plan: &Plan, team: &Team, channel: &Rc<Channel>) -> Result<(), 
         let channel = channel.clone();
         async move { channel.unary(Method::Put, request, timeout).await.map(drop) }
     };
-    concurrently(limits::PREPARE_IN_FLIGHT, (0..previous).map(put)).await?;
+    concurrently(plan.prepare_in_flight(), (0..previous).map(put)).await?;
     let revision = EtcdClient::new(&plan.endpoints, timeout).revision(&plan.prefix).await?;
     written.start_revision.store(revision + 1, Ordering::Relaxed);
-    concurrently(limits::PREPARE_IN_FLIGHT, (0..old).map(put)).await?;
+    concurrently(plan.prepare_in_flight(), (0..old).map(put)).await?;
     for number in 0..old {
         written.puts(number).fetch_add(1, Ordering::Relaxed);
     }

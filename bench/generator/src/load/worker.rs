@@ -210,7 +210,7 @@ async fn prepare(
     let template = Rc::new(template::put(&shape, &value(plan, &shape)));
     let next = Rc::new(Cell::new(number as u64));
     let mut tasks = tokio::task::JoinSet::new();
-    for task in 0..limits::PREPARE_IN_FLIGHT {
+    for task in 0..plan.prepare_in_flight() {
         let channel = channels[task % channels.len()].clone();
         let shared = shared.clone();
         let template = template.clone();
