@@ -52,7 +52,7 @@ pub(crate) fn run_jobs(
     });
     let outcome = history.and_then(|()| run_all(&jobs, options, &costs));
     if let Err(error) = jobs[0].clean_up(held, options.keep_data) {
-        eprintln!("mainstay-bench: the load's data may be left on the server: {error}");
+        eprintln!("mainstay-bench: {}", claim::left_behind(error));
     }
     outcome
 }

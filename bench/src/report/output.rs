@@ -40,8 +40,10 @@ pub(crate) fn write_page(
     page: impl FnOnce() -> String,
 ) -> Result<(), String> {
     let mut title_end = "</h1>\n".to_owned();
-    let notice =
-        outcome.as_ref().err().map(|why| format!("Unfinished, so runs are missing: {why}"));
+    // A server's log may follow the first line.
+    let notice = unfinished(outcome).map(|why| {
+        format!("Unfinished, so runs are missing: {}", why.lines().next().unwrap_or_default())
+    });
     super::html::alarms(&mut title_end, notice.as_slice());
     write(path, || page().replacen("</h1>\n", &title_end, 1))
 }
@@ -71,8 +73,11 @@ pub(crate) fn conclude(
     results: &impl Serialize,
     outcome: &Result<(), String>,
 ) -> Result<(), String> {
-    let unfinished = outcome.clone().and(mainstay_generator::interrupt::check()).err();
-    write_json(path, &Marked { results, unfinished })
+    write_json(path, &Marked { results, unfinished: unfinished(outcome) })
+}
+
+fn unfinished(outcome: &Result<(), String>) -> Option<String> {
+    outcome.clone().and(mainstay_generator::interrupt::check()).err()
 }
 
 /// Marks an earlier result that a command is about to replace, so that it cannot pass for the new one.

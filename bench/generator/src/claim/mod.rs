@@ -114,6 +114,16 @@ impl Refusal {
     }
 }
 
+/// The note on a cleanup that has failed with `error`.
+pub fn left_behind(error: impl Display) -> String {
+    let note = format!("the run's data may be left on the server: {error}");
+    if note.contains("database space exceeded") {
+        format!("{note}; {}", quota::REMEDY)
+    } else {
+        note
+    }
+}
+
 /// Tells the user what a command is about to use.
 pub fn announce(target: impl Display) {
     eprintln!("target: {}", printable(&target.to_string()));
@@ -207,11 +217,7 @@ impl<S: Scope> Claim<S> {
     pub(crate) async fn finish(self, keep_data: bool) -> Result<(), CallError> {
         let client = self.scope.connect().await?;
         if !keep_data {
-            self.remove(&client).await.inspect_err(|error| {
-                if error.to_string().contains("database space exceeded") {
-                    eprintln!("mainstay-bench: the store refuses all writes; {}", quota::REMEDY);
-                }
-            })?;
+            self.remove(&client).await?;
         }
         Box::pin(self.release(&client, keep_data)).await
     }

@@ -129,7 +129,7 @@ async fn measure_and_clean_up<B: Backend>(
         finished = finished.and(Box::pin(claim.finish(keep_data)).await);
     }
     if let Err(error) = finished {
-        let note = format!("simulated objects may be left on the server: {error}");
+        let note = crate::claim::left_behind(error);
         eprintln!("mainstay-bench: {note}");
         notes.push(note);
     }

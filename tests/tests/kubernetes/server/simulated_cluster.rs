@@ -139,6 +139,19 @@ fn a_run_stops_below_the_quota_on_live_data_and_saves_the_reason() {
     let overwriting = "--key-space=10 --value-size=100000 --clients=2 --total=400";
     bench(directory.path(), &format!("etcd --endpoints={} {overwriting}", server.etcd));
 
+    let object =
+        format!("{{apiVersion: v1, kind: ConfigMap, data: {{a: {}}}}}", "b".repeat(500_000));
+    std::fs::write(
+        directory.path().join("large.yaml"),
+        format!("object: {object}\nrequests: [{{verb: update}}]"),
+    )
+    .unwrap();
+    let mut run = Command::new(mainstay_bench());
+    run.args(["kube", "--mix=large.yaml", "--kubeconfig=admin.kubeconfig"])
+        .current_dir(directory.path());
+    let said = String::from_utf8(run.output().unwrap().stderr).unwrap();
+    assert!(said.contains("cannot claim") && said.contains("at once"), "{said}");
+
     let mut run = Command::new(mainstay_bench());
     run.args(
         "cluster --nodes=40 --pod-size=8 --json=result.json --quota-backend-bytes=4000000"

@@ -2,6 +2,7 @@
 
 use super::file::type_of;
 use super::load::{Naming, ObjectSet, ResourceLoad};
+use super::template::Values;
 use crate::claim::objects::{ObjectScope, claim_uid, setup_users};
 use crate::claim::{Area, Claim, Intent};
 use crate::kube::cleanup::SetupClient;
@@ -11,6 +12,7 @@ use crate::kube::objects::{self, LEASE_NAMESPACE, LEASES};
 use crate::kube::scope::Scope;
 use crate::limits;
 use crate::load::grpc::CallError;
+use crate::load::random::Random;
 use crate::load::run::Plan;
 use crate::load::runtime::within;
 use serde_json::{Value, json};
@@ -91,6 +93,14 @@ impl ResourceLoad {
         self.mix.as_nodes && set.naming == Naming::Node && set.kind == "Lease"
     }
 
+    /// Each write stores a whole object. Every client may write twice before a new size has been read.
+    fn in_flight_bytes(&self, plan: &Plan) -> u64 {
+        let scope = Scope::numbered(1);
+        let bytes =
+            |set: &ObjectSet| set.object.render(&Values::of(&scope, 0), &mut Random::new(0)).len();
+        (2 * plan.clients * self.sets.iter().map(bytes).max().unwrap_or(0)) as u64
+    }
+
     /// Claims the first scope that is free.
     pub(crate) async fn claim(
         &self,
@@ -105,6 +115,7 @@ impl ResourceLoad {
             intent.areas.extend(shared.map_err(|error| error.to_string())?.map(Area::Collection));
             intent.areas.insert(set.template());
         }
+        intent.in_flight_bytes = self.in_flight_bytes(plan);
         let numbered = |number| {
             let scope = Scope::numbered(number);
             let namespace = scope.namespace.clone();
