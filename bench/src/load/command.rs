@@ -51,8 +51,8 @@ pub(crate) fn run_jobs(
         claim::keys::claim_history(&first.plan.endpoints, prefix, first.compact_all)
     });
     let outcome = history.and_then(|()| run_all(&jobs, options, &costs));
-    if let Err(error) = jobs[0].clean_up(held, options.keep_data) {
-        eprintln!("mainstay-bench: {}", claim::left_behind(error));
+    if let Err(note) = jobs[0].clean_up(held, options.keep_data) {
+        eprintln!("mainstay-bench: {note}");
     }
     outcome
 }

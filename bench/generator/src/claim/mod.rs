@@ -115,13 +115,9 @@ impl Refusal {
 }
 
 /// The note on a cleanup that has failed with `error`.
-pub fn left_behind(error: impl Display) -> String {
+pub(crate) fn left_behind(error: &CallError) -> String {
     let note = format!("the run's data may be left on the server: {error}");
-    if note.contains("database space exceeded") {
-        format!("{note}; {}", quota::REMEDY)
-    } else {
-        note
-    }
+    if error.is_no_space() { format!("{note}; {}", quota::REMEDY) } else { note }
 }
 
 /// Tells the user what a command is about to use.

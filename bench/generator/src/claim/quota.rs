@@ -157,7 +157,7 @@ impl Database {
 pub(super) struct Quotas(Vec<(Gauge, Database)>);
 
 impl Quotas {
-    /// Fails if one has no room for a run.
+    /// Fails if one has no room for a run, or none is known.
     pub(super) async fn read(gauges: Vec<Gauge>, in_flight_bytes: u64) -> Result<Quotas, String> {
         let databases = join_all(gauges.iter().map(|gauge| gauge.database(in_flight_bytes))).await;
         let known = Vec::from_iter(
@@ -172,9 +172,9 @@ impl Quotas {
             return Err(format!("{} {reason}", gauge.endpoint().authority()));
         }
         if known.is_empty() {
-            eprintln!(
-                "mainstay-bench: the server does not tell its size or quota, so the run may fill it"
-            );
+            return Err("the server does not tell its size and quota, so a run could fill it; \
+                let this user read its status and /metrics"
+                .to_owned());
         }
         Ok(Quotas(known))
     }
@@ -233,6 +233,12 @@ mod tests {
             });
             database.obstacle().is_some()
         })
+    }
+
+    #[test]
+    fn a_run_does_not_start_without_a_known_quota() {
+        let refusal = block_on(async { Quotas::read(Vec::new(), 0).await.map(drop) }).unwrap_err();
+        assert!(refusal.contains("does not tell its size"), "{refusal}");
     }
 
     #[test]

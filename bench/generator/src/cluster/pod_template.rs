@@ -15,7 +15,7 @@ const CONTAINERS: [&str; 4] = ["migrate", "warm-cache", "server", "sidecar"];
 
 /// A running pod in protobuf, with its status and managed fields, and what each step of `grow` adds on
 /// average. A test holds the resulting sizes to those that were asked for.
-const SMALLEST_BYTES: u64 = 6250;
+pub(super) const SMALLEST_BYTES: u64 = 6250;
 const STEP_BYTES: u64 = 850;
 
 /// The names and values of variables, which repeat with a number in their names.
@@ -45,6 +45,9 @@ const FIELDS: [(&str, &str); 4] = [
     ("OWN_ADDRESS", "status.podIP"),
     ("OWN_NODE", "spec.nodeName"),
 ];
+
+/// The ConfigMap and the Secret that each Deployment mounts. A pod that was saved from a run has them already.
+pub(super) const OWN_VOLUMES: [&str; 2] = ["bench-config", "bench-secret"];
 
 /// The fields of a user's pod that a simulated cluster cannot satisfy, or that a Deployment cannot have.
 const OF_ITS_CLUSTER: [&str; 16] = [
@@ -148,7 +151,7 @@ fn portable(spec: &Value) -> Value {
         fields.remove(name);
     }
     let mut spec = Value::Object(fields);
-    let is_foreign = |one: &Value| !one["name"].as_str().unwrap_or_default().starts_with("bench-");
+    let is_foreign = |one: &Value| OWN_VOLUMES.iter().all(|name| one["name"] != *name);
     if let Some(volumes) = spec.get_mut("volumes").and_then(Value::as_array_mut) {
         volumes.retain(is_foreign);
         // No claim would be bound.
@@ -204,5 +207,18 @@ fn variable(step: usize) -> Value {
     } else {
         let (name, value) = SETTINGS[(step - step / 3) % SETTINGS.len()];
         json!({"name": format!("{name}_{step}"), "value": value})
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_volumes_of_an_earlier_run_are_dropped() {
+        let named =
+            |names: &[&str]| Vec::from_iter(names.iter().map(|name| json!({"name": *name})));
+        let spec = |names| json!({"volumes": named(names), "containers": [{"volumeMounts": named(names)}]});
+        assert_eq!(portable(&spec(&["bench-config", "bench-results"])), spec(&["bench-results"]));
     }
 }

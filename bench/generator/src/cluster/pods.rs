@@ -5,7 +5,7 @@ use super::objects::{
     GRACE_SECONDS, Identified, Objects, TAINT, address, application, deployment_named, hex,
     node_name,
 };
-use super::pod_template::{is_sidecar, push};
+use super::pod_template::{OWN_VOLUMES, is_sidecar, push};
 use super::request::Phase;
 use crate::kube::encoder::encode;
 use crate::kube::objects as common;
@@ -99,10 +99,11 @@ impl Objects {
         template["metadata"]["annotations"]["checksum/config"] = hex(random, 2).into();
         let spec = &mut template["spec"];
         if deployment.is_some() {
-            push(spec, "volumes", json!({"name": "bench-config", "configMap": {"name": name}}));
-            push(spec, "volumes", json!({"name": "bench-secret", "secret": {"secretName": name}}));
-            for kind in ["config", "secret"] {
-                let mount = json!({"name": format!("bench-{kind}"), "mountPath": format!("/var/bench-{kind}")});
+            let [config, secret] = OWN_VOLUMES;
+            push(spec, "volumes", json!({"name": config, "configMap": {"name": name}}));
+            push(spec, "volumes", json!({"name": secret, "secret": {"secretName": name}}));
+            for name in OWN_VOLUMES {
+                let mount = json!({"name": name, "mountPath": format!("/var/{name}")});
                 push(&mut spec["containers"][0], "volumeMounts", mount);
             }
         }

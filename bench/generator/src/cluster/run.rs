@@ -129,7 +129,7 @@ async fn measure_and_clean_up<B: Backend>(
         finished = finished.and(Box::pin(claim.finish(keep_data)).await);
     }
     if let Err(error) = finished {
-        let note = crate::claim::left_behind(error);
+        let note = crate::claim::left_behind(&error);
         eprintln!("mainstay-bench: {note}");
         notes.push(note);
     }
@@ -154,7 +154,7 @@ async fn claim_scope<B: Backend>(
         // No run can measure a cluster whose setup was interrupted.
         takes_kept: keeps || backend.marker().await.map_err(failed)?.is_none(),
         is_recognized: options.no_prepare,
-        in_flight_bytes: 0,
+        in_flight_bytes: limits::SETUP_IN_FLIGHT as u64 * options.shape.pod_bytes(),
     };
     let claim =
         Box::pin(Claim::acquire(&scope, &intent)).await.map_err(|refusal| refusal.of(&scope))?;

@@ -2,7 +2,7 @@
 
 use super::options::Api;
 use super::phases::LoadPhase;
-use super::pod_template::PodTemplate;
+use super::pod_template::{PodTemplate, SMALLEST_BYTES};
 use crate::duration::parse_duration;
 use crate::limits;
 use clap::{Args, ValueEnum};
@@ -221,6 +221,12 @@ impl Shape {
         let given =
             self.pod_template_checksum.as_ref().map(|checksum| format!("template {checksum}"));
         given.or(self.pod_kilobytes.map(|kilobytes| format!("{kilobytes} KB each")))
+    }
+
+    /// About the most that one pod takes in a store. Its status and managed fields double a template.
+    pub(super) fn pod_bytes(&self) -> u64 {
+        let template = self.template.as_ref().map_or(0, |template| template.0.to_string().len());
+        SMALLEST_BYTES + 2 * template as u64
     }
 
     pub(crate) fn has_deployments(&self) -> bool {

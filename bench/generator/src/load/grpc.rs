@@ -88,6 +88,15 @@ pub enum CallError {
 }
 
 impl CallError {
+    /// Whether the store's quota is full. etcd's code also stands for too many requests, and an API server passes on
+    /// only the message.
+    pub(crate) fn is_no_space(&self) -> bool {
+        let (Self::Status { message, .. } | Self::Refused { message, .. }) = self else {
+            return false;
+        };
+        message.contains("database space exceeded")
+    }
+
     /// True when the connection has to be opened again before the next call.
     #[must_use]
     pub(crate) fn breaks_connection(&self) -> bool {

@@ -250,7 +250,7 @@ impl Job {
     /// Removes what the job wrote, unless `keep_data`. Keys of an earlier run (`--no-prepare`) are kept.
     pub fn clean_up(&self, held: Held, keep_data: bool) -> Result<(), String> {
         let releasing = Box::pin(self.release(held, keep_data));
-        block_on(async { releasing.await.map_err(|error| error.to_string()) })
+        block_on(async { releasing.await.map_err(|error| crate::claim::left_behind(&error)) })
     }
 
     async fn release(&self, held: Held, keep_data: bool) -> Result<(), CallError> {

@@ -93,7 +93,8 @@ impl ResourceLoad {
         self.mix.as_nodes && set.naming == Naming::Node && set.kind == "Lease"
     }
 
-    /// Each write stores a whole object. Every client may write twice before a new size has been read.
+    /// Each write stores a whole object. Every client may write twice before a new size has been read, also while it
+    /// prepares its objects for a mix that only reads.
     fn in_flight_bytes(&self, plan: &Plan) -> u64 {
         let scope = Scope::numbered(1);
         let bytes =
