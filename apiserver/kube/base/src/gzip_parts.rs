@@ -2,8 +2,11 @@
 
 use std::io::Write as _;
 
-use flate2::Crc;
 use flate2::write::DeflateEncoder;
+use flate2::{Compression, Crc};
+
+/// The fastest level that builds Huffman codes. Level 1 saves nothing on base64, such as that of Helm's releases.
+pub const LIST_LEVEL: Compression = Compression::new(2);
 
 /// Deflate, without a name or a time (RFC 1952).
 pub const HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];

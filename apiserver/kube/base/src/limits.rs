@@ -111,8 +111,10 @@ pub const LIST_DECODED_AT_ONCE: usize = 100;
 
 // Caches
 
-/// Bytes of the segments that equal lists share: the Services and EndpointSlices of the largest clusters.
-pub(crate) const SHARED_LIST_BYTES: usize = 64 << 20;
+/// The segments of lists take one byte in so many of the budget, within these bounds. The least holds the Services
+/// and EndpointSlices of the largest clusters, and the most their deflated pods.
+pub(crate) const SHARED_LIST_BUDGET_PARTS: u64 = 24;
+pub(crate) const SHARED_LIST_BYTES: std::ops::RangeInclusive<usize> = 64 << 20..=1 << 30;
 
 /// The unpacked schemas and compiled rules of CRDs take one byte in so many of the memory budget.
 pub const SCHEMA_BUDGET_PARTS: u64 = 8;
@@ -124,14 +126,9 @@ pub const OPENAPI_BUDGET_PARTS: u64 = 16;
 /// The different long lists that are remembered, to notice when one is requested again.
 pub(crate) const REMEMBERED_LISTS: usize = 4096;
 
-/// Bytes of derived encodings (protobuf messages, table rows) cached per process: those of over ten
-/// thousand pods. Larger lists are cached in part.
+/// Bytes of derived encodings (protobuf messages, table rows) cached per process: those of recent writes
+/// and short lists. Long lists are cached as segments.
 pub(crate) const CACHED_MESSAGE_BYTES: usize = 48 * 1024 * 1024;
-
-/// A large memory budget raises that to one byte in so many, up to what holds 150,000 pods. Transcoding
-/// them for each list would take a quarter of the CPU time of such a cluster.
-pub(crate) const BUDGET_PER_CACHED_MESSAGE_BYTE: u64 = 24;
-pub(crate) const CACHED_MESSAGE_BYTES_MAX: usize = 1 << 30;
 
 /// A cached encoding is freed when it was unused for between one and two of these intervals. Clients that list
 /// again do so sooner, and others should not cost memory.

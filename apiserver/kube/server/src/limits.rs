@@ -141,11 +141,6 @@ pub(crate) const BY_NODE_TIMEOUT_MS: u64 = 1000;
 /// and spare a list of this size its second read.
 pub(crate) const LIST_SHARED_BYTES: usize = 16 << 20;
 
-/// One longer list at a time keeps its messages too, so that none is transcoded twice: up to this size,
-/// which holds 150,000 pods, and up to this part of the memory budget.
-pub(crate) const WHOLE_LIST_BYTES: usize = 512 << 20;
-pub(crate) const WHOLE_LIST_BUDGET_DIVISOR: u64 = 16;
-
 /// The most objects that a list takes from an index, at about 100 bytes each. A larger list scans the store.
 pub(crate) const INDEXED_OBJECTS: usize = 10_000;
 
@@ -173,8 +168,11 @@ pub(crate) const BUDGET_BYTES_PER_API_SERVICE: u64 = 256 << 10;
 /// How long an idle background executor may keep a deleted definition, which holds a part of its share.
 pub(crate) const BACKGROUND_CATALOG_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Protobuf item lengths cached per core. They cover the 300,000 pods of 10,000 nodes.
-pub(crate) const CACHED_LENGTH_BYTES: usize = 32 << 20;
+/// A list is long from this part of the cache of encodings on, where its messages would evict each other.
+pub(crate) const LONG_LIST_CACHE_DIVISOR: usize = 4;
+
+/// Below this part of their cache, the segments for clients without gzip are plain. Inflating costs as much as sending.
+pub(crate) const PLAIN_LIST_CACHE_DIVISOR: usize = 8;
 
 /// The stored bytes of an average segment. A change costs one, and shorter ones compress less.
 pub(crate) const LIST_SEGMENT_BYTES: usize = 128 << 10;
@@ -267,8 +265,9 @@ pub(crate) const GATHERING_WATCHES_MIN: usize = 64;
 /// A group gathers for so many times as long as its last pass took, which leaves its core three quarters.
 pub(crate) const GATHER_PER_PASS: u32 = 3;
 
-/// The longest that a group gathers. kube-proxy applies changes once a second.
-pub(crate) const GATHER_MAX: Duration = Duration::from_millis(500);
+/// The longest that a group gathers. A pass over 10,000 watches then takes a quarter of a core at most, and
+/// events still arrive well within Kubernetes' objective of five seconds.
+pub(crate) const GATHER_MAX: Duration = Duration::from_millis(1500);
 
 /// How often a gathering group checks whether its feed waits for it.
 pub(crate) const GATHER_STEP: Duration = Duration::from_millis(5);

@@ -85,8 +85,8 @@ fn roles_and_bindings_have_an_owner_and_their_memory_returns() {
 fn a_decoded_object_counts_with_its_tree() {
     let server = Server::start(&["--cores=1", "--max-memory-bytes=4294967296"]);
     // A core has each cache once, with the limit that the manual gives.
-    let limit = metric(&server, "mainstay_cache_limit_bytes{cache=\"item_lengths\"}");
-    assert_eq!(limit, f64::from(32 << 20));
+    let limit = metric(&server, "mainstay_cache_limit_bytes{cache=\"written_objects\"}");
+    assert_eq!(limit, f64::from(256 << 10));
     let mut client = server.api.connect();
     let secrets = Value::from_iter((0..300).map(|number| json!({"name": format!("a{number}")})));
     let account = json!({"metadata": {"name": "a"}, "imagePullSecrets": secrets});

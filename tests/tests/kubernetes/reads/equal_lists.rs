@@ -100,3 +100,33 @@ fn concurrent_lists_share_their_work_and_a_change_costs_a_part_of_it() {
     let now = work(&mut client);
     assert!(now[0] - filtered <= 100 && now[1] - made <= 3, "{now:?} after {filtered} and {made}");
 }
+
+#[test]
+fn a_list_beyond_the_cache_is_transcoded_once_for_clients_with_and_without_gzip() {
+    // `shared_lists` then holds 8 MiB, and `encoded_objects` 6.
+    let server = Server::start(&["--cores=1", "--max-memory-bytes=268435456", "--controllers=-*"]);
+    let mut client = server.api.connect();
+    for n in 0..OBJECTS {
+        let data = json!({"a": format!("setting {n} ").repeat(2000)});
+        client.create(MAPS, &json!({"metadata": {"name": format!("m{n:03}")}, "data": data}));
+    }
+    let transcoded = |client: &mut Connection| -> usize {
+        metric(client, "mainstay_list_transcodings_total", "configmaps").iter().sum()
+    };
+    let first = list(&mut client, "", PROTOBUF);
+    let compressed = list(&mut client, "", &[PROTOBUF, GZIP].concat());
+    assert!(first.len() > 12 << 20 && first.len().abs_diff(compressed.len()) < 4);
+    assert!(first[first.len() - (12 << 20)..] == compressed[compressed.len() - (12 << 20)..]);
+    assert_eq!(transcoded(&mut client), OBJECTS);
+    assert_eq!(patch(&mut client, &format!("{MAPS}/m300"), MERGE, &json!({"data": {"b": ""}})).status, 200);
+    list(&mut client, "", PROTOBUF);
+    assert!((OBJECTS + 1..OBJECTS + 50).contains(&transcoded(&mut client)));
+}
+
+#[test]
+fn gzip_shrinks_text_without_repetitions() {
+    let (_server, mut client) = start();
+    let plain = client.ask("GET", MAPS, "", None).body.len();
+    let sent = client.ask("GET", MAPS, GZIP, None).body.len();
+    assert!(sent < plain * 3 / 4, "{sent} of {plain} bytes");
+}

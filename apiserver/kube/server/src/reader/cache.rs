@@ -18,22 +18,19 @@ use mainstay_runtime::cache::Cache;
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 use super::ObjectReader;
-use super::lengths::Lengths;
 use crate::limits::{CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
 
 /// The caches of one core.
 pub(crate) struct ObjectCache {
     /// Derived encodings, shared with the other cores.
     pub(crate) encodings: Arc<EncodingCache>,
-    /// The segments of repeated lists, likewise.
+    /// The segments of long lists, likewise.
     pub(crate) segments: Arc<SegmentCache>,
     /// Objects that admission reads on every write: namespaces, service accounts, quotas and
     /// classes.
     objects: RefCell<RevisionCache<Rc<Object>>>,
     /// Recently written objects. A new pod is soon bound, updated and deleted.
     written: RefCell<RevisionCache<Written>>,
-    /// Item lengths for protobuf lists that exceed the write-ahead buffer.
-    pub(crate) lengths: Lengths,
 }
 
 /// An object, and the bytes that it was stored as.
@@ -58,7 +55,6 @@ impl ObjectCache {
             segments,
             objects: RefCell::new(RevisionCache::new("admission_objects", CACHED_OBJECT_BYTES)),
             written: RefCell::new(RevisionCache::new("written_objects", WRITTEN_OBJECT_BYTES)),
-            lengths: Lengths::default(),
         }
     }
 }

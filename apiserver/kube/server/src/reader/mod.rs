@@ -6,7 +6,6 @@ pub(crate) mod corrupt;
 mod imported;
 pub(crate) mod index;
 mod large;
-mod lengths;
 pub mod list;
 mod lister;
 pub(crate) mod normalize;

@@ -10,7 +10,6 @@ pub(crate) mod websocket;
 use std::io::Write as _;
 
 use bytes::Bytes;
-use flate2::Compression;
 use flate2::write::GzEncoder;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WARNING};
 use http::{HeaderMap, HeaderName, HeaderValue, Response, StatusCode};
@@ -134,7 +133,7 @@ pub struct GzipStream(Option<GzEncoder<Vec<u8>>>);
 
 impl GzipStream {
     pub(crate) fn new() -> GzipStream {
-        GzipStream(Some(GzEncoder::new(Vec::new(), Compression::fast())))
+        GzipStream(Some(GzEncoder::new(Vec::new(), mainstay_kube_base::gzip_parts::LIST_LEVEL)))
     }
 
     /// Compresses a chunk and returns the output that is ready.

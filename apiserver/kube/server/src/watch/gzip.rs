@@ -24,7 +24,7 @@ use mainstay_kube_base::gzip_parts::{self, FLUSH};
 use mainstay_machinery::request::negotiation::Encoding;
 use mainstay_net::BoxError;
 
-use crate::response::segments::Segments;
+use crate::response::segments::{Pieces, Segments};
 
 /// Why a watch is compressed, which decides what is worth deflating. Everything else only gets gzip's framing.
 #[derive(Debug, Clone, Copy)]
@@ -47,7 +47,7 @@ impl Purpose {
     /// Encodes events that only this watch gets.
     pub(super) fn own_part(self, events: &[u8]) -> Part {
         if self.is_streamed_list && events.len() >= WATCH_DEFLATE_MIN_BYTES {
-            Part::deflated(events, Compression::fast())
+            Part::deflated(events, gzip_parts::LIST_LEVEL)
         } else {
             Part::stored(events)
         }
@@ -121,11 +121,11 @@ impl Gzip {
 
     /// Like [`add`](Gzip::add), for compressed initial events. The caller [counts](Gzip::count_sent_piece) each
     /// piece that it sends.
-    pub(super) fn add_segments(&self, segments: Segments) -> Vec<Bytes> {
+    pub(super) fn add_segments(&self, segments: Segments) -> Pieces {
         segments.add_checksums(&mut self.whole.borrow_mut());
-        let pieces = Vec::from_iter(segments.pieces());
+        let pieces = Vec::from_iter(segments.pieces(true));
         self.unsent_pieces.set(pieces.len());
-        pieces
+        Box::new(pieces.into_iter())
     }
 
     pub(super) fn count_sent_piece(&self) {

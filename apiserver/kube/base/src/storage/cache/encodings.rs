@@ -10,13 +10,10 @@ use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::cache::Cache;
 use mainstay_runtime::pacer::pace;
 use mainstay_runtime::signal::Shutdown;
-use mainstay_runtime::{memory, timer};
+use mainstay_runtime::timer;
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128_with_seed};
 
-use crate::limits::{
-    BUDGET_PER_CACHED_MESSAGE_BYTE, CACHED_MESSAGE_BYTES, CACHED_MESSAGE_BYTES_MAX,
-    ENCODING_SWEEP_INTERVAL,
-};
+use crate::limits::{CACHED_MESSAGE_BYTES, ENCODING_SWEEP_INTERVAL};
 use crate::storage::Stored;
 
 /// Independently locked parts, so that cores rarely meet and an eviction is short.
@@ -66,8 +63,6 @@ impl EncodingId {
 pub struct EncodingCache {
     shards: [Lock<Cache<Slot>>; SHARDS],
     hasher: RandomState,
-    /// Held by the one list that may keep many encodings until it has sent them.
-    pub whole_list: Arc<futures_util::lock::Mutex<()>>,
 }
 
 /// It is found by the hash of the key and the encoding, with a seed that clients do not know. The key
@@ -81,22 +76,17 @@ struct Slot {
 
 impl Default for EncodingCache {
     fn default() -> EncodingCache {
-        let share = memory::budget_bytes().unwrap_or(0) / BUDGET_PER_CACHED_MESSAGE_BYTE;
-        EncodingCache::new(
-            "encoded_objects",
-            (share as usize).clamp(CACHED_MESSAGE_BYTES, CACHED_MESSAGE_BYTES_MAX),
-        )
+        EncodingCache::new("encoded_objects", CACHED_MESSAGE_BYTES)
     }
 }
 
 impl EncodingCache {
     pub(super) fn new(name: &'static str, bytes: usize) -> EncodingCache {
-        let (hasher, whole_list) = Default::default();
         let shards = std::array::from_fn(|_| Cache::new(name, bytes / SHARDS).into());
-        EncodingCache { shards, hasher, whole_list }
+        EncodingCache { shards, hasher: RandomState::new() }
     }
 
-    pub(super) fn limit_bytes(&self) -> usize {
+    pub fn limit_bytes(&self) -> usize {
         SHARDS * self.shards[0].lock().allowance().limit_bytes()
     }
 

@@ -1,4 +1,4 @@
-//! The encoded segments of lists that are requested repeatedly, for all cores.
+//! The encoded segments of long or repeated lists, for all cores.
 //!
 //! A segment stays in the table while any response refers to it, so slow clients cannot hold more than
 //! the table's limit.
@@ -9,10 +9,12 @@ use std::sync::Arc;
 use bytes::Bytes;
 use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::cache::{Allowance, Size};
-use mainstay_runtime::timer;
+use mainstay_runtime::{memory, timer};
 
 use super::encodings::EncodingId;
-use crate::limits::{ENCODING_SWEEP_INTERVAL, REMEMBERED_LISTS, SHARED_LIST_BYTES};
+use crate::limits::{
+    ENCODING_SWEEP_INTERVAL, REMEMBERED_LISTS, SHARED_LIST_BUDGET_PARTS, SHARED_LIST_BYTES,
+};
 
 /// A segment's memory besides its bytes.
 const OVERHEAD_BYTES: usize = 128;
@@ -26,8 +28,8 @@ pub struct Segment {
 }
 
 impl Segment {
-    /// Its bytes in parts of at most `part_bytes`, which keep it in the table.
-    pub fn parts(self: Arc<Self>, part_bytes: usize) -> impl Iterator<Item = Bytes> {
+    /// Its bytes, which keep it in the table.
+    pub fn into_bytes(self: Arc<Self>) -> Bytes {
         struct Owner(Arc<Segment>);
 
         impl AsRef<[u8]> for Owner {
@@ -36,10 +38,7 @@ impl Segment {
             }
         }
 
-        let all = Bytes::from_owner(Owner(self));
-        (0..all.len())
-            .step_by(part_bytes)
-            .map(move |at| all.slice(at..all.len().min(at + part_bytes)))
+        Bytes::from_owner(Owner(self))
     }
 
     fn memory_bytes(&self) -> usize {
@@ -67,7 +66,9 @@ struct Table {
 
 impl Default for SegmentCache {
     fn default() -> SegmentCache {
-        let allowance = Allowance::new("shared_lists", Size::Bytes(SHARED_LIST_BYTES));
+        let share = memory::budget_bytes().unwrap_or(0) / SHARED_LIST_BUDGET_PARTS;
+        let bytes = (share as usize).clamp(*SHARED_LIST_BYTES.start(), *SHARED_LIST_BYTES.end());
+        let allowance = Allowance::new("shared_lists", Size::Bytes(bytes));
         SegmentCache { table: Lock::default(), allowance }
     }
 }
@@ -81,8 +82,9 @@ impl SegmentCache {
         self.allowance.limit_bytes()
     }
 
-    /// Notes a request of a list. Returns `None` for the first one, which may well be the only one.
-    pub fn repeated(&self, list: EncodingId) -> Option<ListLock> {
+    /// Notes a request of a list. Returns `None` if it is not to be shared. The first request may well be the only
+    /// one, so it is shared only if segments serve it as well as anything else: `at_once`.
+    pub fn share(&self, list: EncodingId, at_once: bool) -> Option<ListLock> {
         let lists = &mut self.lock().lists;
         if let Some(known) = lists.get(&list) {
             return known.clone();
@@ -90,8 +92,7 @@ impl SegmentCache {
         if lists.len() >= REMEMBERED_LISTS {
             lists.clear();
         }
-        lists.insert(list, Some(ListLock::default()));
-        None
+        lists.entry(list).or_insert(Some(ListLock::default())).clone().filter(|_| at_once)
     }
 
     /// Stops sharing a list until the next sweep.
@@ -172,7 +173,7 @@ mod tests {
             let bytes = vec![0; cache.limit_bytes() * 2 / 5].into();
             cache.insert(key, Segment { bytes, objects: 1, plain: flate2::Crc::new() })
         };
-        let [_first, second] = [1, 2].map(|key| insert(key).unwrap().parts(10).next());
+        let [_first, second] = [1, 2].map(|key| insert(key).unwrap().into_bytes());
         assert!(insert(3).is_none());
         drop(second);
         assert!(insert(3).is_some());

@@ -10,7 +10,6 @@ mod start;
 
 use std::cell::RefCell;
 use std::hash::Hash;
-use std::ops::Range;
 use std::rc::Rc;
 
 use mainstay_access::limits::SCAN_OBJECTS_MAX;
@@ -281,27 +280,30 @@ impl ListReader {
             && self.selection.entry.conversion().is_none()
     }
 
-    /// Returns the cache keys of the objects' encoding `variant`, and of this unread list in that encoding. `None` if
-    /// the list cannot be shared, or if the estimated size of its candidates is outside of `bytes`.
-    pub(crate) fn identify(
-        &self,
-        variant: impl Hash,
-        bytes: Range<usize>,
-    ) -> Option<[EncodingId; 2]> {
-        let (known, remaining) = match (&self.buffered, &self.source) {
-            (Buffered::Page(page), _) => (&page[..], 0),
-            (Buffered::FirstChunk(first), _) => (&first.items[..], first.remaining),
-            (Buffered::Nothing, Source::Candidates(all)) => (&all[..], 0),
-            (Buffered::Nothing, Source::Range | Source::Single) => return None,
-        };
-        let first = known.first().filter(|_| self.has_fixed_versions())?;
-        let average = known.iter().map(|one| one.value.len()).sum::<usize>() / known.len();
-        bytes.contains(&(average * (known.len() + remaining))).then(|| {
-            let encodings = &self.reader.cache.encodings;
-            let selector = &self.selection.selector;
-            let variant = encodings.id(&self.selection.entry, variant);
-            [variant, encodings.id_of((variant, selector, &self.prefix, &first.key, self.limit))]
-        })
+    /// The likely stored size of this unread list's candidates. `None` if the list cannot be shared.
+    pub(crate) fn shareable_bytes(&self) -> Option<usize> {
+        let (known, remaining) = self.known().filter(|_| self.has_fixed_versions())?;
+        let bytes = known.iter().map(|one| one.value.len()).sum::<usize>();
+        Some(bytes.checked_div(known.len())? * (known.len() + remaining))
+    }
+
+    /// Returns the cache keys of the objects' encoding `variant`, and of this unread list in that encoding.
+    pub(crate) fn identify(&self, variant: impl Hash) -> [EncodingId; 2] {
+        let first = self.known().and_then(|(known, _)| Some(&known.first()?.key));
+        let encodings = &self.reader.cache.encodings;
+        let variant = encodings.id(&self.selection.entry, variant);
+        let list = (variant, &self.selection.selector, &self.prefix, first, self.limit);
+        [variant, encodings.id_of(list)]
+    }
+
+    /// The first candidates of this unread list, and the number of the others.
+    fn known(&self) -> Option<(&[Stored], usize)> {
+        match (&self.buffered, &self.source) {
+            (Buffered::Page(page), _) => Some((page, 0)),
+            (Buffered::FirstChunk(first), _) => Some((&first.items, first.remaining)),
+            (Buffered::Nothing, Source::Candidates(all)) => Some((all, 0)),
+            (Buffered::Nothing, Source::Range | Source::Single) => None,
+        }
     }
 
     async fn next(&mut self) -> Result<Option<Chunk>, ApiError> {

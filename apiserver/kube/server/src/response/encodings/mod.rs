@@ -72,6 +72,8 @@ pub(crate) struct CachingEncoder {
     encoding: CachedEncoding,
     /// `None` if the encodings are not cached.
     id: Option<EncodingId>,
+    /// What it makes is added to the cache.
+    adds: bool,
 }
 
 impl CachingEncoder {
@@ -84,6 +86,7 @@ impl CachingEncoder {
         CachingEncoder {
             encoding,
             id: entry.conversion().is_none().then(|| encoding.id(reader, entry)),
+            adds: true,
         }
     }
 
@@ -101,7 +104,12 @@ impl CachingEncoder {
     }
 
     pub(crate) fn uncached(encoding: CachedEncoding) -> CachingEncoder {
-        CachingEncoder { encoding, id: None }
+        CachingEncoder { encoding, id: None, adds: false }
+    }
+
+    /// For encodings that are kept elsewhere.
+    pub(crate) fn without_adding(self) -> CachingEncoder {
+        CachingEncoder { adds: false, ..self }
     }
 
     pub(crate) fn cached(self, reader: &ObjectReader, version: Version<'_>) -> Option<Arc<[u8]>> {
@@ -158,7 +166,7 @@ impl CachingEncoder {
 
     fn put(self, reader: &ObjectReader, version: Version<'_>, bytes: &[u8]) -> Arc<[u8]> {
         let encoding = Arc::<[u8]>::from(bytes);
-        if let Some(id) = self.id {
+        if let Some(id) = self.id.filter(|_| self.adds) {
             reader.cache.encodings.put(id, version, encoding.clone());
         }
         encoding

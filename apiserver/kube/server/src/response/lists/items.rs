@@ -23,7 +23,7 @@ use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;
 use crate::reader::selectable::SelectableFields;
 use crate::response::encodings::{self, CachedEncoding, CachingEncoder, shape_code};
-use crate::response::segments::Segments;
+use crate::response::segments::{Needs, Segments};
 use crate::response::shape::{ShapeContext, shape_item, shape_list};
 
 /// In indented JSON items lie two levels deep.
@@ -133,7 +133,7 @@ impl Items {
         self.reader.in_background(&self.entry, job).await
     }
 
-    /// The items of an unread list, if equal lists share them. Tables show ages, and plain JSON is only copied.
+    /// The items of an unread list, if they are cached as segments. Tables show ages, and plain JSON is only copied.
     pub(super) async fn shared(&self, chunks: &ListReader) -> Option<Segments> {
         let Representation { encoding, shape, pretty } = self.style.representation;
         if matches!(shape, Shape::Table(_)) || (self.is_plain_json() && !self.style.gzip) {
@@ -142,8 +142,10 @@ impl Items {
         let encode = async |objects: Vec<Stored>, is_first: bool| {
             let reader = self.reader.clone();
             let entry = self.entry.clone();
-            let mut items = Items { reader, entry, written_size: usize::from(!is_first), ..*self };
-            let mut out = BytesMut::new();
+            let encoder = self.encoder.without_adding();
+            let mut items =
+                Items { reader, entry, encoder, written_size: usize::from(!is_first), ..*self };
+            let mut out = BytesMut::with_capacity(objects.iter().map(|one| one.value.len()).sum());
             let mut pacer = Pacer::default();
             for stored in &objects {
                 let start = out.len();
@@ -158,7 +160,8 @@ impl Items {
             Ok(out.into())
         };
         let variant = ("items", encoding as u8, shape_code(shape), pretty);
-        Segments::of(&self.reader, chunks, (variant, self.style.gzip), encode).await
+        let needs = Needs { gzip: self.style.gzip, length: encoding == Encoding::Protobuf };
+        Segments::of(&self.reader, chunks, (variant, needs), encode).await
     }
 
     /// Whether every item is rendered from a template.
@@ -245,9 +248,7 @@ impl Items {
         if self.encoding() != Encoding::Protobuf {
             return Ok(1);
         }
-        let measure = || Ok(ListEncoder::item_bytes(&self.message(stored)?.0));
-        let is_whole = self.style.representation.shape == Shape::Object;
-        self.reader.cache.lengths.get_or(stored, (&self.entry.api_version, is_whole), measure)
+        Ok(ListEncoder::item_bytes(&self.message(stored)?.0))
     }
 
     fn tree(&self, stored: &Stored) -> Result<Value, ApiError> {

@@ -199,12 +199,3 @@ fn a_compaction_breaks_off_what_is_not_read_yet() {
         assert!(body(response).is_none(), "{format:?}");
     }
 }
-
-#[test]
-fn a_wrong_length_costs_one_list() {
-    let world = filled();
-    let last = find(&world, OBJECTS - 1).unwrap();
-    world.0.reader.cache.lengths.get_or(&last, ("v1", true), || Ok(1)).unwrap();
-    assert!(body(begin(&world, "", style(FORMATS[0])).unwrap()).is_none());
-    assert!(body(begin(&world, "", style(FORMATS[0])).unwrap()).is_some());
-}

@@ -3,14 +3,13 @@
 //! The beginning is encoded before the response starts, so an undecodable object there still gives
 //! a `Status`. A later failure aborts the body. Protobuf starts with its length and CBOR with the
 //! number of items, so the rest is read twice at the same revision: to measure it and to write it.
-//! One protobuf list at a time keeps what it has measured instead, as far as memory allows.
+//! A list whose [segments](crate::response::segments) fit into their cache is encoded only once.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::vec;
 
 use bytes::{Bytes, BytesMut};
-use futures_util::lock::OwnedMutexGuard;
 use futures_util::stream;
 use http::HeaderValue;
 use http::header::{CONTENT_ENCODING, VARY};
@@ -24,14 +23,12 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::client_memory::ReservedBytes;
 use mainstay_net::{BoxError, BoxedBody};
 use mainstay_request::{Section, Unmetered};
-use mainstay_runtime::memory::{self, Level};
 use mainstay_runtime::pacer::{Pacer, pace};
 
 use super::Style;
 use super::items::Items;
 use crate::limits::{
     COPIED_ON_CORE_BYTES_MAX, GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_SHARED_BYTES,
-    WHOLE_LIST_BUDGET_DIVISOR, WHOLE_LIST_BYTES,
 };
 use crate::reader::list::ListReader;
 use crate::response::{self, GzipStream, HttpResponse};
@@ -45,8 +42,6 @@ pub(super) struct ListWriter {
     chunks: ListReader,
     /// The messages that a protobuf list was measured by. They precede `rest`.
     messages: VecDeque<Arc<[u8]>>,
-    /// While `messages` may exceed the limits of other lists.
-    whole: Option<OwnedMutexGuard<()>>,
     /// The templates of the first items of `rest`.
     templates: VecDeque<Arc<[u8]>>,
     /// Accounts for the templates, or for the messages that were made for this list.
@@ -63,7 +58,6 @@ impl ListWriter {
             items,
             chunks,
             messages,
-            whole: None,
             templates,
             reserved: ReservedBytes::connection(),
             rest,
@@ -79,8 +73,10 @@ impl ListWriter {
                 Encoding::Protobuf => segments.plain_bytes(),
                 _ => segments.objects(),
             };
-            let parts = segments.between(self.items.envelope(metadata, size).await?);
-            return Ok(with_body(BoxedBody::stream(stream::iter(parts.map(Ok))), style));
+            let gzip = style.gzip && segments.plain_bytes() >= GZIP_MIN_BYTES;
+            let parts = segments.between(self.items.envelope(metadata, size).await?, gzip);
+            let body = BoxedBody::stream(stream::iter(parts.map(Ok)));
+            return Ok(with_body(body, Style { gzip, ..style }));
         }
         let size = match self.items.encoding() {
             Encoding::Protobuf => Some(self.read_messages().await? + self.size_to_come().await?),
@@ -146,7 +142,6 @@ impl ListWriter {
     /// Takes the first messages of a protobuf list, and returns the length of their items. It takes
     /// more of those that are cached, and all if they cannot be read again.
     async fn read_messages(&mut self) -> Result<usize, ApiError> {
-        let reader = self.items.reader.clone();
         let mut bytes = 0;
         let mut made_bytes = 0;
         let is_repeatable = self.items.are_repeatable();
@@ -156,17 +151,13 @@ impl ListWriter {
                 let (message, is_cached) =
                     self.items.compute(&mut pacer, &stored, Items::message).await?;
                 bytes += ListEncoder::item_bytes(&message);
-                if !is_cached && self.whole.is_none() {
+                if !is_cached {
                     made_bytes += message.len();
                     self.reserved.set(made_bytes);
                 }
                 self.messages.push_back(message);
                 if is_repeatable && (made_bytes >= LIST_AHEAD_BYTES || bytes >= LIST_SHARED_BYTES) {
-                    let permit = || reader.cache.encodings.whole_list.try_lock_owned();
-                    self.whole = self.whole.take().or_else(permit);
-                    if self.whole.is_none() || bytes >= whole_list_bytes() {
-                        return Ok(bytes);
-                    }
+                    return Ok(bytes);
                 }
             }
         }
@@ -192,7 +183,6 @@ impl ListWriter {
     /// restored from a backup reuses revisions.
     fn check_size(&self, size: Option<usize>) -> Result<(), ApiError> {
         if size.is_some_and(|size| size != self.items.written_size) {
-            self.items.reader.cache.lengths.clear();
             return Err(ApiError::internal(
                 "the list's length differs from the one that was computed",
             ));
@@ -268,17 +258,9 @@ impl ListWriter {
         }
         if self.messages.is_empty() && self.templates.is_empty() {
             self.reserved.set(0);
-            self.whole = None;
         }
         Ok(())
     }
-}
-
-/// How much the list that keeps its messages may hold now.
-fn whole_list_bytes() -> usize {
-    let budget = memory::budget_bytes().filter(|_| memory::level() == Level::Normal);
-    let share = budget.map_or(0, |bytes| bytes / WHOLE_LIST_BUDGET_DIVISOR);
-    share.min(WHOLE_LIST_BYTES as u64) as usize
 }
 
 /// Shrinks a mostly empty buffer. Only its length is accounted, and a table row is far shorter than

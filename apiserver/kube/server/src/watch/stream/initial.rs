@@ -3,7 +3,6 @@
 use std::rc::Rc;
 use std::vec;
 
-use bytes::Bytes;
 use mainstay_discovery::limits::LIST_CHUNK_BYTES;
 use mainstay_kube_base::catalog::Target;
 use mainstay_kube_base::storage::Stored;
@@ -19,7 +18,7 @@ use crate::metrics::watch_cache::{self, INITIAL_EVENTS};
 use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;
 use crate::response::encodings::shape_code;
-use crate::response::segments::Segments;
+use crate::response::segments::{Needs, Pieces, Segments};
 use crate::watch::events::EventWriter;
 
 pub(super) struct Initial {
@@ -27,7 +26,7 @@ pub(super) struct Initial {
     /// The revision of the state.
     pub(super) revision: i64,
     /// The unsent events that equal watches share, or else the unread objects.
-    shared: vec::IntoIter<Bytes>,
+    shared: Pieces,
     chunks: Option<ListReader>,
     /// The unsent objects of the current chunk.
     rest: vec::IntoIter<Stored>,
@@ -62,7 +61,7 @@ impl Initial {
         Ok(Some(Box::new(Initial {
             target: target.clone(),
             revision: chunks.revision(),
-            shared: Default::default(),
+            shared: Box::new(std::iter::empty()),
             chunks: Some(chunks),
             rest: Default::default(),
             bookmark: options.send_initial_events && options.allow_bookmarks,
@@ -106,15 +105,14 @@ impl Watch {
             Ok(out)
         };
         let variant = ("events", format.0 as u8, shape_code(format.1));
+        let needs = Needs { gzip: self.gzip.is_some(), length: false };
         let segments =
-            Segments::of(reader, initial.chunks.as_ref()?, (variant, self.gzip.is_some()), encode)
-                .await?;
+            Segments::of(reader, initial.chunks.as_ref()?, (variant, needs), encode).await?;
         watch_cache::count(&INITIAL_EVENTS, entry, segments.objects());
-        let pieces = match &self.gzip {
+        initial.shared = match &self.gzip {
             Some(gzip) => gzip.add_segments(segments),
-            None => segments.pieces().collect(),
+            None => segments.pieces(false),
         };
-        initial.shared = pieces.into_iter();
         initial.chunks = None;
         Some(())
     }
