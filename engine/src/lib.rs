@@ -9,6 +9,7 @@ pub mod auth_version;
 pub mod catch_up;
 pub mod cluster;
 mod compare_cache;
+mod compression;
 mod directories;
 pub mod driver;
 pub mod durability;

@@ -356,6 +356,21 @@ pub(crate) const PEER_HASHES: usize = 4;
 /// How long a member waits for a peer's hash: enough for millions of keys on a busy member.
 pub(crate) const PEER_HASH_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// zstd's level for packed segments and snapshots. Higher ones gain nothing on Kubernetes objects.
+pub(crate) const COMPRESSION_LEVEL: i32 = 1;
+
+/// The most that a compressed piece or block may expand to: a full entry with the largest usual request. A
+/// larger one is stored as it is, so that it can be read in parts.
+pub(crate) const COMPRESSED_BYTES_MAX: usize = 4 << 20;
+
+/// The frames that are compressed together. Expanding them for one version takes about 150 microseconds, and
+/// fewer would have too few versions of each object.
+pub(crate) const COMPRESSED_PIECE_BYTES: usize = 256 << 10;
+
+/// The most of a segment that these frames span. Damage to the piece takes the payloads of all of them, so a
+/// start tolerates at least four damaged pieces.
+pub(crate) const COMPRESSED_PIECE_SPAN_BYTES: u64 = (DAMAGED_ENTRIES / 4 * BLOCK_BYTES) as u64;
+
 /// Milliseconds until a segment that could not be packed is tried again.
 pub(crate) const PACK_RETRY_MS: u64 = 30_000;
 
@@ -392,6 +407,16 @@ pub(crate) const LOG_KEYS_AT_ONCE: usize = 4096;
 /// Older versions that a reader looks up in the log before it yields: some tens of milliseconds on
 /// a blocking thread.
 pub(crate) const LOOKUPS_AT_ONCE: usize = 1024;
+
+/// The records that a range collects for one lookup, which reads each frame once. Its core takes a few
+/// milliseconds to ask for them, and again to merge them.
+pub(crate) const HELD_RECORDS: usize = 64 << 10;
+
+/// What a missing version takes until it is found, besides two copies of its key.
+pub(crate) const HELD_LOOKUP_BYTES: usize = 128;
+
+/// Unwanted bytes between two frames that a lookup reads along, because a second read would take longer.
+pub(crate) const LOOKUP_GAP_BYTES: u64 = 32 << 10;
 
 /// Bytes of previous values that are read from the log for one batch of a watcher, unless a single
 /// revision has more. Such a batch, and a read at an old revision, may take as much when memory is

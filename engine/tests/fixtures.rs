@@ -4,7 +4,7 @@
 //! released, and history on both sides of the compaction. `fixtures/format-3` is a cluster
 //! member's: a log that restarts after a snapshot with a membership, replaced entries and
 //! uncommitted ones. `fixtures/format-4` is like the second, with packed segments, history files and
-//! a record of the durable position. `expected.txt` is what each store held.
+//! a record of the durable position. `fixtures/format-5` has the same, compressed. `expected.txt` is what each store held.
 //!
 //! `write_fixture` and `write_members_fixture` wrote them once, each in the version that introduced
 //! the format. A new format gets a new directory.
@@ -35,6 +35,8 @@ use mainstay_test_support::wait::Wait;
 
 /// The lease of some keys.
 const LEASE: i64 = 77;
+
+const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 
 fn fixtures() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures")
@@ -98,7 +100,12 @@ async fn describe(store: &Store) -> String {
 fn every_format_opens() {
     let dense = fixtures().join("format-4/data");
     assert!(has_packed(&dense, "log") && has_packed(&dense, "history"));
-    for format in ["format-1", "format-2", "format-4"] {
+    let compressed = fixtures().join("format-5/data/member");
+    for (folder, extension) in [("wal", "log"), ("wal", "history"), ("snap", "snap")] {
+        let has_zstd = |bytes: &[u8]| bytes.array_windows().any(|magic| *magic == ZSTD_MAGIC);
+        assert!(has_file(&compressed.join(folder), extension, has_zstd), "{extension}");
+    }
+    for format in ["format-1", "format-2", "format-4", "format-5"] {
         let fixture = fixtures().join(format);
         let expected = fs::read_to_string(fixture.join("expected.txt")).expect("a fixture");
         for cores in [1, 2] {
@@ -150,10 +157,14 @@ fn write_fixture() {
 
 /// Whether the WAL has a packed file with this extension.
 fn has_packed(data: &Path, extension: &str) -> bool {
-    let entries = fs::read_dir(data.join("member/wal")).expect("a folder");
+    has_file(&data.join("member/wal"), extension, |bytes| bytes.starts_with(b"MSTYPACK"))
+}
+
+fn has_file(folder: &Path, extension: &str, is_it: impl Fn(&[u8]) -> bool) -> bool {
+    let entries = fs::read_dir(folder).expect("a folder");
     entries.flatten().map(|entry| entry.path()).any(|path| {
         path.extension().is_some_and(|found| found == extension)
-            && fs::read(&path).is_ok_and(|bytes| bytes.starts_with(b"MSTYPACK"))
+            && fs::read(&path).is_ok_and(|bytes| is_it(&bytes))
     })
 }
 
@@ -170,7 +181,7 @@ async fn add_history_files(store: &Store, data: &Path) {
     for number in 0..6 {
         let put = Put {
             key: Bytes::from_static(b"/registry/last"),
-            value: vec![number; 10].into(),
+            value: vec![number; 1000].into(),
             lease: 0,
             previous: false,
             ignore_value: false,

@@ -283,7 +283,7 @@ fn a_damaged_snapshot_is_replaced_by_the_one_before_or_by_the_log() {
     others.for_each(|other| fs::remove_file(other).expect("it is there"));
     let good = fs::read(&newest).expect("it can be read");
     let mut bad = good.clone();
-    bad[5000] ^= 1;
+    bad[200] ^= 1;
     fs::write(&newest, &bad).expect("it can be written");
     on_core_0(&directory, 1, NEVER, all_is_there);
     assert!(newest.exists(), "it stays for inspection");
@@ -341,11 +341,13 @@ fn idle_snapshot(name: &str) -> Scratch {
     directory
 }
 
-/// Overwrites the last block of the log that is not zero: the end of the newest entry.
+/// Overwrites the first block of the newest entry. A recycled segment also has frames with another number.
 fn lose_the_last_entry(directory: &Scratch) {
     for segment in directory.segments().into_iter().rev() {
         let mut bytes = fs::read(&segment).expect("it can be read");
-        let used = |block: &[u8]| block.iter().any(|&byte| byte != 0);
+        let name = segment.file_stem().and_then(|name| name.to_str()).expect("a name");
+        let number = u64::from_str_radix(name, 16).expect("a number").to_le_bytes();
+        let used = |block: &[u8]| block.starts_with(b"MSLF") && block[24..32] == number;
         let Some(last) = bytes.chunks(4096).rposition(used) else { continue };
         bytes[last * 4096..][..4096].fill(0);
         fs::write(&segment, bytes).expect("it can be written");
@@ -380,7 +382,7 @@ fn a_store_that_lost_its_log_is_not_a_new_one() {
     }
     for path in directory.snapshots() {
         let mut bytes = fs::read(&path).expect("it can be read");
-        bytes[5000] ^= 1;
+        bytes[200] ^= 1;
         fs::write(&path, bytes).expect("it can be written");
     }
     let started = try_on_core_0(&directory, 1, NEVER, |_| async {});

@@ -31,7 +31,6 @@ use crate::log::replay::LogPosition;
 use crate::message::{Request, Response};
 use crate::record::Revision;
 use crate::replica::Installed;
-use crate::restored::State;
 use crate::snapshot::policy::{RetainedSnapshot, Retention, Situation, SnapshotPolicy};
 use crate::snapshot::{Header, Part, Slice, Step, Taking};
 use crate::space::NextSnapshot;
@@ -212,7 +211,7 @@ impl SnapshotManager {
         self.snapshots.needed.get() || self.snapshots.newest_intact() < damaged_up_to(&self.core)
     }
 
-    /// The size that a snapshot would have.
+    /// The size that a snapshot would have if nothing in it compresses.
     fn estimated_bytes(&self) -> u64 {
         let rows =
             self.core.shared().core_statuses().iter().flat_map(|core| [&core.keys, &core.leases]);
@@ -598,14 +597,22 @@ impl SnapshotManager {
         let folder = self.folder.clone();
         let cores = self.core.shared().cores();
         let expected = install.snapshot.clone();
-        self.make_room(expected.index, partial.state().map_or(0, |(_, bytes)| bytes)).await;
         let (mut partial, read) = blocking(move || {
             let _guard = AbortOnPanic::begin();
-            let read = read_incoming(&partial, &folder, &expected, cores);
+            let read = read_incoming(&partial, &folder, &expected);
             (partial, read)
         })
         .await;
-        let (incoming, file, (state, reached)) = match read {
+        let read = async {
+            let (incoming, file) = read?;
+            self.make_room(install.snapshot.index, file.layout().expanded_bytes()).await;
+            let load = move || {
+                let _guard = AbortOnPanic::begin();
+                load_incoming(&incoming, &file, cores).map(|loaded| (incoming, file, loaded))
+            };
+            blocking(load).await
+        };
+        let (incoming, file, (state, reached)) = match read.await {
             Ok(read) => read,
             Err(error) => {
                 blocking(move || partial.clear()).await?;
@@ -706,15 +713,12 @@ impl SnapshotManager {
     }
 }
 
-type Read = (Incoming, Arc<SnapshotFile>, (State, LogPosition));
-
-/// Verifies, renames and loads a received snapshot.
+/// Verifies and renames a received snapshot.
 fn read_incoming(
     partial: &Partial,
     folder: &SnapshotFolder,
     expected: &raft::Snapshot,
-    cores: usize,
-) -> io::Result<Read> {
+) -> io::Result<(Incoming, Arc<SnapshotFile>)> {
     let incoming = Incoming::open(partial)?;
     let incoming = incoming.ok_or_else(|| io::Error::other("it is not complete"))?;
     // A start relies on the entries of a snapshot that has its name, so verify them first.
@@ -725,6 +729,5 @@ fn read_incoming(
     if (layout.footer.end.index, layout.fingerprint()) != (expected.index, expected.fingerprint) {
         return Err(io::Error::other("it is not the one that was announced"));
     }
-    let loaded = load_incoming(&incoming, &file, cores)?;
-    Ok((incoming, file, loaded))
+    Ok((incoming, file))
 }

@@ -21,6 +21,7 @@ use super::disk::{
 };
 use super::executor::{Settings, StartError, Tuning};
 use super::mesh::mesh;
+use super::peers::transport::Transport;
 use super::replicas::Replicas;
 use super::restore::Restored;
 use super::snapshots::SnapshotManager;
@@ -94,8 +95,8 @@ impl Upkeep {
         Upkeep { format: directory.format(), durable: directory.durable_file(), set_aside }
     }
 
-    fn start(self, core: &Rc<CoreState>) {
-        spawn_local(upgrade::retry(Rc::clone(core), self.format));
+    fn start(self, core: &Rc<CoreState>, peers: Option<Rc<dyn Transport>>) {
+        spawn_local(upgrade::run(Rc::clone(core), self.format, peers));
         spawn_local(durable_position::record(Rc::clone(core), self.durable));
         if let Some(files) = self.set_aside {
             spawn_local(rejoin::delete_when_repaired(Rc::clone(core), files));
@@ -292,7 +293,7 @@ pub(super) fn replay(
     if !leader.is_clustered() {
         skip_lost_revisions(&mut leader, &shared, reached.revision);
     }
-    upgrade::raise(&upkeep.format);
+    upgrade::raise(&upkeep.format, leader.is_clustered());
     let cluster_config = cluster_config.map(|config| (config, identity_file));
     let writer = log.writer;
     let newest_index = reached.index;
@@ -444,12 +445,14 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
         core.set_heartbeat(cluster_config.heartbeat());
     }
     core.start();
+    let mut peers = None;
     if let (Some((config, file)), Some(identity)) = (cluster_config, &setup.identity) {
         let connected = config.connect(&core, identity, file, shutdown.clone(), setup.removed)?;
+        peers = Some(connected.transport());
         core.set_connected(connected);
     }
     if let Some(upkeep) = upkeep {
-        upkeep.start(&core);
+        upkeep.start(&core, peers);
     }
     if let Some(after) = jump_after {
         spawn_local(ask_for_revision_jump(Rc::clone(&core), after));

@@ -1,48 +1,111 @@
-//! Raises the data directory to format 4 at a start.
+//! Raises the format of the data directory.
 //!
-//! Nothing that members send each other depends on the format, so each decides for itself.
+//! Format 4 concerns only the member itself, which raises it at its start. Format 5 waits until all members read
+//! it, because snapshots travel. Until then each member can also be rolled back.
 
 use std::rc::Rc;
 use std::time::Duration;
 
 use mainstay_runtime::blocking;
-use mainstay_runtime::timer::sleep;
+use mainstay_runtime::timer::{sleep, timeout};
 
 use super::core::CoreState;
-use super::disk::{DirectoryFormat, DiskError};
+use super::disk::{Density, DirectoryFormat, DiskError};
+use super::peers::transport::Transport;
 use super::simulated;
+use crate::cluster::MemberInfo;
+use crate::message::{Request, Response};
+use crate::peer::COMPRESSED_FORMAT_VERSION;
 
-/// The pause between two attempts.
-const RETRY_INTERVAL: Duration = Duration::from_millis(500);
+/// The pause between two attempts, and the wait for the member list.
+const INTERVAL: Duration = Duration::from_millis(500);
 
 /// Raises the format before the server writes. A server on a full disk must still start, so a failure is left
-/// to [`retry`].
-pub(super) fn raise(format: &DirectoryFormat) {
-    if is_allowed() {
-        let _retried = format.enable_dense();
-    }
+/// to [`run`].
+pub(super) fn raise(format: &DirectoryFormat, is_clustered: bool) {
+    let density = if is_clustered { Density::Packed } else { Density::Compressed };
+    let _retried = format.enable(density.min(allowed()));
 }
 
-/// Runs on core 0 until the format is raised.
-pub(super) async fn retry(core: Rc<CoreState>, format: DirectoryFormat) {
+/// Runs on core 0 until the format is the newest.
+pub(super) async fn run(
+    core: Rc<CoreState>,
+    format: DirectoryFormat,
+    peers: Option<Rc<dyn Transport>>,
+) {
     let mut last_error: Option<DiskError> = None;
-    while !format.is_dense() {
-        sleep(RETRY_INTERVAL).await;
-        if core.snapshots_have_to_stop() {
-            return;
-        }
-        if !is_allowed() {
+    while !format.is_compressed() && !core.snapshots_have_to_stop() {
+        sleep(INTERVAL).await;
+        let is_agreed =
+            allowed() == Density::Compressed && all_members_read_it(&core, peers.as_deref()).await;
+        let density = if is_agreed { Density::Compressed } else { Density::Packed.min(allowed()) };
+        if format.allows(density) || core.snapshots_have_to_stop() {
             continue;
         }
         let format = format.clone();
-        match blocking(move || format.enable_dense()).await {
-            Ok(()) => tracing::info!("the data directory has format 4 from now on"),
+        match blocking(move || format.enable(density)).await {
+            Ok(()) => {
+                tracing::info!("the data directory has format {} from now on", density as u32)
+            }
             Err(error) if last_error.as_ref() == Some(&error) => {}
             Err(error) => tracing::warn!("{}. It is tried again", last_error.insert(error)),
         }
     }
 }
 
-fn is_allowed() -> bool {
-    simulated::host().is_none_or(|host| host.allows_dense_format())
+/// A simulation delays each format.
+fn allowed() -> Density {
+    match simulated::host().map_or(u32::MAX, |host| host.newest_format()) {
+        ..4 => Density::Padded,
+        4 => Density::Packed,
+        5.. => Density::Compressed,
+    }
+}
+
+/// Only an open connection counts: a member that is down may come back with an older version.
+async fn all_members_read_it(core: &Rc<CoreState>, peers: Option<&dyn Transport>) -> bool {
+    if !core.shared().is_clustered() {
+        return true;
+    }
+    let Some(peers) = peers.filter(|_| core.shared().leader() != 0) else { return false };
+    let all_read = |members: &[MemberInfo]| {
+        all_have_version(core.shared().member(), members, |id| peers.version_of(id))
+    };
+    if !all_read(&core.members()) {
+        return false;
+    }
+    // A member that is catching up does not know of the newest members.
+    let current = timeout(INTERVAL, core.submit(Request::Members { linearizable: true })).await;
+    matches!(current, Some(Ok(Response::Members(members))) if all_read(&members))
+}
+
+fn all_have_version(
+    own: u64,
+    members: &[MemberInfo],
+    version_of: impl Fn(u64) -> Option<u16>,
+) -> bool {
+    let ids = || members.iter().map(|member| member.id);
+    ids().any(|id| id == own)
+        && ids().all(|id| id == own || version_of(id) >= Some(COMPRESSED_FORMAT_VERSION))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_other_member_must_be_connected_with_the_version() {
+        let versions = |id| [None, None, Some(6), Some(7), Some(5), None][id as usize];
+        for (ids, expected) in [
+            (&[1, 2, 3][..], true),
+            (&[1, 2, 4], false),
+            (&[1, 2, 5], false),
+            (&[2, 3], false),
+            (&[], false),
+        ] {
+            let member = |&id: &u64| MemberInfo { id, ..MemberInfo::default() };
+            let members: Vec<MemberInfo> = ids.iter().map(member).collect();
+            assert_eq!(all_have_version(1, &members, versions), expected, "{ids:?}");
+        }
+    }
 }

@@ -484,11 +484,9 @@ impl SideQueue {
                 Work::Repair(entry) => {
                     let history = self.history.clone();
                     let index = entry.index;
-                    let repair =
-                        move || history.locate(index).map(|()| history.repair_blocking(&entry));
-                    match blocking(repair).await {
+                    match blocking(move || history.try_to_repair(&entry)).await {
                         Ok(Ok(())) => tracing::info!("repaired entry {index} from a peer"),
-                        // A header is damaged too. The copy is applied, and a snapshot then covers the segment.
+                        // The copy is applied, and a snapshot then covers the segment.
                         Err(error) => {
                             tracing::warn!("entry {index} cannot be repaired in its place: {error}")
                         }

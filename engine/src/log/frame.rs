@@ -152,6 +152,11 @@ pub(super) fn unverified_payload_length(header: &[u8; HEADER_BYTES]) -> usize {
     u32::from_le_bytes([header[20], header[21], header[22], header[23]]) as usize
 }
 
+/// Whether a header states that it is an entry's, whether or not it is intact.
+pub(super) fn is_unverified_entry(header: &[u8; HEADER_BYTES]) -> bool {
+    FrameKind::from_byte(header[16]).is_some_and(FrameKind::is_entry)
+}
+
 /// `header` with the magic and the fields of `link`, and whether it had that position and predecessor.
 pub(super) fn with_link(header: &[u8; HEADER_BYTES], link: Link) -> ([u8; HEADER_BYTES], bool) {
     let mut linked = *header;

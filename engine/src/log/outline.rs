@@ -43,8 +43,8 @@ pub(crate) fn outline(
         }
         let window_end = window_start + window.len() as u64;
         if offset + HEADER_BYTES as u64 > window_end || positions.is_empty() {
-            let available = segment.length().saturating_sub(offset);
-            window.resize(available.min(READ_BYTES as u64) as usize, 0);
+            let end = segment.piece_end(offset + READ_BYTES as u64).min(segment.length());
+            window.resize(end.saturating_sub(offset) as usize, 0);
             window_start = offset;
             read(segment, offset, &mut window)?;
         }

@@ -560,10 +560,10 @@ impl Window {
             && offset >= self.start
             && end <= self.start + self.bytes.len() as u64;
         if !is_buffered {
-            let available = usize::try_from(segment.length() - offset).unwrap_or(usize::MAX);
+            let read_end = segment.piece_end(end.max(offset + READ_BYTES as u64));
             self.segment = number;
             self.start = offset;
-            self.bytes.resize(length.max(READ_BYTES).min(available), 0);
+            self.bytes.resize((read_end.min(segment.length()) - offset) as usize, 0);
             if let Err(error) = segment.read(offset, &mut self.bytes) {
                 self.bytes.clear();
                 return Err(unreadable(segment, offset, &error));

@@ -120,6 +120,12 @@ pub trait SegmentBytes {
         false
     }
 
+    /// Where a read that needs the bytes before `end` should stop, so that the next one does not expand the same
+    /// piece again. It is a multiple of the block size if `end` is, and may be beyond the segment.
+    fn piece_end(&self, end: u64) -> u64 {
+        end
+    }
+
     /// Fills `buffer` from `offset` on. The caller stays within `length`.
     fn read(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()>;
 }

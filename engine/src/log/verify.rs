@@ -58,7 +58,8 @@ impl Verifier {
     ) -> Result<(), String> {
         let start = self.offset;
         let read = |bytes: usize| {
-            let length = segment.length().saturating_sub(start).min(bytes as u64);
+            let end = segment.piece_end(start + bytes as u64).min(segment.length());
+            let length = end.saturating_sub(start);
             super::segment::read_large(segment, start, length as usize)
                 .map_err(|error| error.to_string())
         };

@@ -51,36 +51,23 @@ impl Chunk {
         }
     }
 
-    /// Ends the slice at the last of its first `lookups` pending lookups, if it has more.
-    pub(crate) fn truncate_to_lookups(&mut self, lookups: usize) {
-        if lookups < self.unresolved.len() {
-            self.unresolved.truncate(lookups);
-            let (slot, last) = self.unresolved.last().expect("a lookup has at least one result");
-            self.records.truncate(*slot);
-            self.resume_after = Some(last.key.clone());
-        }
-    }
-
-    /// Merges lookup results, one per entry of `unresolved`.
-    pub(crate) fn resolve(&mut self, found: Vec<Option<Record>>) {
-        assert_eq!(self.unresolved.len(), found.len());
+    /// The records in key order, with what `version` gives for each pending lookup.
+    pub(crate) fn filled(self, mut version: impl FnMut(&Lookup) -> Option<Record>) -> Vec<Record> {
         if self.unresolved.is_empty() {
-            return;
+            return self.records;
         }
-        let known = std::mem::take(&mut self.records);
-        let mut known = known.into_iter().enumerate().peekable();
-        let slots = std::mem::take(&mut self.unresolved).into_iter().map(|(slot, _)| slot);
-        for (slot, found) in slots.zip(found) {
-            while let Some((_, record)) = known.next_if(|&(index, _)| index < slot) {
-                self.records.push(record);
+        let mut all = Vec::with_capacity(self.records.len() + self.unresolved.len());
+        let mut known = self.records.into_iter().enumerate().peekable();
+        for (slot, lookup) in &self.unresolved {
+            while let Some((_, record)) = known.next_if(|(index, _)| index < slot) {
+                all.push(record);
             }
-            self.records.extend(found.filter(|record| !record.is_tombstone()));
+            all.extend(version(lookup));
         }
-        self.records.extend(known.map(|(_, record)| record));
+        all.extend(known.map(|(_, record)| record));
+        all
     }
-}
 
-impl Chunk {
     /// Keeps only the records that satisfy `keep`.
     pub(crate) fn retain(&mut self, keep: impl Fn(&Record) -> bool) {
         let mut count_before = 0;

@@ -504,7 +504,7 @@ mod tests {
         for (bytes, expected) in [
             (flipped, "damaged frame"),
             (header, "damaged frame"),
-            (frame(append, 2, 0, b"abc"), "version 2, expected 5"),
+            (frame(append, 2, 0, b"abc"), "version 2, expected 6"),
             (frame(append, VERSION, u32::MAX, b"abc"), "message of 4294967298 bytes"),
             (frame(Kind::Hello.number(), VERSION, 5000, b"abc"), "message of 5003 bytes"),
             (frame(append, VERSION, 3, b""), "does not continue"),

@@ -31,7 +31,10 @@ pub use session::{Event, OutdatedPeer, PeerInfo, Roster, Session, SessionError};
 /// The oldest and the newest version of the protocol that this program speaks. Release 0.4.0 is the first
 /// that speaks version 5.
 pub const LEAST_VERSION: u16 = 5;
-pub const NEWEST_VERSION: u16 = 5;
+pub const NEWEST_VERSION: u16 = 6;
+
+/// A program that speaks this version reads format 5 of the data directory. Its messages are those of version 5.
+pub(crate) const COMPRESSED_FORMAT_VERSION: u16 = 6;
 
 /// The version in the frame of a Hello or a refusal, and the oldest that a Hello offers. A member that is
 /// too old therefore responds with its own Hello, and the dialer can tell both operators what to do.

@@ -110,7 +110,7 @@ impl Outbox {
     }
 
     /// The version of the open connection.
-    pub(super) fn version(&self) -> Option<u16> {
+    pub(crate) fn version(&self) -> Option<u16> {
         self.version
     }
 

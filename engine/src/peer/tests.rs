@@ -214,7 +214,7 @@ fn the_handshake_has_the_bytes_of_0_4_0() {
     assert_matches!(acceptor.next_event(&roster(&[1, 2])), Ok(Some(Event::Opened(_))));
     for (hello, flags) in [(dialed, 0), (acceptor.take_output(), 1)] {
         assert_eq!(hello[4..8], [1, 0, 1, 0], "the frame's kind and version");
-        assert_eq!(hello[24..32], [1, 0, 5, 0, flags, 0, 0, 0], "the versions and flags");
+        assert_eq!(hello[24..32], [1, 0, 6, 0, flags, 0, 0, 0], "the versions and flags");
     }
     acceptor.refuse(RefusalReason::NotReady, String::new());
     assert_eq!(acceptor.take_output()[4..8], [2, 0, 1, 0]);

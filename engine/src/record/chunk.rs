@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering, fence};
 use mainstay_runtime::memory::count_mapped;
 
 /// The size and alignment of a chunk. Half a snapshot block stays unused at its end on average,
-/// which is 0.4% of this.
+/// which is 0.8% of this.
 const CHUNK_BYTES: usize = 8 << 20;
 
 const HUGE_PAGE_BYTES: usize = 2 << 20;

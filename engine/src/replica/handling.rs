@@ -26,7 +26,10 @@ impl Replica {
                 self.serve_shard_read(from, message, out);
             }
             Message::SliceRead { request_id, result } => {
-                self.advance_read(request_id, out, |read| Ok(read.slice_read(from, result?)));
+                self.advance_read(request_id, out, |read| {
+                    read.slice_read(from, result?);
+                    Ok(None)
+                });
             }
             Message::Counted { request_id, result } => {
                 self.advance_read(request_id, out, |read| Ok(read.slice_counted(from, result?)));

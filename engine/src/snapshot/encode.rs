@@ -10,13 +10,14 @@ use super::rows::{
     DirectoryRow, DirectoryRows, Document, DocumentRow, DocumentRows, LeaseRow, LeaseRows,
     RecordRow, RecordRows, archive,
 };
+use crate::compression::Compressor;
 use crate::limits::indexed_block_bytes;
 use crate::mvcc::Settled;
 use crate::record::Record;
 
-/// Target size of a record block. A lookup reads one block, so small is good, and a directory entry
-/// per hundred keys is negligible. Tests use less so that a few keys span several blocks.
-const BLOCK_BYTES: usize = if cfg!(test) { 1 << 10 } else { 64 << 10 };
+/// Target size of a record block. A lookup reads one block, so small is good, but it must hold several
+/// large pods to compress them. Tests use less so that a few keys span several blocks.
+const BLOCK_BYTES: usize = if cfg!(test) { 1 << 10 } else { 128 << 10 };
 
 /// The size of a row without key and value.
 const ROW_BYTES: usize = size_of::<super::rows::ArchivedRecordRow<'static>>();
@@ -28,6 +29,7 @@ const ROWS_PER_BLOCK: usize = if cfg!(test) { 8 } else { 2048 };
 struct Written {
     offset: u64,
     payload_length: u32,
+    expanded_length: u32,
     crc: u32,
     kind: BlockKind,
     run: u32,
@@ -51,6 +53,9 @@ pub struct Encoder {
     last: Option<Record>,
     leases: Vec<LeaseRow>,
     footer: Footer,
+    compressor: Option<Compressor>,
+    /// What compression has saved so far.
+    saved_bytes: u64,
 }
 
 impl Encoder {
@@ -70,12 +75,19 @@ impl Encoder {
             last: None,
             leases: Vec::new(),
             footer: Footer::default(),
+            compressor: header.is_compressed.then(Compressor::default),
+            saved_bytes: 0,
         }
     }
 
     /// The output that has not been taken.
     pub fn pending(&self) -> &[u8] {
         &self.pending
+    }
+
+    /// The size that the output so far would have without compression.
+    pub(crate) fn expanded_bytes(&self) -> u64 {
+        self.offset() + self.saved_bytes
     }
 
     /// Discards the first `length` pending bytes, once they are written.
@@ -178,7 +190,15 @@ impl Encoder {
         let rows = entries.iter().map(RecordRow::of).collect();
         let payload = archive(&RecordRows { rows });
         let first_key = entries[0].record.key();
-        self.block(BlockKind::Records, self.run, entries.len(), first_key, &payload);
+        let mut compressor = self.compressor.take();
+        let compressed = compressor.as_mut().and_then(|compressor| compressor.compress(&payload));
+        let stored = compressed.unwrap_or(&payload);
+        self.block(BlockKind::Records, self.run, entries.len(), first_key, stored);
+        if let (Some(_), Some(written)) = (compressed, self.blocks.last_mut()) {
+            written.expanded_length = payload.len() as u32;
+            self.saved_bytes += (payload.len() - stored.len()) as u64;
+        }
+        self.compressor = compressor;
     }
 
     fn end_leases(&mut self) {
@@ -213,6 +233,7 @@ impl Encoder {
         self.blocks.push(Written {
             offset,
             payload_length: header.payload_length,
+            expanded_length: 0,
             crc: encoded.crc,
             kind,
             run,
@@ -231,7 +252,47 @@ fn directory_row(written: &Written) -> DirectoryRow<'_> {
         run: written.run,
         rows: written.rows,
         first_key: &written.first_key,
+        expanded_length: written.expanded_length,
     }
 }
 
 const _: () = assert!(HEADER_BYTES.is_multiple_of(ALIGNMENT));
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::snapshot::Layout;
+    use crate::snapshot::tests::Memory;
+
+    proptest! {
+        /// Only a forged file has valid checksums over such a block.
+        #[test]
+        fn a_block_is_refused_unless_it_expands_to_its_stated_size(
+            change in prop::option::of((any::<usize>(), 1..=255_u8)),
+            stated in prop::option::of(prop_oneof![1..3000_u32, any::<u32>()]),
+        ) {
+            let entry = Settled { record: Record::new(b"k", &[7; 2000], 2, 2, 1, 0), previous: 0 };
+            let payload = archive(&RecordRows { rows: vec![RecordRow::of(&entry)] });
+            let mut stored = Compressor::default().compress(&payload).unwrap().to_vec();
+            if let Some((at, bits)) = change {
+                let at = at % stored.len();
+                stored[at] ^= bits;
+            }
+            let header = Header { revision: 2, runs: 1, is_compressed: true, ..Header::default() };
+            let mut encoder = Encoder::new(1, &header);
+            encoder.block(BlockKind::Records, 0, 1, b"k", &stored);
+            encoder.footer.records = 1;
+            encoder.blocks[0].expanded_length = stated.unwrap_or(payload.len() as u32);
+            let file = Memory(encoder.finish(End { index: 0, revision: 2 }));
+            let mut found = Vec::new();
+            let read = Layout::read(&file, 1, 0)
+                .and_then(|layout| layout.read_entries(&file, 0, |entry| found.push(entry)));
+            if change.is_none() {
+                let is_true = stated.is_none_or(|length| length as usize == payload.len());
+                prop_assert_eq!(read.is_ok() && found == [entry], is_true);
+            }
+        }
+    }
+}

@@ -13,7 +13,7 @@
 //! | Offset | Bytes | Field | Meaning |
 //! |---|---|---|---|
 //! | 0 | 8 | magic | `MSTYSNAP` |
-//! | 8 | 4 | version | 1; 2 for a cluster member's snapshot |
+//! | 8 | 4 | version | 3 if blocks may be compressed; otherwise 1, or 2 for a cluster member's snapshot |
 //! | 12 | 4 | crc | of bytes 0 to 11 and 16 to 127 |
 //! | 16 | 8 | index | Raft's index that was committed when the snapshot started |
 //! | 24 | 8 | term | its term |
@@ -21,8 +21,8 @@
 //! | 40 | 8 | compacted | the compacted revision |
 //! | 48 | 24 | hard state | Raft's term, vote and commit that were durable then |
 //! | 72 | 4 | runs | how many sorted runs of records there are |
-//! | 76 | 8 | salt | version 2: the salt that this file's checksums are seeded with |
-//! | 84 | 8 | cluster | version 2: the cluster's id |
+//! | 76 | 8 | salt | from version 2: the salt that this file's checksums are seeded with |
+//! | 84 | 8 | cluster | from version 2: the cluster's id, or 0 for a standalone server |
 //! | 92 | 36 | | zero (version 1: from byte 76 on) |
 //!
 //! Each block starts at a multiple of 16 bytes and has a 32-byte header, a payload and zero
@@ -39,8 +39,9 @@
 //! | 24 | 4 | payload length | bytes, without the padding |
 //! | 28 | 4 | run | of records; 0 for others |
 //!
-//! The module `rows` defines the payloads. A version 2 file has one block of kind 5, with Raft's
-//! membership at the header's index, encoded as in the WAL.
+//! The module `rows` defines the payloads. A cluster member's file has one block of kind 5, with Raft's
+//! membership at the header's index, encoded as in the WAL. The payload of records is one zstd frame if the
+//! directory states its expanded length. Checksums cover the bytes as they are stored.
 //!
 //! The directory has one row per earlier block, and takes as many blocks as it needs. Zeros follow,
 //! and the file ends with a 96-byte footer:
@@ -61,13 +62,16 @@
 use crate::record::Revision;
 
 /// The newest supported snapshot format.
-pub(crate) const FORMAT_VERSION: u32 = 2;
+pub(crate) const FORMAT_VERSION: u32 = VERSION_COMPRESSED;
 
 /// The format of single-node snapshots.
 const VERSION_SINGLE_NODE: u32 = 1;
 
 /// The format of snapshots that other cluster members can use.
 const VERSION_CLUSTER: u32 = 2;
+
+/// The format of either kind in a data directory of format 5.
+const VERSION_COMPRESSED: u32 = 3;
 
 /// Block alignment, which rkyv needs for in-place access.
 pub(crate) const ALIGNMENT: usize = 16;
@@ -111,6 +115,8 @@ pub struct Header {
     pub runs: u32,
     /// The cluster id; 0 for a single-node snapshot, which has no membership.
     pub cluster_id: u64,
+    /// Whether blocks of records may be compressed.
+    pub is_compressed: bool,
 }
 
 /// The data directory in which a snapshot is opened.
@@ -300,7 +306,7 @@ impl Header {
                 &self.runs.to_le_bytes(),
             ],
         );
-        if self.cluster_id != 0 {
+        if self.version() >= VERSION_CLUSTER {
             put(&mut bytes[SALT_OFFSET..], &[&salt.to_le_bytes(), &self.cluster_id.to_le_bytes()]);
         }
         let crc = header_crc(seed(salt, self.index), &bytes);
@@ -315,7 +321,11 @@ impl Header {
     }
 
     fn version(&self) -> u32 {
-        if self.cluster_id == 0 { VERSION_SINGLE_NODE } else { VERSION_CLUSTER }
+        match (self.is_compressed, self.cluster_id) {
+            (true, _) => VERSION_COMPRESSED,
+            (false, 0) => VERSION_SINGLE_NODE,
+            (false, _) => VERSION_CLUSTER,
+        }
     }
 
     /// Decodes the header and returns it with the checksum salt. Never panics.
@@ -349,6 +359,7 @@ impl Header {
             raft_commit: fields.u64(),
             runs: fields.u32(),
             cluster_id: 0,
+            is_compressed: version == VERSION_COMPRESSED,
         };
         if version >= VERSION_CLUSTER {
             fields.u64();
@@ -362,6 +373,9 @@ impl Header {
             && version == header.version();
         if !sound {
             return Err(Defect::Wrong("the header is inconsistent"));
+        }
+        if salt != owner.salt && header.cluster_id == 0 {
+            return Err(Defect::Wrong("the snapshot is from another directory"));
         }
         if salt != owner.salt && header.cluster_id != owner.cluster_id {
             return Err(Defect::Wrong("the snapshot belongs to another cluster"));

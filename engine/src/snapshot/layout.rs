@@ -2,6 +2,7 @@
 //! error with an offset, never a panic.
 
 use std::io;
+use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use mainstay_raft::Membership;
@@ -16,6 +17,8 @@ use super::rows::{
     ArchivedDirectoryRow, ArchivedDirectoryRows, ArchivedDocumentRows, ArchivedLeaseRows,
     ArchivedRecordRows, Document, LeaseRow, access,
 };
+use crate::compression::expand;
+use crate::limits::COMPRESSED_BYTES_MAX;
 use crate::mvcc::Settled;
 use crate::placement;
 use crate::record::chunk::Chunk;
@@ -39,6 +42,8 @@ pub struct Block {
     pub run: u32,
     pub rows: u32,
     payload_length: u32,
+    /// `None` unless the payload is compressed.
+    expanded_length: Option<u32>,
     crc: u32,
     first_key: Box<[u8]>,
 }
@@ -47,6 +52,20 @@ impl Block {
     /// Bytes that it takes in the file, header and padding included.
     pub fn bytes(&self) -> usize {
         block_bytes(self.payload_length as usize)
+    }
+
+    pub(crate) fn is_compressed(&self) -> bool {
+        self.expanded_length.is_some()
+    }
+
+    /// The length of its payload as it is used.
+    pub(crate) fn expanded_length(&self) -> usize {
+        self.expanded_length.unwrap_or(self.payload_length) as usize
+    }
+
+    /// Bytes that it would take without compression.
+    pub(crate) fn expanded_bytes(&self) -> usize {
+        block_bytes(self.expanded_length())
     }
 }
 
@@ -116,6 +135,11 @@ impl Layout {
     /// Identifies the contents: the footer's checksums cover every byte.
     pub(crate) fn fingerprint(&self) -> u64 {
         u64::from(self.header_crc) << 32 | u64::from(self.footer_crc)
+    }
+
+    /// The size that its blocks would have without compression.
+    pub(crate) fn expanded_bytes(&self) -> u64 {
+        self.blocks.iter().map(|block| block.expanded_bytes() as u64).sum()
     }
 
     /// Whether another member has written it.
@@ -207,7 +231,7 @@ impl Layout {
                 .ok_or_else(|| self.damaged(offset, "no directory"))?;
             let mut blocks = Vec::with_capacity(rows.rows.len());
             for row in rows.rows.iter() {
-                let block = directory_block(row)
+                let block = directory_block(row, self.header.is_compressed)
                     .filter(|block| block.offset == expected_offset)
                     .ok_or_else(|| self.damaged(offset, "a directory that skips bytes"))?;
                 expected_offset += block.bytes() as u64;
@@ -283,9 +307,13 @@ impl Layout {
         Ok(&padded[..length])
     }
 
-    /// Verifies a block, including header and padding, and returns its payload. `bytes` must be
+    /// Verifies a block, including header and padding, and returns its payload as it is stored. `bytes` must be
     /// aligned to [`ALIGNMENT`].
-    fn payload<'a>(&self, number: usize, bytes: &'a [u8]) -> Result<&'a [u8], SnapshotError> {
+    pub(crate) fn payload<'a>(
+        &self,
+        number: usize,
+        bytes: &'a [u8],
+    ) -> Result<&'a [u8], SnapshotError> {
         let block = &self.blocks[number];
         assert!(bytes.as_ptr().addr().is_multiple_of(ALIGNMENT) && bytes.len() == block.bytes());
         let header = BlockHeader::decode(bytes, self.seed)
@@ -306,9 +334,36 @@ impl Layout {
         self.check_payload(block.offset, &header.value, bytes)
     }
 
-    /// Verifies a block. `bytes` must be aligned to [`ALIGNMENT`].
-    pub fn check(&self, number: usize, bytes: &[u8]) -> Result<(), SnapshotError> {
-        self.payload(number, bytes).map(drop)
+    /// Verifies a block, and fills `target` with its payload, which has the block's expanded length. `bytes` must
+    /// be aligned to [`ALIGNMENT`].
+    pub(crate) fn expand_into(
+        &self,
+        number: usize,
+        bytes: &[u8],
+        target: &mut [u8],
+    ) -> Result<(), SnapshotError> {
+        let block = &self.blocks[number];
+        let stored = self.payload(number, bytes)?;
+        if !block.is_compressed() {
+            target.copy_from_slice(stored);
+        } else if !expand(stored, target) {
+            return Err(self.damaged(block.offset, "a block does not expand to its stated size"));
+        }
+        Ok(())
+    }
+
+    /// Verifies a block and returns its payload, which is expanded into `buffer` if it is compressed.
+    pub(crate) fn expanded<'a>(
+        &self,
+        number: usize,
+        bytes: &'a [u8],
+        buffer: &'a mut AlignedVec,
+    ) -> Result<&'a [u8], SnapshotError> {
+        let Some(length) = self.blocks[number].expanded_length else {
+            return self.payload(number, bytes);
+        };
+        buffer.resize(length as usize, 0);
+        self.expand_into(number, bytes, buffer).map(|()| &buffer[..])
     }
 
     /// Verifies a record block and visits its entries in key order. `bytes` must be aligned to
@@ -319,20 +374,21 @@ impl Layout {
         bytes: &[u8],
         visit: impl FnMut(Settled),
     ) -> Result<(), SnapshotError> {
-        self.entries_in(None, number, bytes, visit)
+        self.entries_in(None, number, self.expanded(number, bytes, &mut AlignedVec::new())?, visit)
     }
 
-    /// Like [`entries`](Layout::entries), but without copying records if `bytes` lie in `chunk`.
+    /// Like [`entries`](Layout::entries), given the block's expanded payload. Records are not copied if that lies
+    /// in `chunk`.
     pub(crate) fn entries_in(
         &self,
         chunk: Option<&Chunk>,
         number: usize,
-        bytes: &[u8],
+        payload: &[u8],
         mut visit: impl FnMut(Settled),
     ) -> Result<(), SnapshotError> {
         let block = &self.blocks[number];
         let wrong = |reason: &str| self.damaged(block.offset, reason);
-        let rows = self.record_rows(number, bytes)?;
+        let rows = self.record_rows(number, payload)?;
         let mut last: Option<&[u8]> = None;
         for row in rows.rows.iter() {
             let key = row.key().ok_or_else(|| wrong("a key is longer than its record"))?;
@@ -374,37 +430,54 @@ impl Layout {
     fn record_rows<'a>(
         &self,
         number: usize,
-        bytes: &'a [u8],
+        payload: &'a [u8],
     ) -> Result<&'a ArchivedRecordRows<'a>, SnapshotError> {
         let block = &self.blocks[number];
-        let payload = self.payload(number, bytes)?;
         access::<ArchivedRecordRows<'_>>(payload)
             .filter(|rows| rows.rows.len() == block.rows as usize)
             .ok_or_else(|| self.damaged(block.offset, "no records"))
     }
 
-    /// The newest version of a key that the snapshot holds, a tombstone included.
+    /// Passes the newest version or tombstone of each of `keys` that the snapshot holds to `found`, with the
+    /// key's index, until that breaks. Each block is read once.
     pub fn find(
         &self,
         bytes: &impl SnapshotBytes,
-        key: &[u8],
-    ) -> Result<Option<Settled>, SnapshotError> {
+        keys: &[&[u8]],
+        mut found: impl FnMut(usize, Settled) -> ControlFlow<()>,
+    ) -> Result<(), SnapshotError> {
+        let located =
+            keys.iter().enumerate().filter_map(|(at, key)| Some((self.block_of(key)?, at)));
+        let mut located = Vec::from_iter(located);
+        located.sort_unstable();
+        let mut buffer = AlignedVec::new();
+        for same in located.chunk_by(|one, next| one.0 == next.0) {
+            let number = same[0].0;
+            let block = &self.blocks[number];
+            let read = read(bytes, block.offset, block.bytes())?;
+            let rows = &self.record_rows(number, self.expanded(number, &read, &mut buffer)?)?.rows;
+            for &(_, at) in same {
+                let key = keys[at];
+                let slot = rows.partition_point(|row| row.key().is_some_and(|other| other < key));
+                let Some(row) = rows.get(slot).filter(|row| row.key() == Some(key)) else {
+                    continue;
+                };
+                let invalid = || self.damaged(block.offset, "a record has invalid revisions");
+                if found(at, row.entry(None).ok_or_else(invalid)?).is_break() {
+                    return Ok(());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The only block that may hold a key.
+    fn block_of(&self, key: &[u8]) -> Option<usize> {
         let run = placement::shard_of(placement::hash(key), self.header.runs as usize) as u32;
         let blocks = self.blocks_of_runs(run..run + 1);
         let after =
             self.blocks[blocks.clone()].partition_point(|block| &block.first_key[..] <= key);
-        let Some(number) = after.checked_sub(1).map(|slot| blocks.start + slot) else {
-            return Ok(None);
-        };
-        let block = &self.blocks[number];
-        let read = read(bytes, block.offset, block.bytes())?;
-        let rows = self.record_rows(number, &read)?;
-        let slot = rows.rows.partition_point(|row| row.key().is_some_and(|other| other < key));
-        let Some(row) = rows.rows.get(slot).filter(|row| row.key() == Some(key)) else {
-            return Ok(None);
-        };
-        let entry = row.entry(None);
-        entry.map(Some).ok_or_else(|| self.damaged(block.offset, "a record has invalid revisions"))
+        Some(blocks.start + after.checked_sub(1)?)
     }
 
     /// The leases, in order.
@@ -451,16 +524,24 @@ impl Layout {
 }
 
 /// Converts a directory row; `None` if it is invalid.
-fn directory_block(row: &ArchivedDirectoryRow<'_>) -> Option<Block> {
+fn directory_block(row: &ArchivedDirectoryRow<'_>, is_compressed: bool) -> Option<Block> {
     let kind = BlockKind::from_number(row.kind.to_native())?;
     let payload_length = row.payload_length.to_native();
-    let fits = payload_length as usize <= super::format::PAYLOAD_BYTES_MAX;
+    let expanded_length =
+        Some(row.expanded_length.to_native()).filter(|length| is_compressed && *length > 0);
+    let may_expand = |length: u32| {
+        kind == BlockKind::Records
+            && (payload_length..=COMPRESSED_BYTES_MAX as u32).contains(&length)
+    };
+    let fits = payload_length as usize <= super::format::PAYLOAD_BYTES_MAX
+        && expanded_length.is_none_or(may_expand);
     (fits && kind != BlockKind::Directory).then(|| Block {
         offset: row.offset.to_native(),
         kind,
         run: row.run.to_native(),
         rows: row.rows.to_native(),
         payload_length,
+        expanded_length,
         crc: row.crc.to_native(),
         first_key: row.first_key.to_vec().into(),
     })

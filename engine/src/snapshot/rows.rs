@@ -3,7 +3,7 @@
 //! A payload is an rkyv 0.8 archive (little endian, aligned, 32-bit pointers) of a vector of rows.
 //! Its last 8 bytes are a relative pointer to the rows (i32) and their count (u32). A row has the
 //! fields of its struct below, in order and at their natural alignment. A byte string is a relative
-//! pointer (i32) and a length (u32). A block of records holds about 64 KiB.
+//! pointer (i32) and a length (u32). A block of records holds about 128 KiB.
 //!
 //! A run holds the records of one shard in key order. A key's run is its 64-bit XXH3 hash, times
 //! the number of runs, divided by 2^64. With a different number of shards, each shard merges the
@@ -74,6 +74,8 @@ pub(super) struct DirectoryRow<'a> {
     /// The first key of a record block; empty for other kinds.
     #[rkyv(with = InlineAsBox)]
     pub(super) first_key: &'a [u8],
+    /// The length of a compressed payload once it is expanded, or else 0. Padding before version 3.
+    pub(super) expanded_length: u32,
 }
 
 #[derive(Archive, Serialize)]

@@ -16,7 +16,7 @@ use crate::record::Record;
 const SALT: u64 = 0x0123_4567_89ab_cdef;
 const INDEX: u64 = 77;
 
-struct Memory(Vec<u8>);
+pub(super) struct Memory(pub(super) Vec<u8>);
 
 impl SnapshotBytes for Memory {
     fn name(&self) -> String {
@@ -41,6 +41,7 @@ struct Contents {
     documents: Vec<Document>,
     /// If not 0, the snapshot has a membership block.
     cluster_id: u64,
+    is_compressed: bool,
 }
 
 impl Contents {
@@ -55,6 +56,7 @@ impl Contents {
             raft_commit: 70,
             runs: self.runs.len() as u32,
             cluster_id: self.cluster_id,
+            is_compressed: self.is_compressed,
         }
     }
 
@@ -90,8 +92,8 @@ impl Contents {
         index: u64,
     ) -> Result<Contents, SnapshotError> {
         let layout = Layout::read(bytes, owner, index)?;
-        let cluster_id = layout.header.cluster_id;
-        let mut contents = Contents { cluster_id, ..Contents::default() };
+        let Header { cluster_id, is_compressed, .. } = layout.header;
+        let mut contents = Contents { cluster_id, is_compressed, ..Contents::default() };
         for run in 0..layout.header.runs {
             let mut entries = Vec::new();
             for number in layout.blocks_of_runs(run..run + 1) {
@@ -109,6 +111,16 @@ impl Contents {
         assert_eq!((layout.header, layout.footer.end), (contents.header(), contents.end()));
         Ok(contents)
     }
+}
+
+fn find(layout: &Layout, bytes: &Memory, keys: &[&[u8]]) -> Vec<Option<Settled>> {
+    let mut all = vec![None; keys.len()];
+    let add = |number: usize, entry| {
+        all[number] = Some(entry);
+        std::ops::ControlFlow::Continue(())
+    };
+    layout.find(bytes, keys, add).unwrap();
+    all
 }
 
 fn members() -> Membership {
@@ -155,7 +167,7 @@ fn an_empty_store_has_a_snapshot() {
     let bytes = empty.encode();
     assert_eq!(Contents::read(&bytes, SALT, INDEX), Ok(empty));
     let layout = Layout::read(&bytes, SALT, INDEX).unwrap();
-    assert_eq!(layout.find(&bytes, b"a"), Ok(None));
+    assert_eq!(find(&layout, &bytes, &[b"a"]), [None]);
 }
 
 proptest! {
@@ -163,25 +175,23 @@ proptest! {
     fn snapshots_read_back_and_every_key_is_found(
         keys in btree_map(
             vec(any::<u8>(), 0..12),
-            (vec(any::<u8>(), 0..300), 1..2000i64, 0..4i64),
+            (prop_oneof![vec(any::<u8>(), 0..300), vec(0..2u8, 0..300)], 1..2000i64, 0..4i64),
             0..60,
         ),
         others in vec(vec(any::<u8>(), 0..12), 10),
         runs in 1..5usize,
+        is_compressed in any::<bool>(),
     ) {
-        let contents = contents_of(keys, runs);
+        let contents = Contents { is_compressed, ..contents_of(keys, runs) };
         let bytes = contents.encode();
         prop_assert_eq!(Contents::read(&bytes, SALT, INDEX), Ok(contents.clone()));
         let layout = Layout::read(&bytes, SALT, INDEX).unwrap();
         let all: Vec<&Settled> = contents.runs.iter().flatten().collect();
         prop_assert_eq!(layout.footer.records, all.len() as u64);
-        for entry in &all {
-            prop_assert_eq!(layout.find(&bytes, entry.record.key()), Ok(Some((*entry).clone())));
-        }
-        for key in &others {
-            let expected = all.iter().find(|entry| entry.record.key() == &key[..]);
-            prop_assert_eq!(layout.find(&bytes, key), Ok(expected.map(|&entry| entry.clone())));
-        }
+        let keys = all.iter().map(|entry| entry.record.key()).chain(others.iter().map(|key| &key[..]));
+        let keys = Vec::from_iter(keys);
+        let expected = |key: &&[u8]| all.iter().copied().find(|one| one.record.key() == *key).cloned();
+        prop_assert_eq!(find(&layout, &bytes, &keys), Vec::from_iter(keys.iter().map(expected)));
         // For any shard count, a shard's runs contain its keys.
         for shards in 1..6usize {
             for entry in &all {
@@ -204,8 +214,8 @@ proptest! {
 
 #[test]
 fn every_changed_byte_is_noticed() {
-    for cluster_id in [0, 8] {
-        let contents = Contents { cluster_id, ..example() };
+    for (cluster_id, is_compressed) in [(0, false), (8, false), (0, true), (8, true)] {
+        let contents = Contents { cluster_id, is_compressed, ..example() };
         let owner = Owner { salt: SALT, cluster_id };
         let good = contents.encode();
         assert_eq!(Contents::read(&good, owner, INDEX), Ok(contents));
@@ -283,10 +293,12 @@ fn parts_of_another_snapshot_are_noticed() {
 
 #[test]
 fn a_snapshot_is_of_one_directory_and_has_one_name() {
-    let good = example().encode();
-    for (salt, index) in [(SALT + 1, INDEX), (SALT, INDEX + 1), (0, 0)] {
-        let error = Contents::read(&good, salt, index).unwrap_err();
-        assert!(error.to_string().contains("from another directory"), "{error}");
+    for is_compressed in [false, true] {
+        let good = Contents { is_compressed, ..example() }.encode();
+        for (salt, index) in [(SALT + 1, INDEX), (SALT, INDEX + 1), (0, 0)] {
+            let error = Contents::read(&good, salt, index).unwrap_err();
+            assert!(error.to_string().contains("from another directory"), "{error}");
+        }
     }
 }
 

@@ -138,8 +138,9 @@ pub(crate) struct Swarm {
     /// Log bytes after which another snapshot is taken.
     pub(crate) snapshot_bytes: u64,
     pub(crate) log: LogOptions,
-    /// The time from which data directories may be raised to format 4.
+    /// The time from which data directories may be raised to format 4, and to format 5.
     pub(crate) dense_from_us: u64,
+    pub(crate) compressed_from_us: u64,
 }
 
 impl Swarm {
@@ -336,6 +337,7 @@ impl Swarm {
                 segment_bytes,
             },
             dense_from_us: random.pick(&[0, 0, 0, 3_000_000, 10_000_000, u64::MAX]),
+            compressed_from_us: random.pick(&[0, 0, 0, 3_000_000, 10_000_000, u64::MAX]),
         }
     }
 }

@@ -34,7 +34,7 @@ fn fresh_seeds_find_no_contradiction() {
 #[test]
 fn histories_of_a_single_node_reach_every_path_and_fault() {
     let mut total = Report::default();
-    for seed in 0..200 {
+    for seed in 0..230 {
         total += simulation::run(seed, 400, None)
             .unwrap_or_else(|failure| panic!("{}\nagain: {}", failure.reason, failure.command()));
     }

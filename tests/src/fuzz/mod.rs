@@ -15,7 +15,7 @@ mod wire;
 pub use credentials::credentials;
 pub use expressions::cel;
 pub use kubernetes::{cbor, html_links, json, label_selector, patch, protobuf, yaml};
-pub use log::log_frame;
+pub use log::{log_frame, packed_piece};
 pub use peer::peer_message;
 pub use wire::{etcd_message, gateway_json, grpc_framing, hpack, http2};
 
@@ -23,13 +23,14 @@ pub use wire::{etcd_message, gateway_json, grpc_framing, hpack, http2};
 pub type Target = fn(&[u8]);
 
 /// All of them, by the names of their folders in `tests/fuzz/corpus`.
-pub const TARGETS: [(&str, Target); 16] = [
+pub const TARGETS: [(&str, Target); 17] = [
     ("http2", http2),
     ("hpack", hpack),
     ("grpc_framing", grpc_framing),
     ("etcd_message", etcd_message),
     ("gateway_json", gateway_json),
     ("log_frame", log_frame),
+    ("packed_piece", packed_piece),
     ("peer_message", peer_message),
     ("protobuf", protobuf),
     ("json", json),

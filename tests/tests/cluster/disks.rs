@@ -125,7 +125,7 @@ fn leases_are_renewed_through_a_follower_that_is_behind() {
 fn wait_for_member_format(cluster: &Cluster) {
     wait_for("the directory has the format of a member", || {
         let format = std::fs::read_to_string(cluster.data(0).join("FORMAT")).unwrap();
-        format.starts_with("mainstay-format 4") && format.contains("contents members")
+        format.starts_with("mainstay-format 5") && format.contains("contents members")
     });
 }
 

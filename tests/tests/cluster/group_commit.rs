@@ -19,9 +19,9 @@ const WRITES: u64 = 4000;
 fn start(disk: &FaultyDisk) -> (Cluster, usize) {
     let data_of = Some((FOLLOWER, disk.path().join("data")));
     let mut cluster = Cluster::start(Options { data_of, ..Options::three(Kind::Mainstay) });
-    wait_for("the follower has format 4", || {
+    wait_for("the follower has format 5", || {
         let format = std::fs::read_to_string(cluster.data(FOLLOWER).join("FORMAT")).unwrap();
-        format.starts_with("mainstay-format 4")
+        format.starts_with("mainstay-format 5")
     });
     if cluster.leader() == FOLLOWER {
         cluster.stop(FOLLOWER);

@@ -28,21 +28,25 @@ fn released_program() -> Option<PathBuf> {
     path
 }
 
-/// A member, and whether it restarts as the new version. The first rollback comes halfway, and the
-/// second after all members were upgraded.
-const STEPS: [(usize, bool); 8] =
+/// A member, and whether it restarts as the new version. The last step raises the format, and so ends rollbacks.
+const STEPS: [(usize, bool); 7] =
+    [(0, true), (1, true), (0, false), (1, false), (0, true), (1, true), (2, true)];
+
+/// The same for a release of Kubernetes, which is also rolled back after all members had it.
+const RELEASE_STEPS: [(usize, bool); 8] =
     [(0, true), (1, true), (0, false), (2, true), (0, true), (1, false), (2, false), (0, false)];
 
-/// Takes three members through [`STEPS`] while objects are created. `restart` starts a stopped member,
+/// Takes three members through `steps` while objects are created. `restart` starts a stopped member,
 /// and `check` sees it serve, with the number of the step.
 fn roll(
     cluster: &mut Cluster,
+    steps: &[(usize, bool)],
     restart: impl Fn(&mut Cluster, usize, bool),
     check: impl Fn(&Cluster, usize),
 ) {
     let objects = ObjectLoad::start(cluster);
     objects.wait_for_writes(0..3);
-    for (step, (member, is_new)) in STEPS.into_iter().enumerate() {
+    for (step, (member, is_new)) in steps.iter().copied().enumerate() {
         cluster.stop(member);
         objects.wait_for_writes((0..3).filter(|other| *other != member));
         restart(cluster, member, is_new);
@@ -64,10 +68,17 @@ fn members_of_the_last_release_are_upgraded_and_rolled_back_under_load() {
     let _exclusive = one_at_a_time();
     let mut cluster = Cluster::start_from(Options::three(Kind::Mainstay), Some(&released));
     let run = Run::start(&cluster, &Load::usual());
+    let all_have = |cluster: &Cluster, format: &str| {
+        let read = |member| std::fs::read_to_string(cluster.data(member).join("FORMAT")).unwrap();
+        (0..3).all(|member| read(member).starts_with(&format!("mainstay-format {format}\n")))
+    };
     for (member, is_new) in STEPS {
+        wait_for("format 4", || all_have(&cluster, "4"));
         restart_as(&mut cluster, member, (!is_new).then_some(&released));
         run.wait_for_responses(RESPONSES);
     }
+    wait_for("format 5", || all_have(&cluster, "5"));
+    run.wait_for_responses(RESPONSES);
     judge(WHAT, &run.finish(&cluster));
 }
 
@@ -81,9 +92,14 @@ fn api_servers_of_the_last_release_are_upgraded_and_rolled_back_under_load() {
     };
     // Without the flag, that version makes a cluster at 1.36, and does not record that.
     for (release, minor) in [("1.34", 34), ("1.35", 35), ("", 36)] {
-        roll(&mut Cluster::start_from(at(release), Some(&released)), restart, |cluster, step| {
-            assert_eq!(served(cluster.data(STEPS[step].0)), minor);
-        });
+        roll(
+            &mut Cluster::start_from(at(release), Some(&released)),
+            &STEPS,
+            restart,
+            |cluster, step| {
+                assert_eq!(served(cluster.data(STEPS[step].0)), minor);
+            },
+        );
     }
 }
 
@@ -112,21 +128,13 @@ fn rotate_token_key(cluster: &Cluster) {
 }
 
 #[test]
-fn members_of_the_last_release_follow_a_rotation_of_the_token_key() {
+fn a_rotated_token_key_outlasts_a_rollback_in_which_a_member_is_replaced() {
     let Some(released) = released_program() else { return };
     let _exclusive = one_at_a_time();
     let mut cluster = Cluster::start_from(at("1.35"), Some(&released));
     restart_as(&mut cluster, 0, None);
     rotate_token_key(&cluster);
-}
-
-#[test]
-fn a_rotated_token_key_outlasts_a_rollback_in_which_a_member_is_replaced() {
-    let Some(released) = released_program() else { return };
-    let _exclusive = one_at_a_time();
-    let mut cluster = Cluster::start(at("1.35"));
-    rotate_token_key(&cluster);
-    (0..3).for_each(|member| restart_as(&mut cluster, member, Some(&released)));
+    restart_as(&mut cluster, 0, Some(&released));
     cluster.kill(2);
     std::fs::remove_dir_all(cluster.data(2)).unwrap();
     cluster.join_member(2);
@@ -149,10 +157,10 @@ fn the_kubernetes_release_is_upgraded_and_rolled_back_under_load() {
         "matchConstraints": {"resourceRules": [rule]}, "reinvocationPolicy": "Never",
         "mutations": [{"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": "Object{}"}}],
     }});
-    roll(&mut cluster, restart, |cluster, step| {
-        let (member, is_new) = STEPS[step];
+    roll(&mut cluster, &RELEASE_STEPS, restart, |cluster, step| {
+        let (member, is_new) = RELEASE_STEPS[step];
         assert_eq!(served(cluster.data(member)), if is_new { 36 } else { 35 });
-        if Some(step) == STEPS.iter().rposition(|(_, is_new)| *is_new) {
+        if Some(step) == RELEASE_STEPS.iter().rposition(|(_, is_new)| *is_new) {
             let reply = ApiServer::new(cluster.data(member)).post(POLICIES, &policy);
             assert_eq!(reply.status, 201, "{}", reply.text());
         }

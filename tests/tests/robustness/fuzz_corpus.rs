@@ -77,7 +77,7 @@ macro_rules! targets {
 }
 
 targets! {
-    http2 hpack grpc_framing etcd_message gateway_json log_frame peer_message protobuf json yaml cbor patch
+    http2 hpack grpc_framing etcd_message gateway_json log_frame packed_piece peer_message protobuf json yaml cbor patch
     label_selector html_links credentials cel
 }
 

@@ -102,7 +102,7 @@ fn a_directory_of_a_newer_program_is_refused() {
     let directory = filled();
     let format = directory.path().join("FORMAT");
     let ours = std::fs::read_to_string(&format).expect("FORMAT");
-    std::fs::write(&format, ours.replace("mainstay-format 4", "mainstay-format 5"))
+    std::fs::write(&format, ours.replace("mainstay-format 5", "mainstay-format 6"))
         .expect("written");
     let output = refusal(directory.path());
     assert!(output.contains("has format 5") && output.contains("newer"), "{output}");

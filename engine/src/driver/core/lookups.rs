@@ -117,8 +117,8 @@ impl CoreState {
         let mut waiting = self.lookups.borrow_mut();
         let mut batch = Vec::new();
         let mut count = 0;
-        while count < LOOKUPS_AT_ONCE
-            && let Some((id, lookups)) = waiting.pop_front()
+        while let Some((id, lookups)) =
+            waiting.pop_front_if(|(_, next)| count == 0 || count + next.len() <= LOOKUPS_AT_ONCE)
         {
             count += lookups.len();
             batch.push((id, lookups));

@@ -129,10 +129,18 @@ impl SegmentFile {
         }
     }
 
+    /// Whether the payload of the frame at `offset` is compressed, and so cannot be replaced.
+    pub(super) fn is_compressed_at(&self, offset: u64) -> io::Result<bool> {
+        let Form::Packed(packed) = &self.form else { return Ok(false) };
+        Ok(packed.locate(offset)?.compressed.is_some())
+    }
+
     /// Durably overwrites the payload of the frame at `offset` with one of the same length.
     pub(super) fn replace_payload(&self, offset: u64, payload: &[u8]) -> io::Result<()> {
         if let Form::Packed(packed) = &self.form {
-            self.handle().write_all_at(payload, packed.locate(offset)? + HEADER_BYTES as u64)?;
+            let location = packed.locate(offset)?;
+            assert_eq!(location.compressed, None);
+            self.handle().write_all_at(payload, location.header + HEADER_BYTES as u64)?;
             return self.handle().sync_data();
         }
         let mut frame = AlignedBuffer::zeroed(frame_bytes(payload.len()));
@@ -189,6 +197,13 @@ impl SegmentBytes for SegmentFile {
 
     fn is_packed(&self) -> bool {
         self.footer().is_some()
+    }
+
+    fn piece_end(&self, end: u64) -> u64 {
+        match &self.form {
+            Form::Plain(_) => end,
+            Form::Packed(packed) => packed.piece_end(end),
+        }
     }
 
     /// Reads the enclosing blocks of a plain file, because it may be open for direct I/O.

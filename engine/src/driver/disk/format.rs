@@ -1,11 +1,11 @@
 //! `FORMAT`: the format number of a data directory, what its WAL may hold, and the checksum salt.
 //!
-//! Formats 1 to 3 only differ in their [`Contents`]. Format 4 allows any of them, and names it in a
-//! line of its own.
+//! Formats 1 to 3 only differ in their [`Contents`]. Later ones differ in their [`Density`], allow any
+//! contents, and name those in a line of their own.
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::error::DiskError;
@@ -13,10 +13,21 @@ use super::fs;
 
 const NAME: &str = "FORMAT";
 
-/// The format that may have packed segments and any number of frames in flight.
-const DENSE: u32 = 4;
+/// How a directory may store what it holds. The value is its format number, from 4 on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::driver) enum Density {
+    Padded = 0,
+    /// It may have packed segments and any number of frames in flight.
+    Packed = 4,
+    /// Those segments and its snapshots may be compressed.
+    Compressed = 5,
+}
 
-/// What a directory may hold. The value is its format number, unless it is dense.
+impl Density {
+    const ALL: [Density; 3] = [Density::Padded, Density::Packed, Density::Compressed];
+}
+
+/// What a directory may hold. The value is its format number, if it is padded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Contents {
     /// The WAL holds the whole state.
@@ -44,7 +55,7 @@ impl Contents {
 pub(super) struct FormatFile {
     pub(super) salt: u64,
     pub(super) contents: Contents,
-    pub(super) is_dense: bool,
+    pub(super) density: Density,
 }
 
 impl FormatFile {
@@ -65,10 +76,10 @@ impl FormatFile {
 
     /// The last line is the checksum of the others.
     fn text(self) -> String {
-        let FormatFile { salt, contents, is_dense } = self;
-        let number = if is_dense { DENSE } else { contents as u32 };
+        let FormatFile { salt, contents, density } = self;
+        let number = (density as u32).max(contents as u32);
         let mut text = format!("mainstay-format {number}\nsalt {salt:016x}\n");
-        if is_dense {
+        if density > Density::Padded {
             text.extend(["contents ", contents.name(), "\n"]);
         }
         let crc = crc32fast::hash(text.as_bytes());
@@ -79,14 +90,15 @@ impl FormatFile {
         let mut lines = text.lines();
         let mut field = |name: &str| lines.next().and_then(|line| line.strip_prefix(name));
         let number = field("mainstay-format ").and_then(|number| number.parse::<u32>().ok());
-        if let Some(found) = number.filter(|&found| found > DENSE) {
-            return Err(DiskError::NewerFormat { path: path.to_owned(), found, supported: DENSE });
+        let supported = Density::Compressed as u32;
+        if let Some(found) = number.filter(|&found| found > supported) {
+            return Err(DiskError::NewerFormat { path: path.to_owned(), found, supported });
         }
         let salt = field("salt ").and_then(|salt| u64::from_str_radix(salt, 16).ok());
-        let is_dense = number == Some(DENSE);
         let matching = |salt| {
-            let candidates = Contents::ALL.map(|contents| FormatFile { salt, contents, is_dense });
-            candidates.into_iter().find(|candidate| candidate.text() == text)
+            let with =
+                |density| Contents::ALL.map(|contents| FormatFile { salt, contents, density });
+            Density::ALL.into_iter().flat_map(with).find(|candidate| candidate.text() == text)
         };
         salt.and_then(matching).ok_or_else(|| DiskError::BadFormat {
             path: path.to_owned(),
@@ -105,28 +117,35 @@ struct Switch {
     /// What is durable. Locked while it changes, which the WAL, the snapshots and the upgrade do from
     /// different threads.
     file: Mutex<FormatFile>,
-    is_dense: AtomicBool,
+    density: AtomicU32,
 }
 
 impl DirectoryFormat {
     /// `file` must be durable.
     pub(super) fn new(root: &Path, file: FormatFile) -> DirectoryFormat {
-        let is_dense = AtomicBool::new(file.is_dense);
-        DirectoryFormat(Arc::new(Switch { root: root.to_owned(), file: file.into(), is_dense }))
+        let density = AtomicU32::new(file.density as u32);
+        DirectoryFormat(Arc::new(Switch { root: root.to_owned(), file: file.into(), density }))
     }
 
-    /// Whether `FORMAT` durably says 4, so that what only that format allows may be written. It
-    /// never becomes false again.
+    /// Whether `FORMAT` durably allows this. It never becomes false again.
+    pub(in crate::driver) fn allows(&self, density: Density) -> bool {
+        self.0.density.load(Ordering::Acquire) >= density as u32
+    }
+
     pub(in crate::driver) fn is_dense(&self) -> bool {
-        self.0.is_dense.load(Ordering::Acquire)
+        self.allows(Density::Packed)
     }
 
-    /// Durably raises the directory to format 4. Blocks.
-    pub(in crate::driver) fn enable_dense(&self) -> Result<(), DiskError> {
-        if self.is_dense() {
+    pub(in crate::driver) fn is_compressed(&self) -> bool {
+        self.allows(Density::Compressed)
+    }
+
+    /// Durably allows `density`, unless it is allowed already. Blocks.
+    pub(in crate::driver) fn enable(&self, density: Density) -> Result<(), DiskError> {
+        if self.allows(density) {
             return Ok(());
         }
-        self.update(|file| FormatFile { is_dense: true, ..file })
+        self.update(|file| FormatFile { density: file.density.max(density), ..file })
             .map_err(DiskError::directory(&self.0.root, "raising its format"))
     }
 
@@ -137,7 +156,7 @@ impl DirectoryFormat {
 
     /// Durably changes the file, and rewrites it if it is damaged.
     pub(super) fn update(&self, change: impl FnOnce(FormatFile) -> FormatFile) -> io::Result<()> {
-        let Switch { root, file, is_dense } = &*self.0;
+        let Switch { root, file, density } = &*self.0;
         let mut durable = file.lock().unwrap_or_else(PoisonError::into_inner);
         let path = root.join(NAME);
         let found = FormatFile::parse(&path, &String::from_utf8_lossy(&fs::read(&path)?)).ok();
@@ -156,7 +175,7 @@ impl DirectoryFormat {
             fs::sync_directory(root)?;
         }
         *durable = changed;
-        is_dense.fetch_or(changed.is_dense, Ordering::Release);
+        density.fetch_max(changed.density as u32, Ordering::Release);
         Ok(())
     }
 }
@@ -170,9 +189,9 @@ mod tests {
     #[test]
     fn every_format_reads_back_and_no_changed_byte_does() {
         let path = Path::new(NAME);
-        for is_dense in [false, true] {
+        for density in Density::ALL {
             for contents in Contents::ALL {
-                let file = FormatFile { salt: 0xfeed, contents, is_dense };
+                let file = FormatFile { salt: 0xfeed, contents, density };
                 assert_eq!(FormatFile::parse(path, &file.text()), Ok(file));
                 for offset in 0..file.text().len() {
                     let mut bytes = file.text().into_bytes();
@@ -189,10 +208,10 @@ mod tests {
         let directory = TestDirectory::new();
         let mut opened = DataDirectory::open(&directory.0).unwrap();
         let salt = opened.salt();
-        opened.format().enable_dense().unwrap();
+        opened.format().enable(Density::Packed).unwrap();
         std::fs::write(directory.0.join(NAME), b"mainstay-format \xff").unwrap();
         opened.begin_to_have_members().unwrap();
-        let expected = FormatFile { salt, contents: Contents::Members, is_dense: true };
+        let expected = FormatFile { salt, contents: Contents::Members, density: Density::Packed };
         assert_eq!(FormatFile::read(&directory.0), Ok(Some(expected)));
     }
 
@@ -203,7 +222,7 @@ mod tests {
         let mut opened = DataDirectory::open(&directory.0).unwrap();
         let format = opened.format();
         assert!(!format.is_dense() && text().starts_with("mainstay-format 1\n"));
-        opened.format().enable_dense().unwrap();
+        opened.format().enable(Density::Packed).unwrap();
         assert!(format.is_dense() && text().starts_with("mainstay-format 4\n"));
         drop(opened);
         opened = DataDirectory::open(&directory.0).unwrap();

@@ -68,7 +68,7 @@ pub(super) use directory::set_aside::SetAside;
 pub use directory::{DataDirectory, wal_dir};
 pub use error::DiskError;
 pub(crate) use error::LogFailure;
-pub(super) use format::DirectoryFormat;
+pub(super) use format::{Density, DirectoryFormat};
 pub use history::HistoryError;
 pub(crate) use history::HistoryReader;
 pub use history::entries::EntriesRead;

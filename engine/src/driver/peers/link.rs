@@ -100,6 +100,10 @@ impl Link {
         pushed
     }
 
+    pub(super) fn version(&self) -> Option<u16> {
+        self.outbox.borrow().version()
+    }
+
     /// Whether connections are open in both directions.
     pub(super) fn is_bidirectional(&self) -> bool {
         self.outbox.borrow().is_connected() && self.incoming_opened.get().1

@@ -14,6 +14,8 @@ pub trait Transport {
     fn set_members(&self, members: &[MemberInfo], removed: Vec<u64>);
     /// Closes all connections.
     fn stop(&self);
+    /// The protocol version of the open connection to a member.
+    fn version_of(&self, id: u64) -> Option<u16>;
     /// Tells the peers whether this member has a leader, and returns whether one of them has. That works
     /// even if no peer can dial this member.
     fn exchange_leader_reports(&self, _has_leader: bool) -> bool {
@@ -39,6 +41,10 @@ impl Transport for Peers {
 
     fn stop(&self) {
         Peers::stop(self);
+    }
+
+    fn version_of(&self, id: u64) -> Option<u16> {
+        self.0.link(id)?.version()
     }
 
     fn exchange_leader_reports(&self, has_leader: bool) -> bool {

@@ -53,9 +53,9 @@ pub trait Host {
     fn disk_reserve_bytes(&self) -> u64 {
         crate::limits::DISK_RESERVE_BYTES
     }
-    /// False keeps the data directory from being raised to format 4, as a full disk does.
-    fn allows_dense_format(&self) -> bool {
-        true
+    /// The format that the data directory may be raised to. A full disk or an old member delays that.
+    fn newest_format(&self) -> u32 {
+        u32::MAX
     }
 
     /// Opens the peer transport.

@@ -119,14 +119,13 @@ impl Pair {
         let mut after = None;
         loop {
             let mut chunk = self.mvcc.range_chunk(&range, revision, after.as_deref(), max);
-            let lookups = chunk.unresolved.iter().map(|(_, lookup)| lookup);
-            let found: Vec<_> = lookups.map(|lookup| self.look_up(lookup)).collect();
-            self.looked_up.set(self.looked_up.get() + found.len());
-            assert!(revision < self.mvcc.floor() || found.is_empty(), "{context}");
-            chunk.resolve(found);
-            assert!(chunk.records.len() <= max, "{context}");
-            records.extend(chunk.records);
-            after = chunk.resume_after;
+            self.looked_up.set(self.looked_up.get() + chunk.unresolved.len());
+            assert!(revision < self.mvcc.floor() || chunk.unresolved.is_empty(), "{context}");
+            after = chunk.resume_after.take();
+            let live =
+                chunk.filled(|lookup| self.look_up(lookup).filter(|one| !one.is_tombstone()));
+            assert!(live.len() <= max, "{context}");
+            records.extend(live);
             if after.is_none() {
                 break;
             }

@@ -35,10 +35,8 @@ pub(crate) fn range_at(
     revision: Revision,
     look_up: impl Fn(&Lookup) -> Option<Record>,
 ) -> Vec<Record> {
-    let mut chunk = mvcc.range_chunk(range, revision, None, usize::MAX);
-    let found = chunk.unresolved.iter().map(|(_, lookup)| look_up(lookup)).collect();
-    chunk.resolve(found);
-    chunk.records
+    let chunk = mvcc.range_chunk(range, revision, None, usize::MAX);
+    chunk.filled(|lookup| look_up(lookup).filter(|record| !record.is_tombstone()))
 }
 
 /// A WAL stand-in for tests that evict nothing.

@@ -72,8 +72,10 @@ impl DirectRead {
             && let Some(owner) = owner_of(*shard)
         {
             let chunk = owner.read_slice(range, revision, after.as_deref(), *max_keys)?;
-            let keys = if chunk.resume_after.is_some() { *max_keys } else { chunk.records.len() };
-            (keys, self.read.slice_read(*shard, chunk))
+            let keys = chunk.records.len() + chunk.unresolved.len();
+            let keys = if chunk.resume_after.is_some() { *max_keys } else { keys };
+            self.read.slice_read(*shard, chunk);
+            (keys, None)
         } else if let ReadStep::Count { shard, resume_from } = &step
             && let Some(owner) = owner_of(*shard)
         {

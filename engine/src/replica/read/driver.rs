@@ -7,7 +7,7 @@ use super::merging::{Gathering, LookupTarget, ReadStep, Sum};
 use crate::error::StoreError;
 use crate::limits;
 use crate::message::{Message, RequestId, Response, Slice};
-use crate::mvcc::{Lookup, Visible, range};
+use crate::mvcc::{Visible, range};
 use crate::record::{Record, Revision};
 use crate::replica::{Output, Replica};
 use crate::request::{HashKv, KeyRange, RangeRequest, RangeResponse};
@@ -72,7 +72,7 @@ impl Replica {
     pub(crate) fn add_found_bytes(&mut self, id: u64, bytes: usize) -> usize {
         let PendingLookup { read, target, .. } = &self.looking_up[&id];
         let read = self.reads.get_mut(read).filter(|read| read.sum.is_none());
-        let (Some(read), LookupTarget::SliceOf(_)) = (read, target) else { return 0 };
+        let (Some(read), LookupTarget::Records) = (read, target) else { return 0 };
         let historical = self.historical.get_mut(&read.request_id);
         let total =
             historical.map_or(&mut read.found_bytes, |historical| &mut historical.found_bytes);
@@ -102,7 +102,12 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
-    fn look_up(&mut self, read: u64, target: LookupTarget, lookups: Vec<Lookup>, out: &mut Output) {
+    /// Only one lookup at a time is large, so that small ones need not wait for it.
+    fn look_up(&mut self, read: u64, target: LookupTarget, out: &mut Output) {
+        let is_busy = self.looked_for > limits::LOOKUPS_AT_ONCE;
+        let keys_max = if is_busy { limits::LOOKUPS_AT_ONCE } else { limits::HELD_RECORDS };
+        let lookups =
+            self.reads.get_mut(&read).expect("it is incomplete").lookups(target, keys_max);
         let id = self.next_lookup;
         self.next_lookup += 1;
         let keys = lookups.len();
@@ -234,12 +239,10 @@ impl Replica {
                         Message::Count { request_id: number, range, revision, resume_from };
                     self.send(shard, message, out);
                 }
-                ReadStep::Lookup { lookups, .. }
-                    if self.looked_for + lookups.len() > limits::LOOKUPS_WAITING =>
-                {
+                ReadStep::Lookup(_) if self.looked_for >= limits::LOOKUPS_WAITING => {
                     return self.end_read(number, StoreError::TooManyRequests, out);
                 }
-                ReadStep::Lookup { target, lookups } => self.look_up(number, target, lookups, out),
+                ReadStep::Lookup(target) => self.look_up(number, target, out),
             }
         }
     }

@@ -2,13 +2,14 @@
 //!
 //! Shards are read a slice at a time, so a list of any size blocks no core for longer than one
 //! slice. Keys are spread by their hash, so a limited read takes each shard's likely share, and
-//! returns to the few that have more. Evicted versions are looked up in the log per slice.
+//! returns to the few that have more. Evicted versions are [looked up](super::held) after the merge.
 
 use std::vec;
 
 use bytes::Bytes;
 
 use super::counts::Counts;
+use super::held::{Held, placeholder};
 use super::state_hash::StateHash;
 use super::tournament::Tournament;
 use super::usage::UsageByPrefix;
@@ -39,17 +40,15 @@ pub(crate) enum ReadStep {
         shard: usize,
         resume_from: Option<Bytes>,
     },
-    /// Versions missing from a slice; the result goes to [`Gathering::looked_up`].
-    Lookup {
-        target: LookupTarget,
-        lookups: Vec<Lookup>,
-    },
+    /// The result of [`Gathering::lookups`] goes to [`Gathering::looked_up`].
+    Lookup(LookupTarget),
 }
 
-/// The slice that a lookup completes.
+/// What a lookup completes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LookupTarget {
-    SliceOf(usize),
+    Records,
+    /// A slice of this shard's count.
     CountOf(usize),
 }
 
@@ -99,37 +98,15 @@ pub(crate) struct Gathering {
     pub(crate) in_transaction: bool,
     /// The size of the records that it has read from the log.
     pub(crate) found_bytes: usize,
-    /// Slices that wait for what is looked up.
-    incomplete: Vec<Incomplete>,
+    /// What follows `merged`, from the first missing version on.
+    held: Held,
+    /// The slices of counts that wait for a lookup, each with its shard.
+    incomplete: Vec<(usize, CountChunk)>,
     /// `None` until counting has begun.
     count: Option<usize>,
     counts_missing: usize,
     /// Shards that have counted a slice, and where the next one begins.
     count_on: Vec<(usize, Bytes)>,
-}
-
-#[derive(Debug)]
-enum Incomplete {
-    Slice(usize, Chunk),
-    Count(usize, CountChunk),
-}
-
-impl Incomplete {
-    fn target(&self) -> LookupTarget {
-        match self {
-            Incomplete::Slice(shard, _) => LookupTarget::SliceOf(*shard),
-            Incomplete::Count(shard, _) => LookupTarget::CountOf(*shard),
-        }
-    }
-
-    fn lookups(&self) -> Vec<Lookup> {
-        match self {
-            Incomplete::Slice(_, chunk) => {
-                chunk.unresolved.iter().map(|(_, lookup)| lookup.clone()).collect()
-            }
-            Incomplete::Count(_, chunk) => chunk.unresolved.clone(),
-        }
-    }
 }
 
 /// One shard's records that are not merged yet.
@@ -189,6 +166,7 @@ impl Gathering {
             sum: None,
             in_transaction: false,
             found_bytes: 0,
+            held: Held::default(),
             incomplete: Vec::new(),
             count: None,
             counts_missing: 0,
@@ -204,12 +182,16 @@ impl Gathering {
         steps: &mut Vec<ReadStep>,
     ) -> Option<RangeResponse> {
         self.merge();
-        let enough = self.needed.is_some_and(|needed| self.merged.len() >= needed);
-        if !enough && !self.is_exhausted() {
-            self.request_slices(steps);
+        let is_whole = self.is_exhausted() && self.held.is_empty();
+        if self.missing() > 0 && !is_whole {
+            if !self.is_exhausted() && !self.held.is_full(self.missing()) {
+                self.request_slices(steps);
+            } else if self.held.begin_lookup() {
+                steps.push(ReadStep::Lookup(LookupTarget::Records));
+            }
             return None;
         }
-        let count = if self.is_exhausted() && self.needed != Some(0) {
+        let count = if is_whole && self.needed != Some(0) {
             self.merged.len()
         } else {
             let known = counts.find(&self.request.range, self.revision, &self.merged);
@@ -223,12 +205,19 @@ impl Gathering {
 
     /// Fails if the memory budget has no room for the records that are merged so far.
     pub(crate) fn check_room(&mut self, shared: &Shared) -> Result<(), StoreError> {
+        if !self.held.is_empty() {
+            self.held.fit_into(shared.memory_room_bytes());
+        }
         self.merged_bytes.grow_to(self.merged.len(), shared)
     }
 
+    /// How many more records the response needs.
+    fn missing(&self) -> usize {
+        self.needed.map_or(usize::MAX, |needed| needed.saturating_sub(self.merged.len()))
+    }
+
     fn request_slices(&mut self, steps: &mut Vec<ReadStep>) {
-        let missing = self.needed.map_or(usize::MAX, |needed| needed - self.merged.len());
-        let share = likely_share(missing, self.parts.len());
+        let share = likely_share(self.missing(), self.parts.len());
         let parts = cores_in(self.shards).zip(&mut self.parts);
         for (shard, part) in parts.filter(|(_, part)| part.needs_slice() && !part.requested) {
             // Slices double, in case this shard has far more than its share. They pass over deleted
@@ -273,7 +262,10 @@ impl Gathering {
             tournament.replay(last.key(), |index| parts[index].next_key());
         }
         let needed = self.needed.unwrap_or(usize::MAX);
-        while self.merged.len() < needed && self.last_of_slice.is_none() {
+        while self.merged.len() < needed
+            && self.last_of_slice.is_none()
+            && (self.held.is_empty() || !self.held.is_full(needed - self.merged.len()))
+        {
             let part = &mut parts[tournament.winner()];
             let Some(record) = part.buffer.next() else { return };
             if part.needs_slice() {
@@ -281,36 +273,31 @@ impl Gathering {
             } else {
                 tournament.replay(record.key(), |index| parts[index].next_key())
             }
-            match &mut self.sum {
-                Some(Sum::Hash(hash)) => hash.add(&record),
-                Some(Sum::Usage(usage)) => usage.add(&record),
-                None => self.merged.push(record),
+            if record.is_tombstone() || !self.held.is_empty() {
+                self.held.push(record);
+            } else {
+                accept(&mut self.sum, &mut self.merged, record);
             }
         }
     }
 
-    /// Takes a slice, and returns a lookup for its evicted versions, if any.
-    pub(crate) fn slice_read(&mut self, shard: usize, chunk: Chunk) -> Option<ReadStep> {
+    pub(crate) fn slice_read(&mut self, shard: usize, mut chunk: Chunk) {
         let index = (self.shards & ((1 << shard) - 1)).count_ones() as usize;
-        assert!(self.parts[index].requested);
-        if !chunk.unresolved.is_empty() {
-            return Some(self.wait_for(Incomplete::Slice(shard, chunk)));
-        }
         let part = &mut self.parts[index];
-        assert!(part.needs_slice());
+        assert!(part.requested && part.needs_slice());
         part.requested = false;
-        part.is_sparse = chunk.records.len() < part.max_keys.div_ceil(2);
-        part.buffer = chunk.records.into_iter();
-        part.ended = chunk.resume_after.is_none();
-        part.after = chunk.resume_after;
-        None
+        part.after = chunk.resume_after.take();
+        part.ended = part.after.is_none();
+        part.buffer = chunk.filled(|lookup| Some(placeholder(lookup))).into_iter();
+        part.is_sparse = part.buffer.len() < part.max_keys.div_ceil(2);
     }
 
     /// Takes a slice of a count, and returns a lookup for its evicted versions, if any.
     pub(crate) fn slice_counted(&mut self, shard: usize, chunk: CountChunk) -> Option<ReadStep> {
         assert!(self.counts_missing > 0);
         if !chunk.unresolved.is_empty() {
-            return Some(self.wait_for(Incomplete::Count(shard, chunk)));
+            self.incomplete.push((shard, chunk));
+            return Some(ReadStep::Lookup(LookupTarget::CountOf(shard)));
         }
         *self.count.get_or_insert(0) += chunk.count;
         match chunk.resume_from {
@@ -320,34 +307,46 @@ impl Gathering {
         None
     }
 
-    fn wait_for(&mut self, incomplete: Incomplete) -> ReadStep {
-        let target = incomplete.target();
-        let lookups = incomplete.lookups();
-        self.incomplete.push(incomplete);
-        ReadStep::Lookup { target, lookups }
+    fn incomplete_count(&self, shard: usize) -> usize {
+        self.incomplete.iter().position(|(of, _)| *of == shard).expect("the lookup is pending")
     }
 
-    /// Takes the results for the first keys of a lookup. If those are not all, a slice ends early, and
-    /// a count returns a lookup of the others.
+    /// The versions of a [`ReadStep::Lookup`], or the first `keys_max` of them.
+    pub(crate) fn lookups(&mut self, target: LookupTarget, keys_max: usize) -> Vec<Lookup> {
+        match target {
+            LookupTarget::Records => self.held.lookups(keys_max),
+            LookupTarget::CountOf(shard) => {
+                let (_, chunk) = &self.incomplete[self.incomplete_count(shard)];
+                chunk.unresolved.iter().take(keys_max).cloned().collect()
+            }
+        }
+    }
+
+    /// Takes the results for the first keys of a lookup. If those are not all, a count returns a lookup of the
+    /// others.
     pub(crate) fn looked_up(
         &mut self,
         target: LookupTarget,
         found: Vec<Option<Record>>,
     ) -> Option<ReadStep> {
-        let waits = self.incomplete.iter().position(|slice| slice.target() == target);
-        match self.incomplete.swap_remove(waits.expect("the lookup is pending")) {
-            Incomplete::Slice(shard, mut chunk) => {
-                chunk.truncate_to_lookups(found.len());
-                chunk.resolve(found);
-                self.slice_read(shard, chunk)
-            }
-            Incomplete::Count(shard, mut chunk) => {
-                let others = chunk.unresolved.split_off(found.len());
-                chunk.resolve(&found);
-                chunk.unresolved = others;
-                self.slice_counted(shard, chunk)
-            }
-        }
+        let LookupTarget::CountOf(shard) = target else {
+            self.held.resolve(found, |record| accept(&mut self.sum, &mut self.merged, record));
+            return None;
+        };
+        let (_, mut chunk) = self.incomplete.swap_remove(self.incomplete_count(shard));
+        let others = chunk.unresolved.split_off(found.len());
+        chunk.resolve(&found);
+        chunk.unresolved = others;
+        self.slice_counted(shard, chunk)
+    }
+}
+
+/// Adds the next record to the result.
+fn accept(sum: &mut Option<Sum>, merged: &mut Vec<Record>, record: Record) {
+    match sum {
+        Some(Sum::Hash(hash)) => hash.add(&record),
+        Some(Sum::Usage(usage)) => usage.add(&record),
+        None => merged.push(record),
     }
 }
 

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 
 use super::counts::Counts;
 use super::merging::{Gathering, ReadStep, SLICE_STEPS};
-use crate::mvcc::Mvcc;
+use crate::mvcc::{Chunk, Lookup, Mvcc};
 use crate::placement::{self, Placement};
 use crate::record::{Record, Revision};
 use crate::request::{KeyRange, RangeRequest, RangeResponse};
@@ -15,6 +15,10 @@ use crate::request::{KeyRange, RangeRequest, RangeResponse};
 struct Shards {
     shards: Vec<Mvcc>,
     revision: Revision,
+    /// Of the keys whose hash is a multiple of this, only the WAL has the versions.
+    evicted_every: Option<u64>,
+    /// The most versions that a lookup finds.
+    found_max: usize,
 }
 
 /// What a read asked of the shards.
@@ -22,6 +26,7 @@ struct Shards {
 struct Cost {
     slices: usize,
     records: usize,
+    lookups: usize,
 }
 
 fn key(number: usize) -> Bytes {
@@ -30,7 +35,30 @@ fn key(number: usize) -> Bytes {
 
 impl Shards {
     fn new(shards: usize) -> Shards {
-        Shards { shards: (0..shards).map(|_| Mvcc::default()).collect(), revision: 1 }
+        let shards = (0..shards).map(|_| Mvcc::default()).collect();
+        Shards { shards, revision: 1, evicted_every: None, found_max: usize::MAX }
+    }
+
+    /// Replaces each evicted record by a lookup, and one of a key that never lived.
+    fn without_evicted(&self, chunk: Chunk, revision: Revision) -> Chunk {
+        let Some(every) = self.evicted_every else { return chunk };
+        let mut left = Chunk { resume_after: chunk.resume_after, ..Chunk::default() };
+        for record in chunk.records {
+            if !placement::hash(record.key()).is_multiple_of(every) {
+                left.records.push(record);
+                continue;
+            }
+            for suffix in [&b""[..], b"\0"] {
+                let key = [record.key(), suffix].concat().into();
+                left.unresolved.push((left.records.len(), Lookup { key, revision }));
+            }
+        }
+        left
+    }
+
+    fn find(&self, Lookup { key, revision }: &Lookup) -> Option<Record> {
+        let range = KeyRange::Single(key.clone());
+        self.shards.iter().find_map(|one| one.range_chunk(&range, *revision, None, 1).records.pop())
     }
 
     fn with_keys(shards: usize, keys: usize) -> Shards {
@@ -80,14 +108,20 @@ impl Shards {
                     let chunk = mvcc.range_chunk(range, revision, after.as_deref(), max_keys);
                     cost.slices += 1;
                     cost.records += chunk.records.len();
-                    read.slice_read(shard, chunk)
+                    read.slice_read(shard, self.without_evicted(chunk, revision));
+                    None
                 }
                 ReadStep::Count { shard, resume_from } => {
                     let mvcc = &self.shards[shard];
                     let from = resume_from.as_deref();
                     read.slice_counted(shard, mvcc.count_chunk(range, revision, from, SLICE_STEPS))
                 }
-                ReadStep::Lookup { .. } => unreachable!("nothing is evicted"),
+                ReadStep::Lookup(target) => {
+                    let mut lookups = read.lookups(target, usize::MAX);
+                    lookups.truncate(self.found_max);
+                    cost.lookups += 1;
+                    read.looked_up(target, lookups.iter().map(|one| self.find(one)).collect())
+                }
             };
             steps.extend(next);
         }
@@ -135,6 +169,13 @@ fn slices_grow_where_one_shard_has_the_page_or_keys_are_deleted() {
     assert!(response.records.len() == 30 && cost.slices <= 4 * 5, "{cost:?}");
 }
 
+#[test]
+fn the_evicted_versions_of_all_shards_and_slices_are_looked_up_together() {
+    let store = Shards { evicted_every: Some(1), ..Shards::with_keys(4, 20_000) };
+    let (response, cost) = store.read((&KeyRange::prefix(b""), 0), store.revision, |_| 0);
+    assert_eq!((response.records.len(), cost.lookups), (20_000, 1));
+}
+
 proptest! {
     #[test]
     fn a_read_of_any_number_of_shards_is_that_of_a_sorted_list(
@@ -144,8 +185,10 @@ proptest! {
             (0..750_usize, 0..750_usize, prop_oneof![0..12_usize, 0..600_usize], any::<usize>()),
             12,
         ),
+        evicted_every in prop::option::of(1..20_u64),
+        found_max in prop_oneof![1..50_usize, Just(usize::MAX)],
     ) {
-        let mut store = Shards::new(shards);
+        let mut store = Shards { evicted_every, found_max, ..Shards::new(shards) };
         changes.iter().for_each(|&(number, lives)| store.set(&key(number), lives));
         for (start, end, limit, mut seed) in reads {
             let seen = if seed % 2 == 0 { changes.len() } else { seed % (changes.len() + 1) };

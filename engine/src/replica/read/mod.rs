@@ -7,6 +7,7 @@ pub(super) mod direct;
 #[cfg(test)]
 mod direct_tests;
 pub(super) mod driver;
+mod held;
 pub(super) mod historical;
 #[cfg(test)]
 mod history_tests;

@@ -14,7 +14,7 @@ use mainstay_engine::limits::BIT_SEARCH_BYTES;
 use mainstay_engine::log::frame::{
     BLOCK_BYTES, FrameKind, HEADER_BYTES, SECTOR_BYTES, frame_bytes,
 };
-use mainstay_engine::log::packed::Unpacked;
+use mainstay_engine::log::packed::{Location, Unpacked};
 use mainstay_engine::log::scan::{LogEnd, ScannedFrame, Scanner};
 use mainstay_engine::log::segment::{SegmentBytes, file_name, parse_file_name};
 use mainstay_engine::snapshot::format;
@@ -110,19 +110,27 @@ fn proven(disk: &Disk) -> Vec<ScannedFrame> {
     frames
 }
 
-/// Reads or alters a frame, from its header to the end of its padding.
+/// Reads or alters a frame, from its header to the end of its padding. If its payload is compressed, a change of
+/// that zeroes the compressed bytes instead.
 fn with_frame<T>(disk: &Disk, frame: &ScannedFrame, access: impl FnOnce(&mut [u8]) -> T) -> T {
     let segment = unpacked(disk, segment_name(frame.header.segment));
-    let offset = segment.locate(frame.offset).expect("it was scanned") as usize;
-    let padded = frame_bytes(frame.payload.len());
-    let stored = if segment.is_packed() { HEADER_BYTES + frame.payload.len() } else { padded };
+    let Location { header, compressed } = segment.locate(frame.offset).expect("it was scanned");
+    let mut copy = vec![0; frame_bytes(frame.payload.len())];
+    segment.read(frame.offset, &mut copy).expect("memory is readable");
+    let result = access(&mut copy);
+    let stored = match (segment.is_packed(), &compressed) {
+        (false, _) => copy.len(),
+        (true, None) => HEADER_BYTES + frame.payload.len(),
+        (true, Some(_)) => HEADER_BYTES,
+    };
     disk.with_bytes(&segment.name(), |bytes| {
-        let mut copy = bytes[offset..][..stored].to_vec();
-        copy.resize(padded, 0);
-        let result = access(&mut copy);
-        bytes[offset..][..stored].copy_from_slice(&copy[..stored]);
-        result
-    })
+        bytes[header as usize..][..stored].copy_from_slice(&copy[..stored]);
+        if let Some(part) = compressed.filter(|_| !copy[HEADER_BYTES..].starts_with(&frame.payload))
+        {
+            bytes[part.start as usize..part.end as usize].fill(0);
+        }
+    });
+    result
 }
 
 fn lose_segments_from(disk: &Disk, sequence: u64) {

@@ -10,6 +10,7 @@ use mainstay_engine::shared::Shared;
 use mainstay_raft::{Node, PeerState};
 
 use super::operator::{ELECTION_US, STEP_US};
+use crate::random::Random;
 use crate::swarm::peer_url;
 use crate::world::{End, Ending, Requester, World};
 
@@ -19,10 +20,13 @@ const WRITES_MAX: usize = 2_000;
 /// Time for two leaders in a row to give up, and for several elections that fail.
 const RECOVERY_US: u64 = 30 * ELECTION_US;
 
+/// The value does not compress, so that it fills disks and links.
 pub(super) fn put_of(key: String, bytes: usize) -> Operation {
+    let mut random =
+        Random::new(key.bytes().fold(0, |seed: u64, byte| seed.rotate_left(8) ^ u64::from(byte)));
     Operation::Put(Put {
         key: key.into(),
-        value: vec![b'x'; bytes].into(),
+        value: (0..bytes).map(|_| random.below(256) as u8).collect(),
         lease: 0,
         previous: false,
         ignore_value: false,

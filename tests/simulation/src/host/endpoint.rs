@@ -59,4 +59,8 @@ impl Transport for Endpoint {
     fn stop(&self) {
         drop(self.handler.take());
     }
+
+    fn version_of(&self, _id: u64) -> Option<u16> {
+        Some(mainstay_engine::peer::NEWEST_VERSION)
+    }
 }

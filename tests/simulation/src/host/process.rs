@@ -325,8 +325,9 @@ impl Host for Process {
         super::RESERVE_BYTES
     }
 
-    fn allows_dense_format(&self) -> bool {
-        self.now_us.get() >= self.swarm.dense_from_us
+    fn newest_format(&self) -> u32 {
+        let steps = [self.swarm.dense_from_us, self.swarm.compressed_from_us];
+        3 + steps.iter().take_while(|from_us| self.now_us.get() >= **from_us).count() as u32
     }
 
     fn connect(&self, own: Identity, handler: Rc<dyn Handler>) -> Rc<dyn Transport> {

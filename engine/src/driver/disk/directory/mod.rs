@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use self::identity::{Identity, IdentityFile};
 use super::error::DiskError;
-use super::format::{Contents, DirectoryFormat, FormatFile};
+use super::format::{Contents, Density, DirectoryFormat, FormatFile};
 use super::fs::{self, Access, File};
 use super::offline::STAGING_DIRECTORY;
 use super::recovery::Recovery;
@@ -105,7 +105,7 @@ impl DataDirectory {
         self.salt
     }
 
-    /// The switch to format 4.
+    /// The switch to later formats.
     pub(in crate::driver) fn format(&self) -> DirectoryFormat {
         self.format.clone()
     }
@@ -220,7 +220,7 @@ fn read_or_create_format(path: &Path, wal: &Path) -> Result<FormatFile, DiskErro
     // A killed process may have created the directory. The parent need not be readable.
     let _ = path.parent().map(fs::sync_directory);
     let salt = mainstay_runtime::random().map_err(&failed)?;
-    let file = FormatFile { salt, contents: Contents::Log, is_dense: false };
+    let file = FormatFile { salt, contents: Contents::Log, density: Density::Padded };
     file.write(path).map_err(failed)?;
     Ok(file)
 }

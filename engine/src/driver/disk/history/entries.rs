@@ -8,8 +8,8 @@ use mainstay_runtime::memory::spill::Buffer;
 use super::frames::Frames;
 use super::index::Extent;
 use super::{HistoryError, HistoryReader};
-use crate::log::frame::{FrameHeader, FrameKind, ReadHeader, frame_bytes};
-use crate::log::replay::{EMPTY_BATCH, entry_of};
+use crate::log::frame::{FrameHeader, FrameKind, frame_bytes};
+use crate::log::replay::entry_of;
 use crate::sequencer::LogEntry;
 
 /// The result of reading a range of entries.
@@ -68,50 +68,6 @@ impl HistoryReader {
             _ if wanted.from <= self.begins_after_index() => EntriesRead::Compacted,
             _ => EntriesRead::Absent,
         })
-    }
-
-    /// Durably overwrites a damaged entry with an intact copy. Does nothing if the entry was
-    /// released or overwritten.
-    ///
-    /// # Errors
-    /// The write fails, or the copy does not match the stored checksum.
-    pub(crate) fn repair_blocking(&self, entry: &LogEntry) -> Result<(), HistoryError> {
-        let Some((stretch, read)) = self.frame_of(entry.index)? else { return Ok(()) };
-        if read.header.term != entry.term {
-            return Ok(());
-        }
-        let offset = stretch.offset;
-        let payload = if entry.payload.is_empty() { &EMPTY_BATCH[..] } else { &entry.payload };
-        read.check_payload(payload).map_err(|_| {
-            let reason =
-                format!("the peer's copy of entry {} does not match its checksum", entry.index);
-            stretch.damaged(offset, reason)
-        })?;
-        let written = stretch.file.replace_payload(offset, payload);
-        written.map_err(|error| stretch.damaged(offset, error.to_string()))
-    }
-
-    /// Fails if the headers on the way to an entry are unreadable. Blocks.
-    pub(in crate::driver) fn locate(&self, index: u64) -> Result<(), HistoryError> {
-        self.frame_of(index).map(drop)
-    }
-
-    /// Finds the frame and header of a durable entry.
-    fn frame_of(&self, index: u64) -> Result<Option<(Extent, ReadHeader)>, HistoryError> {
-        let mut next = self.outlined(|history| Ok(history.find_entry(index)))?;
-        while let Some(stretch) = next {
-            let mut frames = Frames::of(&stretch, self.salt);
-            while let Some((offset, read)) = frames.next()? {
-                let header = read.header;
-                if header.kind.is_entry() && stretch.is_current(&header) && header.index == index {
-                    let end = offset + frame_bytes(header.payload_length as usize) as u64;
-                    return Ok(Some((Extent::of(&stretch.file, offset, end), read)));
-                }
-            }
-            next =
-                self.outlined(|history| Ok(history.after(stretch.file.sequence, stretch.end)))?;
-        }
-        Ok(None)
     }
 }
 

@@ -34,6 +34,7 @@ pub(crate) fn extract_next(
     wal: &Path,
     history: &HistoryReader,
     index: u64,
+    compresses: bool,
     step: Step<'_>,
 ) -> io::Result<Option<Arc<SegmentFile>>> {
     let next = history.lock_index().oldest_before(index);
@@ -48,7 +49,7 @@ pub(crate) fn extract_next(
     let path = history_file(&extent.file.path);
     let draft = path.with_extension("history.tmp");
     let selection = Selection::History(end.index, end.revision);
-    let file = write_packed(&extent, history, selection, &draft, step)?;
+    let file = write_packed(&extent, history, (selection, compresses), &draft, step)?;
     fs::rename(&draft, &path)?;
     let file = Arc::new(file.renamed(path.clone()));
     let segment = fs::sync_directory(wal).map(|()| history.lock_index().replace_file(&file));

@@ -1,4 +1,4 @@
-//! Reads one frame, or all frames of an extent, from disk.
+//! Reads the frames of an extent from disk.
 
 use std::io;
 
@@ -8,6 +8,7 @@ use crate::driver::disk::buffer::AlignedBuffer;
 use crate::log::frame::{
     BLOCK_BYTES, FrameHeader, HEADER_BYTES, ReadHeader, frame_bytes, read_header,
 };
+use crate::log::segment::SegmentBytes;
 
 /// Read size, unless a frame is larger.
 const READ_BYTES: usize = 512 << 10;
@@ -26,33 +27,6 @@ pub(crate) fn visit_frames(
     Ok(())
 }
 
-/// Reads only the first frame of an extent.
-pub(crate) fn read_frame<'a>(
-    extent: &Extent,
-    salt: u64,
-    buffer: &'a mut AlignedBuffer,
-) -> Result<(FrameHeader, &'a [u8]), HistoryError> {
-    let offset = extent.offset;
-    let damaged = |reason: String| extent.damaged(offset, reason);
-    let fill = |buffer: &mut AlignedBuffer, length: usize| {
-        if length as u64 > extent.end.saturating_sub(offset) {
-            return Err(damaged("a frame extends past the written data".to_owned()));
-        }
-        buffer.resize(length);
-        extent.file.read_blocks(offset, buffer).map_err(|error| damaged(error.to_string()))
-    };
-    fill(buffer, BLOCK_BYTES)?;
-    let read = read_header(buffer.bytes(), salt, extent.file.sequence)
-        .map_err(|defect| damaged(defect.to_string()))?;
-    let length = read.header.payload_length as usize;
-    if frame_bytes(length) > BLOCK_BYTES {
-        fill(buffer, frame_bytes(length))?;
-    }
-    let payload = &buffer.bytes()[HEADER_BYTES..][..length];
-    read.check_payload(payload).map_err(|defect| damaged(defect.to_string()))?;
-    Ok((read.header, payload))
-}
-
 /// A cursor over the frames of an extent.
 pub(crate) struct Frames<'a> {
     window: Window<'a>,
@@ -62,8 +36,23 @@ pub(crate) struct Frames<'a> {
 
 impl<'a> Frames<'a> {
     pub(crate) fn of(extent: &'a Extent, salt: u64) -> Frames<'a> {
-        let window = Window { extent, start: extent.offset, buffer: AlignedBuffer::default() };
+        let buffer = AlignedBuffer::default();
+        let window = Window { extent, start: extent.offset, ahead_end: extent.end, buffer };
         Frames { window, salt, next: extent.offset }
+    }
+
+    /// The header and payload of the frame at `offset`. Reads ahead to `ahead_end` at most.
+    pub(super) fn at(
+        &mut self,
+        offset: u64,
+        ahead_end: u64,
+    ) -> Result<(FrameHeader, &[u8]), HistoryError> {
+        self.next = offset;
+        self.window.ahead_end = ahead_end;
+        let found = self.next()?.filter(|(found, _)| *found == offset);
+        let missing = || self.window.extent.damaged(offset, "no frame starts here".to_owned());
+        let (_, read) = found.ok_or_else(missing)?;
+        Ok((read.header, self.payload(offset, &read)?))
     }
 
     /// Returns the offset and header of the next frame.
@@ -117,6 +106,8 @@ impl<'a> Frames<'a> {
 struct Window<'a> {
     extent: &'a Extent,
     start: u64,
+    /// What comes after this offset is not read before it is needed.
+    ahead_end: u64,
     buffer: AlignedBuffer,
 }
 
@@ -127,10 +118,12 @@ impl Window<'_> {
             return Err(io::Error::other("a frame extends past the written data"));
         }
         if offset < self.start || end > self.start + self.buffer.bytes().len() as u64 {
-            let available = self.extent.end - offset;
+            let ahead_end = self.ahead_end.min(offset + READ_BYTES as u64);
+            let read_end = self.extent.file.piece_end(end.max(ahead_end)).min(self.extent.end);
             self.start = offset;
-            self.buffer.resize(length.max(READ_BYTES.min(available as usize)));
-            self.extent.file.read_blocks(offset, &mut self.buffer)?;
+            self.buffer.resize((read_end - offset) as usize);
+            let read = self.extent.file.read_blocks(offset, &mut self.buffer);
+            read.inspect_err(|_| self.buffer.resize(0))?;
         }
         Ok(&self.buffer.bytes()[(offset - self.start) as usize..][..length])
     }

@@ -6,19 +6,20 @@
 
 use std::collections::HashMap;
 use std::fmt::Debug;
+use std::ops::ControlFlow;
 use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::deleted_keys::{DeletedKeys, LARGE_BYTES};
-use super::frames::read_frame;
+use super::frames::Frames;
 use super::index::{Extent, Keys, SegmentIndex};
 use super::keys::{KeyFile, KeySource, Unusable, key_file, scan, sorted, write};
 use super::{HistoryError, HistoryReader};
-use crate::driver::disk::buffer::AlignedBuffer;
 use crate::driver::disk::file::SegmentFile;
 use crate::driver::disk::fs;
 use crate::driver::disk::recovery::FIRST_REVISION;
-use crate::limits::SORTED_KEYS_AT_ONCE;
+use crate::limits::{LOOKUP_GAP_BYTES, SORTED_KEYS_AT_ONCE};
 use crate::log::decode::{DecodeError, RawChange, visit_changes};
 use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind};
 use crate::log::key_index::{Header, KeyPosition};
@@ -36,9 +37,13 @@ pub trait Base: Debug + Send + Sync {
     /// revision.
     fn revision(&self) -> Revision;
 
-    /// Returns the key's version, or a tombstone or `None` if the key did not exist. Blocks. Errors
-    /// name the file and offset.
-    fn find(&self, key: &[u8]) -> Result<Option<Record>, HistoryError>;
+    /// Passes the version or tombstone of each key that has one to `found`, with the key's index, until that
+    /// breaks. Blocks. Errors name the file and offset.
+    fn find(
+        &self,
+        keys: &[&[u8]],
+        found: &mut dyn FnMut(usize, Record) -> ControlFlow<()>,
+    ) -> Result<(), HistoryError>;
 }
 
 /// A segment's state when a lookup started. It stays readable if the segment is released.
@@ -89,6 +94,10 @@ struct Candidate {
 }
 
 impl Candidate {
+    fn offset(&self) -> u64 {
+        u64::from(self.position.block) * BLOCK_BYTES as u64
+    }
+
     fn revision(&self, view: &View) -> Revision {
         view.base + i64::from(self.position.age)
     }
@@ -106,25 +115,29 @@ impl HistoryReader {
         &self,
         lookups: &[Lookup],
     ) -> Result<Vec<Option<Record>>, HistoryError> {
-        Ok(self.look_up_within(lookups, usize::MAX)?.expect("there is no limit"))
+        Ok(self
+            .look_up_within(lookups, usize::MAX, &AtomicUsize::new(0))?
+            .expect("there is no limit"))
     }
 
     /// Returns each key's newest version or tombstone at or before its revision, or `None` if there
     /// is none. The revisions must not be compacted. Blocks.
     ///
-    /// Gives up, and returns `None`, once the versions take more than `max_bytes`.
+    /// Gives up, and returns `None`, once the versions take more than `max_bytes`. Counts them in `progress`.
     pub(super) fn look_up_within(
         &self,
         lookups: &[Lookup],
         max_bytes: usize,
+        progress: &AtomicUsize,
     ) -> Result<Option<Versions>, HistoryError> {
-        self.retry_after_release(|| self.try_to_look_up(lookups, max_bytes))
+        self.retry_after_release(|| self.try_to_look_up(lookups, max_bytes, progress))
     }
 
     fn try_to_look_up(
         &self,
         lookups: &[Lookup],
         max_bytes: usize,
+        progress: &AtomicUsize,
     ) -> Result<Option<Versions>, HistoryError> {
         let (views, base, begins_after) = self.views();
         let mut search = Search {
@@ -133,6 +146,7 @@ impl HistoryReader {
             found: vec![None; lookups.len()],
             missing: (0..lookups.len()).collect(),
             room_bytes: Some(max_bytes),
+            progress,
         };
         // Sort by hash so that key indexes are read sequentially.
         search.missing.sort_unstable_by_key(|&wanted| search.hashes[wanted]);
@@ -143,22 +157,27 @@ impl HistoryReader {
             }
             self.search_segment(view, &mut search)?;
         }
-        for wanted in std::mem::take(&mut search.missing) {
-            if search.room_bytes.is_none() {
-                break;
-            }
-            let Lookup { key, revision } = &lookups[wanted];
-            let requested = *revision;
-            let found = match &base {
-                Some(base) => base.find(key)?,
-                None if begins_after <= FIRST_REVISION => None,
-                None => return Err(HistoryError::Released { requested, begins_after }),
-            };
-            // The base is newer than the requested revision, which was compacted during the lookup.
-            if found.as_ref().is_some_and(|record| record.mod_revision() > requested) {
-                return Err(HistoryError::Released { requested, begins_after });
-            }
-            found.into_iter().for_each(|record| search.add(wanted, record));
+        if search.room_bytes.is_none() {
+            return Ok(None);
+        }
+        let missing = std::mem::take(&mut search.missing);
+        if let Some(base) = &base {
+            let keys = Vec::from_iter(missing.iter().map(|&wanted| &lookups[wanted].key[..]));
+            base.find(&keys, &mut |number, record| {
+                search.add(missing[number], record);
+                search.room_bytes.map_or(ControlFlow::Break(()), |_| ControlFlow::Continue(()))
+            })?;
+        }
+        // The base is newer than a revision that was compacted during the lookup.
+        let is_released = |wanted: &usize| match &search.found[*wanted] {
+            Some(record) => record.mod_revision() > lookups[*wanted].revision,
+            None => base.is_none() && begins_after > FIRST_REVISION,
+        };
+        if let Some(wanted) = missing.into_iter().find(is_released) {
+            return Err(HistoryError::Released {
+                requested: lookups[wanted].revision,
+                begins_after,
+            });
         }
         Ok(search.room_bytes.map(|_| search.found))
     }
@@ -189,12 +208,22 @@ impl HistoryReader {
         while !candidates.is_empty() {
             candidates.sort_unstable_by_key(|candidate| candidate.position.block);
             let mut others = Vec::new();
-            for same in
-                candidates.chunk_by(|left, right| left.position.block == right.position.block)
+            let extent = Extent::of(&view.file, 0, opened.end);
+            let mut frames = Frames::of(&extent, self.salt);
+            for near in
+                candidates.chunk_by(|one, next| next.offset() - one.offset() <= LOOKUP_GAP_BYTES)
             {
-                others.extend(self.read_candidates(view, opened.end, same, search)?);
-                if search.room_bytes.is_none() {
-                    return Ok(());
+                let ahead_end = near[near.len() - 1].offset() + BLOCK_BYTES as u64;
+                for same in near.chunk_by(|one, next| one.offset() == next.offset()) {
+                    others.extend(self.read_candidates(
+                        view,
+                        (&mut frames, ahead_end),
+                        same,
+                        search,
+                    )?);
+                    if search.room_bytes.is_none() {
+                        return Ok(());
+                    }
                 }
             }
             // Hash collision: the requested key may have an earlier change.
@@ -227,18 +256,16 @@ impl HistoryReader {
     fn read_candidates(
         &self,
         view: &View,
-        end: u64,
+        (frames, ahead_end): (&mut Frames<'_>, u64),
         candidates: &[Candidate],
         search: &mut Search<'_>,
     ) -> Result<Vec<Candidate>, HistoryError> {
-        let offset = u64::from(candidates[0].position.block) * BLOCK_BYTES as u64;
+        let offset = candidates[0].offset();
         let known = self.lock_index().deleted_keys(view.file.sequence, offset);
         if let Some(deleted) = known {
             return search.find_deleted(view, &deleted, candidates);
         }
-        let mut buffer = AlignedBuffer::default();
-        let extent = Extent::of(&view.file, offset, end);
-        let (header, payload) = read_frame(&extent, self.salt, &mut buffer)?;
+        let (header, payload) = frames.at(offset, ahead_end)?;
         if header.kind != FrameKind::Entry {
             return Ok(candidates.to_vec());
         }
@@ -248,7 +275,7 @@ impl HistoryReader {
             self.lock_index().add_deleted_keys(Arc::new(deleted));
         }
         let found = search.find_in(view, &header, payload, candidates);
-        found.map_err(|error| extent.damaged(offset, error.to_string()))
+        found.map_err(|error| Extent::of(&view.file, 0, 0).damaged(offset, error.to_string()))
     }
 
     /// Opens the key index for the `wanted` lookups.
@@ -402,6 +429,7 @@ struct Search<'a> {
     room_bytes: Option<usize>,
     /// Indexes of the unresolved lookups, sorted by key hash.
     missing: Vec<usize>,
+    progress: &'a AtomicUsize,
 }
 
 impl Search<'_> {
@@ -482,6 +510,7 @@ impl Search<'_> {
             if contained && candidate.revision(view) == revision {
                 let tombstone = Record::tombstone(key(candidate), revision);
                 self.found[candidate.wanted] = Some(tombstone);
+                self.progress.fetch_add(1, Ordering::Relaxed);
             } else {
                 others.push(*candidate);
             }
@@ -493,6 +522,7 @@ impl Search<'_> {
         let bytes = record.key_and_value().len();
         self.room_bytes = self.room_bytes.and_then(|room| room.checked_sub(bytes));
         self.found[wanted] = Some(record);
+        self.progress.fetch_add(1, Ordering::Relaxed);
     }
 
     fn forget_found(&mut self) {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use bytes::Bytes;
@@ -212,8 +213,15 @@ impl Base for TestBase {
         self.revision
     }
 
-    fn find(&self, key: &[u8]) -> Result<Option<Record>, HistoryError> {
-        Ok(self.records.get(key).cloned())
+    fn find(
+        &self,
+        keys: &[&[u8]],
+        found: &mut dyn FnMut(usize, Record) -> ControlFlow<()>,
+    ) -> Result<(), HistoryError> {
+        let records = keys.iter().map(|key| self.records.get(*key).cloned()).enumerate();
+        let mut records = records.filter_map(|(number, record)| Some((number, record?)));
+        let _ended = records.try_for_each(|(number, record)| found(number, record));
+        Ok(())
     }
 }
 

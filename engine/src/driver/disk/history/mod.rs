@@ -17,6 +17,7 @@ pub(super) mod pack;
 #[cfg(test)]
 mod pack_tests;
 mod pages;
+mod repair;
 pub(super) mod sealed;
 mod shared_reads;
 #[cfg(test)]

@@ -14,6 +14,7 @@ use mainstay_runtime::timer::monotonic_ms;
 use super::HistoryReader;
 use super::frames::Frames;
 use super::index::Extent;
+use crate::compression::Compressor;
 use crate::driver::disk::file::SegmentFile;
 use crate::driver::disk::fs::{self, Access, File};
 use crate::limits::{self, BACKGROUND_STEP_BYTES};
@@ -25,6 +26,10 @@ use crate::record::Revision;
 
 /// Bytes that are written and synced at once. A WAL sync may have to wait for them.
 const WRITE_BYTES: usize = 1 << 20;
+
+/// The places at which a segment is sampled, and the bytes at each.
+const SAMPLES: u64 = 8;
+const SAMPLE_BYTES: u64 = 32 << 10;
 
 /// Waits until this many bytes may be read. It fails with `Interrupted` if the work is to be given up.
 pub(crate) type Step<'a> = &'a mut dyn FnMut(u64) -> io::Result<()>;
@@ -48,13 +53,18 @@ pub(crate) enum Packed {
 
 impl Packing {
     /// Packs the oldest segment that is waiting.
-    pub(crate) fn pack_next(&mut self, history: &HistoryReader, step: Step<'_>) -> Packed {
+    pub(crate) fn pack_next(
+        &mut self,
+        history: &HistoryReader,
+        compresses: bool,
+        step: Step<'_>,
+    ) -> Packed {
         let sealed = history.lock_index().sealed_unpacked();
         let now_ms = monotonic_ms();
         self.postponed.retain(|sequence, _| sealed.binary_search(sequence).is_ok());
         let is_due = |sequence: &u64| self.postponed.get(sequence).is_none_or(|&at| at <= now_ms);
         let Some(sequence) = sealed.into_iter().find(is_due) else { return Packed::Nothing };
-        match pack(history, sequence, step) {
+        match pack(history, sequence, compresses, step) {
             Ok(packed) => {
                 self.postponed.insert(sequence, u64::MAX);
                 packed
@@ -74,15 +84,20 @@ impl Packing {
     }
 }
 
-fn pack(history: &HistoryReader, sequence: u64, step: Step<'_>) -> io::Result<Packed> {
-    if !is_worth_packing(history, sequence)? {
+fn pack(
+    history: &HistoryReader,
+    sequence: u64,
+    compresses: bool,
+    step: Step<'_>,
+) -> io::Result<Packed> {
+    if !is_worth_packing(history, sequence, compresses)? {
         return Ok(Packed::Done);
     }
     let whole = history.outlined(|index| Ok(index.whole(sequence))).map_err(io::Error::other)?;
     let Some(extent) = whole else { return Ok(Packed::Done) };
     let path = extent.file.path.clone();
     let draft = extent.file.path.with_extension("packed.tmp");
-    let packed = write_packed(&extent, history, Selection::All, &draft, step)?;
+    let packed = write_packed(&extent, history, (Selection::All, compresses), &draft, step)?;
     let kept_old = match fs::exchange(&draft, &path) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == io::ErrorKind::Unsupported => {
@@ -106,7 +121,8 @@ fn pack(history: &HistoryReader, sequence: u64, step: Step<'_>) -> io::Result<Pa
 
 /// Whether packing is expected to save a quarter of the file. The first frames of the segment and
 /// of its successor give the number of frames, and each has half a block of padding on average.
-fn is_worth_packing(history: &HistoryReader, sequence: u64) -> io::Result<bool> {
+/// Samples tell whether they compress, so that large random values are not rewritten.
+fn is_worth_packing(history: &HistoryReader, sequence: u64, compresses: bool) -> io::Result<bool> {
     let extents = {
         let index = history.lock_index();
         index.whole(sequence).zip(index.whole(sequence + 1))
@@ -120,13 +136,48 @@ fn is_worth_packing(history: &HistoryReader, sequence: u64) -> io::Result<bool> 
     let frames = position(&next.file)?.saturating_sub(position(&extent.file)?);
     let capacity = extent.file.capacity;
     let most = if extent.outline.is_some() { capacity } else { extent.end };
-    Ok(most.saturating_sub(frames * BLOCK_BYTES as u64 / 2) <= capacity / 4 * 3)
+    if most.saturating_sub(frames * BLOCK_BYTES as u64 / 2) <= capacity / 4 * 3 {
+        return Ok(true);
+    }
+    let mut samples = Vec::new();
+    for offset in
+        (0..most).step_by((most / SAMPLES).max(SAMPLE_BYTES) as usize).filter(|_| compresses)
+    {
+        let start = samples.len();
+        samples.resize(start + (most - offset).min(SAMPLE_BYTES) as usize, 0);
+        extent.file.read(offset, &mut samples[start..])?;
+    }
+    Ok(Compressor::default().compress(&samples).is_some())
+}
+
+/// Rewrites a packed segment without compression, so that its damaged payloads can be replaced in place. Does
+/// nothing if the segment is released meanwhile.
+pub(super) fn decompress(history: &HistoryReader, old: &Arc<SegmentFile>) -> io::Result<()> {
+    let extent = Extent::of(old, 0, old.footer().map_or(0, |footer| footer.end));
+    let draft = old.path.with_extension("repair.tmp");
+    let new =
+        write_packed(&extent, history, (Selection::WithDamage, false), &draft, &mut |_| Ok(()))?;
+    let new = Arc::new(new.renamed(old.path.clone()));
+    new.condition.set_damaged(old.condition.is_damaged());
+    {
+        // A segment leaves the index before it is deleted, so under this lock the renaming cannot bring one back.
+        let mut index = history.lock_index();
+        if !index.files.get(&old.sequence).is_some_and(|current| Arc::ptr_eq(current, old)) {
+            drop(index);
+            return fs::remove_file(&draft);
+        }
+        fs::rename(&draft, &old.path)?;
+        index.replace_file(&new);
+    }
+    fs::sync_directory(old.path.parent().unwrap_or(Path::new("")))
 }
 
 /// The frames that a packed file gets.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Selection {
+    /// Fails if a payload is damaged.
     All,
+    WithDamage,
     /// Those of a history file, which ends at this index and revision.
     History(u64, Revision),
 }
@@ -144,21 +195,21 @@ impl Selection {
 pub(super) fn write_packed(
     extent: &Extent,
     history: &HistoryReader,
-    selection: Selection,
+    (selection, compresses): (Selection, bool),
     draft: &Path,
     step: Step<'_>,
 ) -> io::Result<SegmentFile> {
     let salt = history.salt;
     let mut write = || {
         let output = Output { file: fs::open(draft, Access::CREATE)?, offset: 0 };
-        let mut packer = Packer::new(BufWriter::with_capacity(WRITE_BYTES, output))?;
+        let mut packer = Packer::new(BufWriter::with_capacity(WRITE_BYTES, output), compresses)?;
         let mut footer = Footer {
             sequence: extent.file.sequence,
             capacity: extent.file.capacity,
             end: extent.end,
             revisionless_bytes: 0,
             history_end: match selection {
-                Selection::All => None,
+                Selection::All | Selection::WithDamage => None,
                 Selection::History(index, revision) => Some((index, revision)),
             },
         };

@@ -3,7 +3,7 @@
 use std::assert_matches;
 use std::fs;
 use std::os::unix::fs::FileExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use mainstay_raft::EntriesWanted;
 use mainstay_test_support::wait::Wait;
@@ -12,13 +12,14 @@ use super::entries::EntriesRead;
 use super::{HistoryError, HistoryReader};
 use crate::driver::disk::offline::IdleDirectory;
 use crate::driver::disk::wal::tests::{TestDirectory, append_all, batch};
-use crate::driver::disk::{DataDirectory, DiskError, Durability, Log, LogOptions};
+use crate::driver::disk::{DataDirectory, Density, DiskError, Durability, Log, LogOptions};
 use crate::effect::{Batch, Change, Control, Effect, Item};
 use crate::log::encode::encode;
 use crate::log::frame::{BLOCK_BYTES, HEADER_BYTES};
 use crate::log::packed::MAGIC;
 use crate::log::replay::{Commitment, LogPosition};
 use crate::mvcc::Lookup;
+use crate::mvcc::tests::Random;
 use crate::record::{Record, Revision};
 
 /// A segment holds its first frame and 15 small entries.
@@ -26,13 +27,11 @@ const SEGMENT_BYTES: u64 = 16 * BLOCK_BYTES as u64;
 
 fn try_open(
     directory: &TestDirectory,
-    is_dense: bool,
+    density: Density,
     snapshot_position: LogPosition,
 ) -> Result<(Log, Vec<Batch>), DiskError> {
     let data = DataDirectory::open(&directory.0)?;
-    if is_dense {
-        data.format().enable_dense().unwrap();
-    }
+    data.format().enable(density).unwrap();
     let mut recovery = data.recover_after(Commitment::EveryEntry, snapshot_position)?;
     let mut batches = vec![];
     while let Some(batch) = recovery.next_batch()? {
@@ -48,7 +47,7 @@ fn try_open(
 }
 
 fn open(directory: &TestDirectory) -> (Log, Vec<Batch>) {
-    try_open(directory, true, LogPosition::default()).unwrap()
+    try_open(directory, Density::Packed, LogPosition::default()).unwrap()
 }
 
 fn await_packing(log: &Log) {
@@ -114,7 +113,8 @@ fn packed_segments_are_small_and_read_like_others() {
     // Recovery skips the segments that a snapshot covers, and key indexes are rebuilt.
     fs::remove_file(directory.segment(2).with_extension("keys")).unwrap();
     let (log, batches) =
-        try_open(&directory, true, LogPosition { index: 95, term: 1, revision: 96 }).unwrap();
+        try_open(&directory, Density::Packed, LogPosition { index: 95, term: 1, revision: 96 })
+            .unwrap();
     assert_eq!(batches.len(), 5);
     check_reads(&log.history);
 }
@@ -122,12 +122,13 @@ fn packed_segments_are_small_and_read_like_others() {
 #[test]
 fn nothing_is_packed_before_the_format_allows_it_and_everything_after() {
     let directory = TestDirectory::new();
-    let (mut log, _) = try_open(&directory, false, LogPosition::default()).unwrap();
+    let (mut log, _) = try_open(&directory, Density::Padded, LogPosition::default()).unwrap();
     append_all(&mut log, 1..=100, 10);
     drop(log);
     assert!((1..=6).all(|sequence| !is_packed(&directory, sequence)));
     let (log, _) =
-        try_open(&directory, true, LogPosition { index: 95, term: 1, revision: 96 }).unwrap();
+        try_open(&directory, Density::Packed, LogPosition { index: 95, term: 1, revision: 96 })
+            .unwrap();
     await_packing(&log);
     assert!((1..=6).all(|sequence| is_packed(&directory, sequence)));
     check_reads(&log.history);
@@ -185,7 +186,10 @@ fn damage_is_refused_and_salvage_finds_all_other_entries() {
         let (directory, log) = packed();
         drop(log);
         flip(&directory.segment(2), 20, distance);
-        let error = try_open(&directory, true, LogPosition::default()).err().unwrap().to_string();
+        let error = try_open(&directory, Density::Packed, LogPosition::default())
+            .err()
+            .unwrap()
+            .to_string();
         assert!(error.contains("damaged") && error.contains("02.log"), "{error}");
         let survey = IdleDirectory::open(&directory.0).unwrap().survey(|_, _| {}).unwrap();
         assert_eq!(survey.entries().filter_map(|entry| survey.batch(entry)).count(), 99);
@@ -198,10 +202,93 @@ fn packed_segment_without_its_footer_is_refused_and_salvaged() {
     drop(log);
     let file = fs::File::options().write(true).open(directory.segment(6)).unwrap();
     file.set_len(file.metadata().unwrap().len() - 10).unwrap();
-    let error = try_open(&directory, true, LogPosition::default()).err().unwrap().to_string();
+    let error =
+        try_open(&directory, Density::Packed, LogPosition::default()).err().unwrap().to_string();
     assert!(error.contains("damaged") && error.contains("06.log"), "{error}");
     let survey = IdleDirectory::open(&directory.0).unwrap().survey(|_, _| {}).unwrap();
     assert!(survey.covers(1..=100));
+}
+
+/// A WAL of format 5 with 100 entries that fill their blocks, and the path of its second segment.
+fn compressed() -> (TestDirectory, Log, PathBuf) {
+    let directory = TestDirectory::new();
+    let (mut log, _) = try_open(&directory, Density::Compressed, LogPosition::default()).unwrap();
+    append_all(&mut log, 1..=100, 3900);
+    await_packing(&log);
+    let path = directory.segment(2);
+    assert!(fs::metadata(&path).unwrap().len() < SEGMENT_BYTES / 10);
+    (directory, log, path)
+}
+
+/// Changes the start of the compressed bytes of a segment.
+fn damage_piece(path: &Path) {
+    let mut bytes = fs::read(path).unwrap();
+    let start = bytes.windows(4).position(|magic| magic == [0x28, 0xb5, 0x2f, 0xfd]).unwrap();
+    bytes[start] ^= 1;
+    fs::write(path, bytes).unwrap();
+}
+
+#[test]
+fn every_entry_of_a_damaged_piece_is_found_and_repaired() {
+    let (directory, log, path) = compressed();
+    let EntriesRead::Entries(copies) = entries(&log.history, 1, 100) else { panic!("no entries") };
+    let size = fs::metadata(&path).unwrap().len();
+    log.history.repair_blocking(&copies[20]).unwrap();
+    assert_eq!(fs::metadata(&path).unwrap().len(), size, "an intact entry is left alone");
+    damage_piece(&path);
+    let mut findings = Vec::new();
+    let mut segment = log.history.sealed_segment_after(1).unwrap();
+    while segment.verify_more(BLOCK_BYTES, &mut findings).is_some() {}
+    let damaged = Vec::from_iter(findings.iter().map(|finding| finding.entry.unwrap().index));
+    assert_eq!(damaged, Vec::from_iter(16..=30));
+    for index in damaged {
+        assert_matches!(entries(&log.history, index, index), EntriesRead::Damaged(_));
+        log.history.repair_blocking(&copies[index as usize - 1]).unwrap();
+    }
+    assert_eq!(scrub(&log.history), [0; 0]);
+    drop((segment, log));
+    assert!(open(&directory).1.into_iter().eq((1..=100).map(|index| batch(index, 3900))));
+}
+
+#[test]
+fn damage_to_a_compressed_segment_is_refused_and_salvage_finds_what_it_has_spared() {
+    let truncate = |path: &Path| {
+        let file = fs::File::options().write(true).open(path).unwrap();
+        file.set_len(file.metadata().unwrap().len() - 10).unwrap();
+    };
+    let damages: [fn(&Path); 3] = [damage_piece, |path| flip(path, 20, 21), truncate];
+    for (damage, spared) in damages.into_iter().zip([85, 100, 100]) {
+        let (directory, log, path) = compressed();
+        drop(log);
+        damage(&path);
+        let error =
+            try_open(&directory, Density::Compressed, LogPosition::default()).err().unwrap();
+        assert!(error.to_string().contains("02.log"), "{error}");
+        let survey = IdleDirectory::open(&directory.0).unwrap().survey(|_, _| {}).unwrap();
+        assert_eq!(survey.entries().count(), 100);
+        let batches = Vec::from_iter(survey.entries().filter_map(|entry| survey.batch(entry)));
+        assert!(
+            batches.len() == spared && batches.iter().all(|one| *one == batch(one.index, 3900))
+        );
+    }
+}
+
+#[test]
+fn segment_of_large_random_values_is_not_rewritten() {
+    let directory = TestDirectory::new();
+    let (mut log, _) = try_open(&directory, Density::Compressed, LogPosition::default()).unwrap();
+    let mut random = Random(1);
+    for index in 1..=3 {
+        let revision = index as Revision + 1;
+        let value = Vec::from_iter((0..20_000).map(|_| random.below(256) as u8));
+        let record = Record::new(b"key", &value, 2, revision, revision - 1, 0);
+        let changes = vec![Change { record, previous: None }];
+        let items = vec![Item::Effect(Effect { revision, changes })];
+        log.writer.append(encode(&Batch { items, ..batch(index, 0) })).unwrap();
+    }
+    append_all(&mut log, 4..=9, 20_000);
+    Wait::EAGER.until("the second segment is packed", || is_packed(&directory, 2));
+    assert!(!is_packed(&directory, 1));
 }
 
 /// Entries 1 to 100, of which only 3, 5, 50 and 99 put a key: revisions 2 to 5. The WAL before

@@ -2,6 +2,7 @@
 //! with a deadline.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -196,7 +197,8 @@ impl HistoryReader {
         self.lock_index().end().revision
     }
 
-    /// Like [`look_up`](Self::look_up), through the cache and within `max_wait`. The WAL must hold
+    /// Like [`look_up`](Self::look_up), through the cache and within `max_wait` for each
+    /// [`LOOKUPS_AT_ONCE`](limits::LOOKUPS_AT_ONCE). The WAL must hold
     /// the requested revisions. Results up to `committed` are cached. `None` if more than `max_bytes`
     /// would have to be read.
     pub(in crate::driver) async fn versions(
@@ -206,11 +208,17 @@ impl HistoryReader {
         max_wait: Duration,
         max_bytes: usize,
     ) -> Result<Option<Versions>, HistoryError> {
-        if let Some(found) = lookups.iter().map(|lookup| self.cached_version(lookup)).collect() {
+        if lookups.len() <= limits::LOOKUPS_AT_ONCE
+            && let Some(found) = lookups.iter().map(|lookup| self.cached_version(lookup)).collect()
+        {
             return Ok(Some(found));
         }
-        let load = move |history: &Self| history.load_versions(&lookups, committed, max_bytes);
-        self.run_within(max_wait, load).await?
+        let found = Arc::new(AtomicUsize::new(0));
+        let counted = Arc::clone(&found);
+        let load =
+            move |history: &Self| history.load_versions(&lookups, committed, max_bytes, &counted);
+        let goes_on = || found.swap(0, Ordering::Relaxed) >= limits::LOOKUPS_AT_ONCE;
+        self.run_while(max_wait, goes_on, load).await?
     }
 
     fn cached_version(&self, lookup: &Lookup) -> Option<Option<Record>> {
@@ -222,11 +230,14 @@ impl HistoryReader {
         lookups: &[Lookup],
         committed: Revision,
         max_bytes: usize,
+        progress: &AtomicUsize,
     ) -> Result<Option<Versions>, HistoryError> {
         let cached: Vec<_> = lookups.iter().map(|lookup| self.cached_version(lookup)).collect();
         let missing = lookups.iter().zip(&cached).filter(|(_, cached)| cached.is_none());
         let missing: Vec<Lookup> = missing.map(|(lookup, _)| lookup.clone()).collect();
-        let Some(found) = self.look_up_within(&missing, max_bytes)? else { return Ok(None) };
+        let Some(found) = self.look_up_within(&missing, max_bytes, progress)? else {
+            return Ok(None);
+        };
         for (lookup, found) in missing.iter().zip(&found) {
             if lookup.revision <= committed {
                 let _evicted = self.reads.change(|cache| cache.add_version(lookup, found.clone()));
@@ -269,6 +280,16 @@ impl HistoryReader {
         max_wait: Duration,
         read: impl FnOnce(&HistoryReader) -> T + Send + 'static,
     ) -> Result<T, HistoryError> {
+        self.run_while(max_wait, || false, read).await
+    }
+
+    /// Like [`run_within`](Self::run_within), and waits again each time that the job `goes_on`.
+    async fn run_while<T: Send + 'static>(
+        &self,
+        max_wait: Duration,
+        goes_on: impl Fn() -> bool,
+        read: impl FnOnce(&HistoryReader) -> T + Send + 'static,
+    ) -> Result<T, HistoryError> {
         if self.reads.overdue.load(Ordering::Relaxed) >= limits::OVERDUE_READS {
             return Err(HistoryError::TimedOut);
         }
@@ -278,7 +299,12 @@ impl HistoryReader {
         // Reads serve all clients, and find their own room in the budget.
         let read = move || mainstay_request::without_request(|| read(&history));
         let run = move || (!queued.is_overdue.load(Ordering::Relaxed)).then(read);
-        timeout(max_wait, blocking(run)).await.flatten().ok_or_else(|| {
+        let mut running = pin!(blocking(run));
+        let mut result = timeout(max_wait, &mut running).await;
+        while result.is_none() && goes_on() {
+            result = timeout(max_wait, &mut running).await;
+        }
+        result.flatten().ok_or_else(|| {
             self.reads.overdue.fetch_add(1, Ordering::Relaxed);
             job.is_overdue.store(true, Ordering::Relaxed);
             HistoryError::TimedOut

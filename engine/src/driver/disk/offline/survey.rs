@@ -1,9 +1,10 @@
 //! Finds every recognizable frame of a damaged WAL.
 //!
 //! Recovery stops at the first gap. A survey tries every block of every segment instead, and every
-//! byte of a packed one; the salted
+//! byte of a packed one and of its expanded pieces; the salted
 //! header checksums keep stale blocks and client data from passing as frames.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
@@ -15,7 +16,10 @@ use crate::driver::disk::DiskError;
 use crate::driver::disk::recovery::{durable, stopped};
 use crate::effect::Batch;
 use crate::log::decode::decode;
-use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind, HEADER_BYTES, read_header};
+use crate::log::frame::{
+    BLOCK_BYTES, FrameHeader, FrameKind, HEADER_BYTES, SECTOR_BYTES, read_header,
+};
+use crate::log::packed::CompressedPiece;
 use crate::log::replay::LogPosition;
 use crate::log::segment::parse_file_name;
 use crate::log::{frame, packed};
@@ -37,7 +41,10 @@ pub struct FoundFrame {
     pub header: FrameHeader,
     /// Whether the payload is intact too.
     pub is_intact: bool,
+    /// Its offset in the file, or in the expanded `piece`.
     offset: u64,
+    /// Where the file has the compressed piece that holds it.
+    piece: Option<u64>,
 }
 
 /// The entries that remain of a WAL.
@@ -48,6 +55,8 @@ pub struct Survey {
     entries: Vec<FoundFrame>,
     reached: LogPosition,
     end: WalEnd,
+    /// The piece that was expanded last, with its segment and offset.
+    expanded: RefCell<((u64, u64), Vec<u8>)>,
 }
 
 impl Survey {
@@ -78,7 +87,7 @@ impl Survey {
             },
         };
         let (entries, reached) = resolve(frames);
-        Ok(Survey { segments, entries, reached, end })
+        Ok(Survey { segments, entries, reached, end, expanded: RefCell::default() })
     }
 
     /// The entries in order of their indexes, which may have gaps.
@@ -109,7 +118,13 @@ impl Survey {
             return Some(Batch { index, term, revision_before, revision_after, items: Vec::new() });
         }
         let file = self.segments.get(&entry.header.segment).filter(|_| entry.is_intact)?;
-        decode(&entry.header, &payload(file, entry.offset, &entry.header)?).ok()
+        let (name, expanded) = &mut *self.expanded.borrow_mut();
+        if let Some(piece) = entry.piece.filter(|piece| (entry.header.segment, *piece) != *name) {
+            *expanded = expand(file, piece)?;
+            *name = (entry.header.segment, piece);
+        }
+        let source = entry.piece.map_or(Source::File(file), |piece| Source::Piece(piece, expanded));
+        decode(&entry.header, &source.payload(entry.offset, &entry.header)?).ok()
     }
 }
 
@@ -130,48 +145,88 @@ fn scan(file: &File, length: u64, (salt, sequence): (u64, u64), frames: &mut Vec
     let mut magic = [0; packed::MAGIC.len()];
     let is_packed = !length.is_multiple_of(BLOCK_BYTES as u64)
         || (file.read_exact_at(&mut magic, 0).is_ok() && magic == packed::MAGIC);
-    let next_candidate = |from: u64| {
-        if is_packed {
-            find_magic(file, from, length)
-        } else {
-            from.next_multiple_of(BLOCK_BYTES as u64)
-        }
-    };
-    let mut offset = 0;
-    while offset < length {
-        let mut bytes = [0; HEADER_BYTES];
-        let read = file.read_exact_at(&mut bytes, offset).ok();
-        let Some(read) = read.and_then(|()| read_header(&bytes, salt, sequence).ok()) else {
-            offset = next_candidate(offset + 1);
-            continue;
-        };
-        let header = read.header;
-        let is_intact = payload(file, offset, &header)
-            .is_some_and(|payload| read.check_payload(&payload).is_ok());
-        frames.push(FoundFrame { header, is_intact, offset });
-        offset = next_candidate(offset + HEADER_BYTES as u64 + u64::from(header.payload_length));
+    let first = frames.len();
+    Source::File(file).scan(length, is_packed, (salt, sequence), frames);
+    if is_packed {
+        // A compressed piece has each header twice.
+        let mut own = frames.split_off(first);
+        own.sort_by_key(|frame| (frame.header.position, !frame.is_intact));
+        own.dedup_by_key(|frame| frame.header.position);
+        frames.append(&mut own);
     }
 }
 
-/// The first offset from `from` on at which a frame may start, or `length`.
-fn find_magic(file: &File, mut from: u64, length: u64) -> u64 {
-    let mut window = [0; 256];
-    while from + HEADER_BYTES as u64 <= length {
-        let size = (length - from).min(window.len() as u64) as usize;
-        let read = file.read_exact_at(&mut window[..size], from).map(|()| &window[..size]);
-        let mut starts = read.unwrap_or_default().windows(frame::MAGIC.len());
-        if let Some(start) = starts.position(|bytes| bytes == frame::MAGIC) {
-            return from + start as u64;
-        }
-        from += (size - frame::MAGIC.len()) as u64;
-    }
-    length
+/// The expanded form of the compressed piece at `offset`, if one is there.
+fn expand(file: &File, offset: u64) -> Option<Vec<u8>> {
+    let source = Source::File(file);
+    let parts = CompressedPiece::decode(&source.read(offset, CompressedPiece::HEADER_BYTES)?)?;
+    Some(parts.expand(&source.read(offset, parts.compressed.end)?))
 }
 
-fn payload(file: &File, offset: u64, header: &FrameHeader) -> Option<Vec<u8>> {
-    let mut payload = vec![0; header.payload_length as usize];
-    file.read_exact_at(&mut payload, offset + HEADER_BYTES as u64).ok()?;
-    Some(payload)
+/// Bytes that may hold frames.
+#[derive(Clone, Copy)]
+enum Source<'a> {
+    File(&'a File),
+    /// An expanded piece, with its offset in the file.
+    Piece(u64, &'a [u8]),
+}
+
+impl Source<'_> {
+    fn read(self, offset: u64, length: usize) -> Option<Vec<u8>> {
+        match self {
+            Source::File(file) => {
+                let mut bytes = vec![0; length];
+                file.read_exact_at(&mut bytes, offset).ok().map(|()| bytes)
+            }
+            Source::Piece(_, bytes) => Some(bytes.get(offset as usize..)?.get(..length)?.to_vec()),
+        }
+    }
+
+    fn payload(self, offset: u64, header: &FrameHeader) -> Option<Vec<u8>> {
+        self.read(offset + HEADER_BYTES as u64, header.payload_length as usize)
+    }
+
+    fn scan(self, length: u64, is_packed: bool, seed: (u64, u64), frames: &mut Vec<FoundFrame>) {
+        let piece = if let Source::Piece(offset, _) = self { Some(offset) } else { None };
+        let mut offset = 0;
+        while offset < length {
+            let mut next = offset + 1;
+            let header = self.read(offset, HEADER_BYTES);
+            if let Some(read) = header.and_then(|bytes| read_header(&bytes, seed.0, seed.1).ok()) {
+                let header = read.header;
+                let payload = self.payload(offset, &header);
+                let is_intact = payload.is_some_and(|payload| read.check_payload(&payload).is_ok());
+                frames.push(FoundFrame { header, is_intact, offset, piece });
+                // In the list of a compressed piece, the next header comes in place of the payload.
+                if is_intact || !is_packed {
+                    next = offset + HEADER_BYTES as u64 + u64::from(header.payload_length);
+                }
+            } else if let (Source::File(file), true) = (self, is_packed)
+                && let Some(bytes) = expand(file, offset)
+            {
+                Source::Piece(offset, &bytes).scan(bytes.len() as u64, true, seed, frames);
+            }
+            offset = if is_packed {
+                self.find_magic(next, length)
+            } else {
+                next.next_multiple_of(BLOCK_BYTES as u64)
+            };
+        }
+    }
+
+    /// The first offset from `from` on at which a frame or a compressed piece may start, or `length`.
+    fn find_magic(self, mut from: u64, length: u64) -> u64 {
+        while from + HEADER_BYTES as u64 <= length {
+            let size = (length - from).min(SECTOR_BYTES as u64) as usize;
+            let read = self.read(from, size).unwrap_or_default();
+            let is_magic = |bytes: &[u8; 4]| [frame::MAGIC, CompressedPiece::MAGIC].contains(bytes);
+            if let Some(start) = read.array_windows().position(is_magic) {
+                return from + start as u64;
+            }
+            from += (size - frame::MAGIC.len()) as u64;
+        }
+        length
+    }
 }
 
 /// Drops the entries that later frames replace. `frames` are in the order in which they were written.
@@ -219,7 +274,7 @@ mod tests {
             revision_before: revision_after - i64::from(kind.is_entry()),
             revision_after,
         };
-        FoundFrame { header, is_intact: true, offset: 0 }
+        FoundFrame { header, is_intact: true, offset: 0, piece: None }
     }
 
     fn resolved(frames: Vec<FoundFrame>) -> Vec<(u64, u64)> {

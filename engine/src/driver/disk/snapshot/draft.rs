@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use mainstay_raft::Membership;
+use rkyv::util::AlignedVec;
 
 use super::file::{Extent, SnapshotFile};
 use super::folder::SnapshotFolder;
@@ -49,7 +50,7 @@ impl Draft {
         })
     }
 
-    /// Adds a slice from shard `run`. Returns the bytes written so far.
+    /// Adds a slice from shard `run`. Returns the size so far, as it would be without compression.
     pub fn add(&mut self, run: u32, slice: Slice) -> io::Result<u64> {
         match slice {
             Slice::Entries(chunk) => {
@@ -62,7 +63,7 @@ impl Draft {
             Slice::Documents(documents) => self.encoder().add_documents(&documents),
         }
         self.write_pending()?;
-        Ok(self.written)
+        Ok(self.encoder().expanded_bytes())
     }
 
     /// Like dropping it, but lets `scheduler` free the blocks.
@@ -147,10 +148,11 @@ impl Verification {
         Ok(())
     }
 
-    /// Verifies about `bytes` with one read, and returns their number; `None` when done.
+    /// Verifies about `bytes` of expanded blocks with one read, and returns their number; `None` when done.
     pub(crate) fn next(&mut self, bytes: usize) -> Result<Option<u64>, SnapshotError> {
         let join = |all: Extent, next: Extent| Extent {
             end: next.end,
+            saved_bytes: all.saved_bytes + next.saved_bytes,
             blocks: all.blocks.start..next.blocks.end,
             ..all
         };
@@ -161,11 +163,11 @@ impl Verification {
         };
         self.file.read_extent(&extent, &mut self.buffer)?;
         let layout = self.file.layout();
+        let mut expanded = AlignedVec::new();
         for number in extent.blocks.clone() {
-            let block = &layout.blocks()[number];
-            let start = (block.offset - extent.start) as usize;
-            layout.check(number, &self.buffer.bytes()[start..start + block.bytes()])?;
+            let bytes = extent.block_in(self.buffer.bytes(), &layout.blocks()[number]);
+            layout.expanded(number, bytes, &mut expanded)?;
         }
-        Ok(Some(extent.end - extent.start))
+        Ok(Some(extent.expanded_bytes() as u64))
     }
 }

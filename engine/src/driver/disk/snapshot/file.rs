@@ -1,6 +1,7 @@
 //! A complete snapshot file.
 
 use std::io;
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 
 use super::deletable::DeletableFile;
@@ -9,6 +10,7 @@ use crate::driver::disk::fs::{self, Access, File};
 use crate::driver::disk::history::HistoryError;
 use crate::driver::disk::history::lookup::Base;
 use crate::record::{Record, Revision};
+use crate::snapshot::layout::Block;
 use crate::snapshot::policy::RetainedSnapshot;
 use crate::snapshot::{Layout, Owner, SnapshotBytes, SnapshotError};
 
@@ -115,21 +117,24 @@ impl SnapshotFile {
         })
     }
 
-    /// Groups the blocks `numbers` into extents of about `bytes`.
+    /// Groups the blocks `numbers` into extents of about `bytes` without compression.
     pub(super) fn extents(&self, numbers: std::ops::Range<usize>, bytes: u64) -> Vec<Extent> {
         let page = crate::snapshot::format::FILE_ALIGNMENT as u64;
         let mut extents: Vec<Extent> = Vec::new();
         for number in numbers {
             let block = &self.layout.blocks()[number];
             let end = (block.offset + block.bytes() as u64).next_multiple_of(page);
+            let saved_bytes = (block.expanded_bytes() - block.bytes()) as u64;
             match extents.last_mut() {
-                Some(last) if end - last.start <= bytes => {
+                Some(last) if end - last.start + last.saved_bytes + saved_bytes <= bytes => {
+                    last.saved_bytes += saved_bytes;
                     last.end = end;
                     last.blocks.end = number + 1;
                 }
                 _ => extents.push(Extent {
                     start: block.offset / page * page,
                     end,
+                    saved_bytes,
                     blocks: number..number + 1,
                 }),
             }
@@ -143,9 +148,13 @@ impl Base for SnapshotFile {
         self.layout.header.revision
     }
 
-    fn find(&self, key: &[u8]) -> Result<Option<Record>, HistoryError> {
-        let found = self.layout.find(self, key).inspect_err(|_| self.condition.suspect());
-        let found = found.map_err(|error| match error {
+    fn find(
+        &self,
+        keys: &[&[u8]],
+        found: &mut dyn FnMut(usize, Record) -> ControlFlow<()>,
+    ) -> Result<(), HistoryError> {
+        let result = self.layout.find(self, keys, |number, entry| found(number, entry.record));
+        result.inspect_err(|_| self.condition.suspect()).map_err(|error| match error {
             SnapshotError::Damaged { file, offset, reason }
             | SnapshotError::Unreadable { file, offset, reason } => {
                 HistoryError::Damaged { file, offset, reason }
@@ -153,8 +162,7 @@ impl Base for SnapshotFile {
             newer => {
                 HistoryError::Damaged { file: self.name(), offset: 0, reason: newer.to_string() }
             }
-        })?;
-        Ok(found.map(|entry| entry.record))
+        })
     }
 }
 
@@ -163,11 +171,22 @@ impl Base for SnapshotFile {
 pub(super) struct Extent {
     pub(super) start: u64,
     pub(super) end: u64,
+    /// What the compression of its blocks saves.
+    pub(super) saved_bytes: u64,
     pub(super) blocks: std::ops::Range<usize>,
 }
 
 impl Extent {
     pub(super) fn bytes(&self) -> usize {
         (self.end - self.start) as usize
+    }
+
+    pub(super) fn expanded_bytes(&self) -> usize {
+        self.bytes() + self.saved_bytes as usize
+    }
+
+    /// The part of the extent's `bytes` that is this block.
+    pub(super) fn block_in<'a>(&self, bytes: &'a [u8], block: &Block) -> &'a [u8] {
+        &bytes[(block.offset - self.start) as usize..][..block.bytes()]
     }
 }

@@ -9,7 +9,7 @@ use super::file::SnapshotFile;
 use crate::driver::disk::directory::{FORMAT_MEMBERS, FORMAT_SNAPSHOTS, has_members};
 use crate::driver::disk::error::DiskError;
 use crate::driver::disk::file::supports_direct;
-use crate::driver::disk::format::DirectoryFormat;
+use crate::driver::disk::format::{Density, DirectoryFormat};
 use crate::driver::disk::fs::{self, Access, sync_directory};
 use crate::driver::disk::scheduler::DiskScheduler;
 use crate::snapshot::format::{HEADER_BYTES, file_name, parse_file_name};
@@ -101,15 +101,28 @@ impl SnapshotFolder {
     /// hold the whole state.
     pub fn draft(&self, header: &Header) -> io::Result<Draft> {
         let format = if header.cluster_id == 0 { FORMAT_SNAPSHOTS } else { FORMAT_MEMBERS };
-        self.format.as_ref().ok_or(io::ErrorKind::ReadOnlyFilesystem)?.raise(format)?;
-        Draft::create(self.clone(), header)
+        self.format()?.raise(format)?;
+        let is_compressed = self.format()?.is_compressed();
+        Draft::create(self.clone(), &Header { is_compressed, ..*header })
     }
 
-    /// Reads the index from the header of a snapshot that has a temporary name.
-    pub(super) fn index_of(&self, path: &Path) -> io::Result<u64> {
+    fn format(&self) -> io::Result<&DirectoryFormat> {
+        Ok(self.format.as_ref().ok_or(io::ErrorKind::ReadOnlyFilesystem)?)
+    }
+
+    /// Gives a received snapshot its name, and returns its index. If it is compressed, its sender has seen that all
+    /// members read format 5, and the directory is raised to that first.
+    pub(super) fn adopt(&self, draft: &Path) -> io::Result<u64> {
         let mut header = [0; HEADER_BYTES];
-        fs::open(path, Access::READ)?.read_exact_at(&mut header, 0)?;
-        Header::claimed_index(&header).ok_or_else(|| io::Error::other("it is not a snapshot"))
+        fs::open(draft, Access::READ)?.read_exact_at(&mut header, 0)?;
+        let index = Header::claimed_index(&header)
+            .ok_or_else(|| io::Error::other("it is not a snapshot"))?;
+        if Header::decode(&header, self.owner(), index)
+            .is_ok_and(|(read, _)| read.value.is_compressed)
+        {
+            self.format()?.enable(Density::Compressed).map_err(io::Error::other)?;
+        }
+        fs::rename(draft, &self.file(index)).map(|()| index)
     }
 
     /// Whether the data directory has the cluster member format.

@@ -80,9 +80,8 @@ impl Incoming {
             output.write_all_at(&buffer, offset)?;
         }
         output.sync_all()?;
-        let index = folder.index_of(&draft)?;
+        let index = folder.adopt(&draft)?;
         let path = folder.file(index);
-        fs::rename(&draft, &path)?;
         let checked = folder
             .read(index)
             .map(Arc::new)

@@ -7,10 +7,10 @@
 //! Runs and shards both divide the hash space into intervals, so the threads that wait for each
 //! other's bounded queues never form a cycle.
 //!
-//! Records are not copied: an extent is read into a [chunk](crate::record::chunk) and its rows are
+//! Records are not copied: an extent is read or expanded into a [chunk](crate::record::chunk) and its rows are
 //! used where they are. If a run spans several shards, they share its chunks.
 
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 
@@ -22,6 +22,7 @@ use crate::mvcc::Settled;
 use crate::placement;
 use crate::record::chunk::{self, Chunk, ChunkMut};
 use crate::shard::Shard;
+use crate::snapshot::format::{ALIGNMENT, BLOCK_HEADER_BYTES};
 use crate::snapshot::{SnapshotBytes, SnapshotError};
 
 /// Read size.
@@ -124,24 +125,50 @@ impl Reader<'_> {
     }
 
     fn read(&self, extent: &Extent) -> Result<Vec<Piece>, SnapshotError> {
-        let is_in_place = IN_PLACE_BYTES.contains(&extent.bytes());
-        let Some(mut chunk) = is_in_place.then(|| ChunkMut::new(extent.bytes())).flatten() else {
-            let mut buffer = AlignedBuffer::default();
-            self.file.read_extent(extent, &mut buffer)?;
-            return self.decode(extent, buffer.bytes(), None);
+        let bytes = extent.expanded_bytes();
+        let Some(mut chunk) =
+            IN_PLACE_BYTES.contains(&bytes).then(|| ChunkMut::new(bytes)).flatten()
+        else {
+            let mut buffer = AlignedBuffer::zeroed(bytes);
+            let payloads = self.fill(extent, buffer.bytes_mut())?;
+            return self.decode(extent, (buffer.bytes(), payloads), None);
         };
-        self.file.read_extent_into(extent, &mut chunk.bytes_mut()[..extent.bytes()])?;
+        let payloads = self.fill(extent, chunk.bytes_mut())?;
         let chunk = chunk.freeze();
-        let pieces = self.decode(extent, chunk.bytes(), Some(&chunk));
+        let pieces = self.decode(extent, (chunk.bytes(), payloads), Some(&chunk));
         chunk.finish();
         pieces
     }
 
-    /// Verifies the blocks in `bytes` and returns their entries by shard.
+    /// Reads and verifies the blocks of an extent, and returns where their expanded payloads are in `target`.
+    fn fill(&self, extent: &Extent, target: &mut [u8]) -> Result<Vec<Range<usize>>, SnapshotError> {
+        let layout = self.file.layout();
+        let mut blocks = extent.blocks.clone().map(|number| (number, &layout.blocks()[number]));
+        if !blocks.clone().any(|(_, block)| block.is_compressed()) {
+            self.file.read_extent_into(extent, &mut target[..extent.bytes()])?;
+            let verified = blocks.map(|(number, block)| {
+                let start = (block.offset - extent.start) as usize + BLOCK_HEADER_BYTES;
+                Ok(start..start + layout.payload(number, extent.block_in(target, block))?.len())
+            });
+            return verified.collect();
+        }
+        let mut stored = AlignedBuffer::default();
+        self.file.read_extent(extent, &mut stored)?;
+        blocks.try_fold(Vec::<Range<usize>>::new(), |mut payloads, (number, block)| {
+            let start = payloads.last().map_or(0, |last| last.end.next_multiple_of(ALIGNMENT));
+            let payload = start..start + block.expanded_length();
+            let bytes = extent.block_in(stored.bytes(), block);
+            layout.expand_into(number, bytes, &mut target[payload.clone()])?;
+            payloads.push(payload);
+            Ok(payloads)
+        })
+    }
+
+    /// Returns the entries of the `payloads` in `bytes` by shard.
     fn decode(
         &self,
         extent: &Extent,
-        bytes: &[u8],
+        (bytes, payloads): (&[u8], Vec<Range<usize>>),
         chunk: Option<&Chunk>,
     ) -> Result<Vec<Piece>, SnapshotError> {
         let layout = self.file.layout();
@@ -149,10 +176,9 @@ impl Reader<'_> {
         let rows: usize = blocks.iter().map(|block| block.rows as usize).sum();
         let piece = |_| Vec::with_capacity(rows / self.senders.len());
         let mut pieces: Vec<Piece> = self.senders.iter().map(piece).collect();
-        for (number, block) in extent.blocks.clone().zip(blocks) {
-            let start = (block.offset - extent.start) as usize;
+        for ((number, block), payload) in extent.blocks.clone().zip(blocks).zip(payloads) {
             let mut is_misplaced = false;
-            layout.entries_in(chunk, number, &bytes[start..start + block.bytes()], |entry| {
+            layout.entries_in(chunk, number, &bytes[payload], |entry| {
                 let hash = placement::hash(entry.record.key());
                 let shard = placement::shard_of(hash, self.shards);
                 match shard.checked_sub(self.first_shard).and_then(|own| pieces.get_mut(own)) {

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use super::draft::Verification;
 use super::*;
 use crate::driver::disk::wal::tests::TestDirectory;
-use crate::driver::disk::{Base, DataDirectory};
+use crate::driver::disk::{Base, DataDirectory, Density};
 use crate::mvcc::{Settled, SettledChunk};
 use crate::placement;
 use crate::record::Record;
@@ -64,11 +64,18 @@ fn folder(directory: &TestDirectory) -> SnapshotFolder {
 
 #[test]
 fn any_number_of_shards_loads_a_snapshot() {
+    [Density::Padded, Density::Compressed].into_iter().for_each(check_loading);
+}
+
+fn check_loading(density: Density) {
     let directory = TestDirectory::new();
+    DataDirectory::open(&directory.0).unwrap().format().enable(density).unwrap();
     let folder = folder(&directory);
     let entries = entries();
     write(&folder, 9, &entries);
     let file = folder.read(9).unwrap();
+    let footer = file.layout().footer;
+    assert_eq!(footer.file_bytes < footer.live_bytes / 2, density == Density::Compressed);
     for (count, threads) in [(1, 1), (1, 4), (2, 2), (3, 2), (3, 7), (5, 2), (64, 1)] {
         let mut shards: Vec<Shard> = (0..count).map(|_| Shard::default()).collect();
         load(&file, &mut shards, threads).unwrap();
@@ -90,11 +97,16 @@ fn any_number_of_shards_loads_a_snapshot() {
     let leases = file.layout().leases(&file).unwrap();
     assert_eq!(leases, [LeaseRow { id: 1, ttl: 100, remaining: 50 }]);
     assert_eq!(file.layout().documents(&file).unwrap()[0].content, "content");
-    for entry in entries.iter().step_by(97) {
-        let found = Base::find(&file, entry.record.key()).unwrap();
-        assert_eq!(found.as_ref(), Some(&entry.record));
-    }
-    assert_eq!(Base::find(&file, b"/registry/none").unwrap(), None);
+    let sought = Vec::from_iter(entries.iter().step_by(97).map(|entry| entry.record.clone()));
+    let keys = Vec::from_iter(sought.iter().map(Record::key).chain([&b"/registry/none"[..]]));
+    let mut found = 0;
+    let mut check = |number: usize, record| {
+        assert_eq!(record, sought[number]);
+        found += 1;
+        std::ops::ControlFlow::Continue(())
+    };
+    Base::find(&file, &keys, &mut check).unwrap();
+    assert_eq!(found, sought.len());
 }
 
 #[test]

@@ -16,7 +16,7 @@ use crate::log::replay::Commitment;
 fn with_backlog(directory: &TestDirectory, is_dense: bool, entries: u64) -> Log {
     let opened = DataDirectory::open(&directory.0).unwrap();
     if is_dense {
-        opened.format().enable_dense().unwrap();
+        opened.format().enable(crate::driver::disk::Density::Packed).unwrap();
     }
     let recovery = opened.recover(Commitment::EveryEntry).unwrap();
     let mut log = recovery.start(LogOptions::default()).unwrap();

@@ -165,7 +165,8 @@ impl Work {
         let wal = self.files.wal.clone();
         let history = self.history.clone();
         let before = self.progress.history_before;
-        let extracted = extract_next(&wal, &history, before, &mut self.copying_steps());
+        let compresses = self.format.is_compressed();
+        let extracted = extract_next(&wal, &history, before, compresses, &mut self.copying_steps());
         match extracted {
             Ok(segment) => segment.map(|segment| self.files.released.push_back(segment)).is_some(),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => true,
@@ -184,7 +185,8 @@ impl Work {
     fn pack_next(&mut self) -> bool {
         let mut packing = take(&mut self.progress.packing);
         let history = self.history.clone();
-        let packed = packing.pack_next(&history, &mut self.copying_steps());
+        let compresses = self.format.is_compressed();
+        let packed = packing.pack_next(&history, compresses, &mut self.copying_steps());
         self.progress.packing = packing;
         if let Packed::Freed(old) = &packed {
             // If this fails, the next start deletes the file.

@@ -170,8 +170,8 @@ fn directories_of_others_are_refused() {
         format!("{lines}crc32 {:08x}\n", crc32fast::hash(lines.as_bytes()))
     };
     for (text, expected) in [
-        (format("mainstay-format 5"), "has format 5, this program reads up to 4"),
-        (format("mainstay-format 99"), "has format 99, this program reads up to 4"),
+        (format("mainstay-format 6"), "has format 6, this program reads up to 5"),
+        (format("mainstay-format 99"), "has format 99, this program reads up to 5"),
         (format("mainstay-format 1").replace("crc32 ", "crc32 0"), "content or checksum"),
         (String::new(), "content or checksum"),
     ] {
