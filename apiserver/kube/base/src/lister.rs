@@ -102,7 +102,7 @@ pub trait Lister {
         build: bool,
     ) -> Listed<'a, Option<Page>>;
 
-    /// What that index has now, without waiting. Records may be stale or missing, and their values empty.
+    /// What that index has now, without waiting. Records may be stale or missing.
     fn last_seen_on_node(&self, entry: &Entry, namespace: &str, node: &str) -> Option<Vec<Stored>>;
 
     /// Passes every record of a directory to `each`, as of one linearizable read, and returns its revision.

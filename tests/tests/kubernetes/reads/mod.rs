@@ -1,6 +1,5 @@
 //! Lists and watches.
 
-mod cold_values;
 mod equal_lists;
 mod history;
 mod indexes;

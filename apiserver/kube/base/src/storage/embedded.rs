@@ -13,7 +13,6 @@ use mainstay_engine::request::{
 };
 use mainstay_engine::{Record, Store, StoreError, Watcher};
 use mainstay_net::trace::Span;
-use mainstay_runtime::pacer::pace;
 use mainstay_runtime::timer;
 
 use super::backend::{Backend, Health, Pending, Range, at_once, sample_usage};
@@ -22,7 +21,7 @@ use super::{
     Change, ChangeStream, Changes, LocalFuture, Outcomes, Page, Properties, SideWrite,
     StorageError, Stored, Usage, Write, WriteQueues, Written, is_pending, request_scope,
 };
-use crate::limits::{LIST_COPIED_BYTES, WATCH_BATCH_BYTES};
+use crate::limits::WATCH_BATCH_BYTES;
 
 /// This core's handle on the store.
 pub struct Embedded {
@@ -192,7 +191,7 @@ impl Backend for Embedded {
     }
 
     fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
-        let Range { prefix, start, limit, revision, is_recent, may_end_early } = range;
+        let Range { prefix, start, limit, revision, is_recent, .. } = range;
         Box::pin(async move {
             let range = key_range(prefix, start);
             let serializable = self.is_local(is_recent);
@@ -200,22 +199,9 @@ impl Backend for Embedded {
                 RangeRequest { limit, revision, serializable, ..RangeRequest::new(range) };
             let response = self.store.range(request).await.map_err(to_storage_error)?;
             self.note_read(serializable);
-            let mut items = Vec::with_capacity(response.records.len());
-            let mut copied_bytes = 0;
-            let mut paced_bytes = 0;
-            for record in &response.records {
-                if copied_bytes >= paced_bytes + LIST_COPIED_BYTES {
-                    if may_end_early {
-                        break;
-                    }
-                    paced_bytes = copied_bytes;
-                    pace().await;
-                }
-                copied_bytes += if record.is_cold() { record.value_length() } else { 0 };
-                items.push(stored(record));
-            }
+            let items: Vec<Stored> = response.records.iter().map(stored).collect();
             let remaining = response.count.saturating_sub(items.len());
-            Ok((Page { revision: response.revision, items, remaining }, copied_bytes))
+            Ok((Page { revision: response.revision, items, remaining }, 0))
         })
     }
 

@@ -185,17 +185,11 @@ async fn find_pod(
     };
     // A request that waits for the index's task holds its flow control seat for several rounds of the
     // scheduler. When all nodes resume their watches at once, that would fill the queues.
-    for seen in lister.last_seen_on_node(pods, namespace, node).unwrap_or_default() {
-        let pod = if seen.value.is_empty() {
-            lister.record(pods, &seen.key, Read::Local).await?
-        } else {
-            Some(seen)
-        };
-        if let Ok(Some(related)) = search(pod.as_slice())
-            && related.holds(lister).await?
-        {
-            return Ok(Some(related));
-        }
+    if let Some(items) = lister.last_seen_on_node(pods, namespace, node)
+        && let Ok(Some(related)) = search(&items)
+        && related.holds(lister).await?
+    {
+        return Ok(Some(related));
     }
     if let Some(page) = lister.on_node(pods, namespace, node, false).await? {
         return search(&page.items);

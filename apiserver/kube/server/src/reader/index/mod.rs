@@ -17,7 +17,7 @@ use std::sync::{Arc, Weak};
 use futures_channel::{mpsc, oneshot};
 use mainstay_kube_base::catalog::Entry;
 use mainstay_kube_base::limits::LIST_CHUNK_RECORDS;
-use mainstay_kube_base::storage::{Page, Storage, StorageError, Stored};
+use mainstay_kube_base::storage::{Page, StorageError, Stored};
 use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::cache::{Allowance, Size};
 use mainstay_runtime::context::ServerLocal;
@@ -133,16 +133,10 @@ impl Indexes {
         freshness: Freshness,
     ) -> Result<Option<Page>, StorageError> {
         let scope = Scope { prefix: entry.directory(namespace), start: Vec::new() };
-        let page = self.select(entry, &[Term::field(NODE_FIELD, node)], scope, freshness).await?;
-        let Some((mut page, reader)) = page.zip((self.reader)()) else { return Ok(None) };
-        for item in &mut page.items {
-            *item = with_value(&*reader.storage, item, page.revision).await?;
-        }
-        Ok(Some(page))
+        self.select(entry, &[Term::field(NODE_FIELD, node)], scope, freshness).await
     }
 
-    /// What the index for [`on_node`](Self::on_node) has now, which may be stale or incomplete, and may lack
-    /// its values.
+    /// What the index for [`on_node`](Self::on_node) has now, which may be stale or incomplete.
     pub(crate) fn last_seen_on_node(
         &self,
         entry: &Entry,
@@ -157,7 +151,7 @@ impl Indexes {
     }
 
     /// The objects in `scope` that meet one of the terms, preferably a selective one. Builds the
-    /// indexes that it needs. Returns `None` if no index can serve the list. They get their values from [`with_value`].
+    /// indexes that it needs. Returns `None` if no index can serve the list.
     pub(super) async fn select(
         &self,
         entry: &Rc<Entry>,
@@ -229,25 +223,6 @@ impl Indexes {
         let allowance = key.is_limited().then(|| self.table.allowance.clone());
         task::spawn(reader, entry, key.clone(), entries, allowance, lookups, &self.shutdown);
     }
-}
-
-/// An object that an index has returned at `revision`, with its value.
-pub(super) async fn with_value(
-    storage: &dyn Storage,
-    item: &Stored,
-    revision: i64,
-) -> Result<Stored, StorageError> {
-    if !item.value.is_empty() {
-        return Ok(item.clone());
-    }
-    let is_it = |found: &Stored| found.key == item.key && found.revision == item.revision;
-    if let Some(newest) = storage.get_recent(&item.key).await?.0.filter(is_it) {
-        return Ok(newest);
-    }
-    let older = storage.range_recent(&item.key, &item.key, 1, revision).await?.items.pop();
-    older
-        .filter(is_it)
-        .ok_or_else(|| StorageError::Unavailable("an index differs from the store".to_owned()))
 }
 
 pub(crate) static INDEXED_LISTS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);

@@ -200,8 +200,6 @@ impl Index {
     /// Indexes an object, and returns whether it was under the same value before.
     fn put(&mut self, key: &Bytes, value: Bytes, revision: i64) -> Result<bool, Failure> {
         let under = self.value_of(key, value.clone(), revision)?;
-        let value =
-            if self.reader.storage.properties().has_local_reads { Bytes::new() } else { value };
         Ok(under.is_some_and(|under| self.entries.lock().put(&under, key.clone(), value, revision)))
     }
 

@@ -26,7 +26,7 @@ use mainstay_runtime::timer;
 
 use self::start::Start;
 use super::ObjectReader;
-use super::index::{Freshness, Scope, Term, indexed_list, with_value};
+use super::index::{Freshness, Scope, Term, indexed_list};
 use super::read_time::ReadTime;
 use super::selection::Selection;
 use super::versions::count_within;
@@ -142,22 +142,18 @@ impl ListReader {
         };
         let indexes = chunks.reader.indexes.as_ref();
         let is_indexed = indexes.is_some_and(|indexes| indexes.has(&target.entry, &terms));
-        if is_indexed {
-            chunks.read_index(&terms, freshness).await?;
+        if is_indexed && chunks.read_index(&terms, freshness).await? {
+            return Ok(chunks);
         }
-        let mut chunk = chunks.read_first(has_token).await?;
+        let chunk = chunks.read_chunk().await;
+        let chunk = chunk.map_err(|error| chunks.first_error(error, has_token))?;
         let needs_index = !is_indexed
             && start.revision == 0
             && chunk.items.len() + chunk.remaining > SCAN_OBJECTS_MAX;
-        if needs_index && chunks.read_index(&terms, freshness).await? {
-            chunk = chunks.read_first(has_token).await?;
+        if !(needs_index && chunks.read_index(&terms, freshness).await?) {
+            chunks.buffered = Buffered::FirstChunk(chunks.in_version(chunk).await?);
         }
-        chunks.buffered = Buffered::FirstChunk(chunks.in_version(chunk).await?);
         Ok(chunks)
-    }
-
-    async fn read_first(&mut self, has_token: bool) -> Result<Chunk, ApiError> {
-        self.read_chunk().await.map_err(|error| self.first_error(error, has_token))
     }
 
     /// The response to a failure of the first read.
@@ -352,18 +348,8 @@ impl ListReader {
         };
         if let Source::Candidates(all) = &self.source {
             let rest = &all[all.partition_point(|stored| stored.key < self.next_key)..];
-            let mut items = Vec::with_capacity(limit.min(rest.len()));
-            let mut copied_bytes = 0;
-            for candidate in rest.iter().take(limit) {
-                let item = with_value(&*self.reader.storage, candidate, self.revision).await?;
-                copied_bytes += if item.value.is_unique() { item.value.len() } else { 0 };
-                items.push(item);
-                if copied_bytes >= LIST_COPIED_BYTES {
-                    break;
-                }
-            }
-            self.copies.borrow_mut().set(copied_bytes);
-            return Ok(Chunk { remaining: rest.len() - items.len(), items });
+            let (items, after) = rest.split_at(limit.min(rest.len()));
+            return Ok(Chunk { items: items.to_vec(), remaining: after.len() });
         }
         let storage = &self.reader.storage;
         let prefix = self.prefix.as_bytes();
