@@ -338,7 +338,11 @@ fn a_namespace_that_cannot_be_listed_stays() {
          token=$(kubectl create token limited); export KUBECONFIG=data/limited
          kubectl config set-credentials limited --token=$token
          kubectl config set-context --current --user=limited");
-    let printed = server.bench(0, &format!("{KUBE} --duration 1s --kubeconfig data/limited"));
+    let run = format!("{KUBE} --duration 1s --kubeconfig data/limited");
+    let refused = server.bench(1, &run);
+    assert!(refused.contains("hides its size"), "{refused}");
+    server.shell("kubectl create clusterrolebinding metrics --clusterrole=system:monitoring --serviceaccount=default:limited");
+    let printed = server.bench(0, &run);
     assert!(printed.contains("stays, because not all that it holds can be listed"), "{printed}");
     assert!(server.shell("kubectl get namespace mainstay-bench").contains("Active"));
 }

@@ -157,9 +157,10 @@ impl Database {
 pub(super) struct Quotas(Vec<(Gauge, Database)>);
 
 impl Quotas {
-    /// Fails if one has no room for a run, or none is known.
+    /// Fails if one has no room for a run, or its size is hidden from this user.
     pub(super) async fn read(gauges: Vec<Gauge>, in_flight_bytes: u64) -> Result<Quotas, String> {
         let databases = join_all(gauges.iter().map(|gauge| gauge.database(in_flight_bytes))).await;
+        let endpoints = Vec::from_iter(gauges.iter().map(|gauge| gauge.endpoint().clone()));
         let known = Vec::from_iter(
             gauges
                 .into_iter()
@@ -172,9 +173,16 @@ impl Quotas {
             return Err(format!("{} {reason}", gauge.endpoint().authority()));
         }
         if known.is_empty() {
-            return Err("the server does not tell its size and quota, so a run could fill it; \
-                let this user read its status and /metrics"
-                .to_owned());
+            if let Some(endpoint) = endpoints.iter().find(|endpoint| scrape::is_forbidden(endpoint))
+            {
+                let server = endpoint.authority();
+                return Err(format!(
+                    "{server} hides its size, so a run could fill it; let this user get /metrics"
+                ));
+            }
+            eprintln!(
+                "mainstay-bench: the server does not tell its size or quota, so the run may fill it"
+            );
         }
         Ok(Quotas(known))
     }
@@ -233,12 +241,6 @@ mod tests {
             });
             database.obstacle().is_some()
         })
-    }
-
-    #[test]
-    fn a_run_does_not_start_without_a_known_quota() {
-        let refusal = block_on(async { Quotas::read(Vec::new(), 0).await.map(drop) }).unwrap_err();
-        assert!(refusal.contains("does not tell its size"), "{refusal}");
     }
 
     #[test]

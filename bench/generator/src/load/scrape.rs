@@ -63,6 +63,11 @@ pub(crate) fn metrics_page(endpoint: &Endpoint) -> Result<String, String> {
     body(&response).map(str::to_owned)
 }
 
+/// Whether `endpoint` refuses its page to this user.
+pub(crate) fn is_forbidden(endpoint: &Endpoint) -> bool {
+    fetch(endpoint, "/metrics").is_ok_and(|response| status(&response) == Some(403))
+}
+
 /// HTTP/1.0, because etcd serves only gRPC over cleartext HTTP/2, and because it rules out chunks.
 fn fetch(endpoint: &Endpoint, path: &str) -> Result<String, Box<dyn Error>> {
     let authority = endpoint.authority();
@@ -99,8 +104,12 @@ fn exchange(mut stream: impl Read + Write, request: &[u8]) -> Result<String, Box
     }
 }
 
+fn status(response: &str) -> Option<u16> {
+    response.split(' ').nth(1)?.parse().ok()
+}
+
 fn body(response: &str) -> Result<&str, String> {
-    match response.split(' ').nth(1).and_then(|status| status.parse::<u16>().ok()) {
+    match status(response) {
         Some(200) => Ok(response.split_once("\r\n\r\n").unwrap_or_default().1),
         Some(status) => Err(format!("HTTP {status}")),
         None => Err("no HTTP response".to_owned()),
