@@ -122,6 +122,30 @@ fn every_format_opens() {
     }
 }
 
+/// A start may still be refused after the store has opened, and the last release must then open it again.
+#[test]
+fn a_standalone_store_keeps_format_4_until_it_has_written() {
+    let scratch = tempfile::TempDir::new_in(env!("CARGO_TARGET_TMPDIR")).expect("a directory");
+    copy(&fixtures().join("format-4/data"), scratch.path());
+    let path = scratch.path().join("FORMAT");
+    with_store(scratch.path(), 1, false, move |store| {
+        let path = path.clone();
+        async move {
+            let has = |start| fs::read_to_string(&path).expect("FORMAT").starts_with(start);
+            timer::sleep(Duration::from_millis(1200)).await;
+            assert!(has("mainstay-format 4\n"));
+            let deletion = DeleteRange { range: KeyRange::prefix(b"/"), previous: false };
+            store
+                .transact(Transaction::of(Operation::DeleteRange(deletion)))
+                .await
+                .expect("it is done");
+            Wait::EAGER
+                .until_with(timer::sleep, "format 5", async || has("mainstay-format 5\n"))
+                .await;
+        }
+    });
+}
+
 fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("a directory");
     for entry in fs::read_dir(from).expect("a directory") {

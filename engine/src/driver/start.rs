@@ -293,7 +293,7 @@ pub(super) fn replay(
     if !leader.is_clustered() {
         skip_lost_revisions(&mut leader, &shared, reached.revision);
     }
-    upgrade::raise(&upkeep.format, leader.is_clustered());
+    upgrade::raise(&upkeep.format, !leader.is_clustered() && reached.index == 0);
     let cluster_config = cluster_config.map(|config| (config, identity_file));
     let writer = log.writer;
     let newest_index = reached.index;

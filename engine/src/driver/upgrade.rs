@@ -1,7 +1,8 @@
 //! Raises the format of the data directory.
 //!
 //! Format 4 concerns only the member itself, which raises it at its start. Format 5 waits until all members read
-//! it, because snapshots travel. Until then each member can also be rolled back.
+//! it, because snapshots travel. Until then each member can also be rolled back. A server without peers waits for
+//! its first write, so that a start that is refused does not end the rollback.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -22,8 +23,8 @@ const INTERVAL: Duration = Duration::from_millis(500);
 
 /// Raises the format before the server writes. A server on a full disk must still start, so a failure is left
 /// to [`run`].
-pub(super) fn raise(format: &DirectoryFormat, is_clustered: bool) {
-    let density = if is_clustered { Density::Packed } else { Density::Compressed };
+pub(super) fn raise(format: &DirectoryFormat, is_new_and_alone: bool) {
+    let density = if is_new_and_alone { Density::Compressed } else { Density::Packed };
     let _retried = format.enable(density.min(allowed()));
 }
 
@@ -34,10 +35,14 @@ pub(super) async fn run(
     peers: Option<Rc<dyn Transport>>,
 ) {
     let mut last_error: Option<DiskError> = None;
+    let first_revision = core.shared().committed_revision();
     while !format.is_compressed() && !core.snapshots_have_to_stop() {
         sleep(INTERVAL).await;
-        let is_agreed =
-            allowed() == Density::Compressed && all_members_read_it(&core, peers.as_deref()).await;
+        let is_in_use =
+            core.shared().committed_revision() > first_revision || core.members().len() > 1;
+        let is_agreed = is_in_use
+            && allowed() == Density::Compressed
+            && all_members_read_it(&core, peers.as_deref()).await;
         let density = if is_agreed { Density::Compressed } else { Density::Packed.min(allowed()) };
         if format.allows(density) || core.snapshots_have_to_stop() {
             continue;

@@ -12,7 +12,7 @@ use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::wait::Wait;
 
 use crate::support::{
-    files, flip_a_bit_of, get, get_at, id, marked, put, start, try_put, wait_for, wait_for_voters,
+    files, get, get_at, id, marked, put, start, try_put, wait_for, wait_for_voters,
 };
 
 const BLOCK: usize = 4096;
@@ -144,13 +144,29 @@ fn damaged_member_changes_nothing_while_the_others_are_no_quorum() {
     cluster.assert_replicas_equal(revision);
 }
 
-/// Writes `marked(0)`, and enough after it to seal its segment. Returns its revision.
-fn seal_a_segment(address: &str) -> i64 {
+const FIRST_SEGMENT: &str = "member/wal/0000000000000001.log";
+const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
+
+/// Writes `marked(0)`, and enough after it to seal its segment. Returns its revision once that is compressed.
+fn seal_a_segment(address: &str, data: &Path) -> i64 {
+    let has = |name: &str, start: &[u8]| {
+        fs::read(data.join(name)).is_ok_and(|all| all.starts_with(start))
+    };
+    wait_for("format 5", || has("FORMAT", b"mainstay-format 5"));
     let revision = put(address, "old", &marked(0));
     for _ in 0..8 {
         put(address, "filler", &"x".repeat(200_000));
     }
+    wait_for("it is packed", || has(FIRST_SEGMENT, b"MSTYPACK"));
     revision
+}
+
+/// Damages the first compressed piece or block of a file.
+fn damage_compressed(path: &Path) {
+    let bytes = fs::read(path).unwrap();
+    let offset = bytes.array_windows().position(|start| *start == ZSTD_MAGIC).expect("compressed");
+    let file = fs::OpenOptions::new().write(true).open(path).unwrap();
+    file.write_all_at(&[0], offset as u64).unwrap();
 }
 
 #[test]
@@ -158,11 +174,11 @@ fn scrubber_of_a_lone_server_saves_its_state_from_damaged_files() {
     let directory = Directory::new();
     let data = directory.path();
     let server = Mainstay::store(data, &[]);
-    seal_a_segment(&server.etcd);
+    seal_a_segment(&server.etcd, data);
     assert!(server.stop().success());
 
     let server = Mainstay::store(data, &[]);
-    flip_a_bit_of(data, "log", marked(0).as_bytes());
+    damage_compressed(&data.join(FIRST_SEGMENT));
     Wait::SLOW.until("a snapshot is taken", || !with_extension(data, "snap").is_empty());
     wait_for("it is logged", || server.stderr().contains(".log is damaged at byte"));
     let metrics = http::get(&server.etcd, "/metrics").body;
@@ -171,15 +187,13 @@ fn scrubber_of_a_lone_server_saves_its_state_from_damaged_files() {
 
     // From here on only the snapshot has the key.
     let server = Mainstay::store(data, &[]);
-    flip_a_bit_of(data, "snap", marked(0).as_bytes());
-    let value = marked(0);
-    let has_value = |path: &PathBuf| {
-        let bytes = fs::read(path).unwrap_or_default();
-        bytes.windows(value.len()).any(|window| window == value.as_bytes())
-    };
-    Wait::SLOW.until("it is replaced", || with_extension(data, "snap").iter().any(has_value));
+    let [snapshot] = &with_extension(data, "snap")[..] else { panic!("several snapshots") };
+    damage_compressed(snapshot);
+    let damaged = fs::read(snapshot).unwrap();
+    let is_another = |path: &PathBuf| fs::read(path).is_ok_and(|bytes| bytes != damaged);
+    Wait::SLOW.until("it is replaced", || with_extension(data, "snap").iter().any(is_another));
     server.kill();
-    assert_eq!(get(&Mainstay::store(data, &[]).etcd, "old"), Some(value));
+    assert_eq!(get(&Mainstay::store(data, &[]).etcd, "old"), Some(marked(0)));
 }
 
 #[test]
@@ -187,16 +201,18 @@ fn scrubber_of_a_member_fetches_a_damaged_entry() {
     let mut cluster = start(3);
     let (leader, followers) = cluster.roles();
     let member = followers[0];
-    let revision = seal_a_segment(cluster.client(leader));
+    let revision = seal_a_segment(cluster.client(leader), cluster.data(member));
     let last = put(cluster.client(leader), "old", "newer");
     cluster.assert_replicas_equal(last);
     cluster.stop(member);
     cluster.start_member(member);
     cluster.wait_member_healthy(member);
-    flip_a_bit_of(cluster.data(member), "log", marked(0).as_bytes());
+    damage_compressed(&cluster.data(member).join(FIRST_SEGMENT));
     Wait::SLOW.until("it is repaired", || cluster.log(member).contains("repaired entry"));
     assert!(cluster.log(member).contains("scrub: "));
-    assert_eq!(get_at(cluster.client(member), "old", revision).unwrap(), Some(marked(0)));
+    // All entries of the piece are repaired, one after the other.
+    let old = || get_at(cluster.client(member), "old", revision).ok().flatten();
+    wait_for("the old version is readable", || old() == Some(marked(0)));
 }
 
 /// A cluster with these flags, and a stopped follower whose value differs under the same checksums.

@@ -120,7 +120,7 @@ fn leases_are_renewed_through_a_follower_that_is_behind() {
     });
 }
 
-/// A new member rewrites its file `FORMAT` twice. A stall during that stops the whole process, and the
+/// A new member rewrites its file `FORMAT` three times. A stall during that stops the whole process, and the
 /// others take it for a crash.
 fn wait_for_member_format(cluster: &Cluster) {
     wait_for("the directory has the format of a member", || {

@@ -105,7 +105,7 @@ fn a_directory_of_a_newer_program_is_refused() {
     std::fs::write(&format, ours.replace("mainstay-format 5", "mainstay-format 6"))
         .expect("written");
     let output = refusal(directory.path());
-    assert!(output.contains("has format 5") && output.contains("newer"), "{output}");
+    assert!(output.contains("has format 6") && output.contains("newer"), "{output}");
     std::fs::write(&format, ours).expect("written");
     assert_eq!(count(directory.path()), KEYS as i64);
 }

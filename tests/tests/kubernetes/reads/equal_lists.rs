@@ -118,7 +118,10 @@ fn a_list_beyond_the_cache_is_transcoded_once_for_clients_with_and_without_gzip(
     assert!(first.len() > 12 << 20 && first.len().abs_diff(compressed.len()) < 4);
     assert!(first[first.len() - (12 << 20)..] == compressed[compressed.len() - (12 << 20)..]);
     assert_eq!(transcoded(&mut client), OBJECTS);
-    assert_eq!(patch(&mut client, &format!("{MAPS}/m300"), MERGE, &json!({"data": {"b": ""}})).status, 200);
+    assert_eq!(
+        patch(&mut client, &format!("{MAPS}/m300"), MERGE, &json!({"data": {"b": ""}})).status,
+        200
+    );
     list(&mut client, "", PROTOBUF);
     assert!((OBJECTS + 1..OBJECTS + 50).contains(&transcoded(&mut client)));
 }

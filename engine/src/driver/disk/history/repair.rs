@@ -49,7 +49,13 @@ impl HistoryReader {
             {
                 break;
             }
-            decompress(self, &frame.file).map_err(failed)?;
+            let unwritten = |error| {
+                frame.damaged(
+                    offset,
+                    format!("a copy without compression cannot be written: {error}"),
+                )
+            };
+            decompress(self, &frame.file).map_err(unwritten)?;
         }
         Ok(Ok(()))
     }
