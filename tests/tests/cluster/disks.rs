@@ -21,6 +21,7 @@ use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::http;
 use mainstay_tests::process::Mainstay;
+use mainstay_tests::simulation::random::Random;
 use serde_json::json;
 
 use crate::support::{DISK_BYTES, files, get, has_etcdctl, id, put, try_put, wait_for};
@@ -164,6 +165,12 @@ fn raise_nospace(disk: &SmallDisk) {
     assert_eq!(http::get(&server.etcd, "/health").status, 200);
 }
 
+/// Text that takes its whole size on a disk, since it hardly compresses.
+fn noise(bytes: usize) -> String {
+    let mut random = Random::new(1);
+    (0..bytes).map(|_| char::from(b'#' + random.below(92) as u8)).collect()
+}
+
 fn compact(address: &str, revision: i64) {
     let _: CompactionResponse = block_on(async {
         let request = CompactionRequest { revision, physical: false };
@@ -198,7 +205,7 @@ fn delete_and_compact(disk: &SmallDisk) {
         return;
     }
     let data = disk.path().join("data");
-    let value = "x".repeat(1_000_000);
+    let value = noise(1_000_000);
     let server = Mainstay::store(&data, &[]);
     let written =
         (0..200).map_while(|key| try_put(&server.etcd, &format!("k{}", key % 30), &value).ok());
@@ -220,7 +227,7 @@ fn full_follower_is_visible_says_why_it_lags_and_recovers_by_a_compaction() {
 fn fill_follower(disk: &SmallDisk) {
     let data_of = Some((2, disk.path().join("data")));
     let mut cluster = Cluster::start(Options { data_of, ..Options::three(Kind::Mainstay) });
-    let value = "x".repeat(1_000_000);
+    let value = noise(1_000_000);
     let last = (0..130).map(|_| put(cluster.client(0), "a", &value)).max().unwrap();
     wait_for("it says why", || {
         http::get(cluster.client(2), "/readyz").body.contains("its disk has no room")
