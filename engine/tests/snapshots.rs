@@ -4,6 +4,7 @@ mod support;
 
 use std::fs;
 use std::future::Future;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -315,7 +316,7 @@ fn idle_snapshot(name: &str) -> Scratch {
         let directory = Scratch(path.clone());
         async move {
             for number in 0..200 {
-                put(&store, &format!("/keys/{:03}", number % 20), value(number), 0).await;
+                put(&store, &format!("/keys/{:03}", number % 20), noise(number), 0).await;
             }
             let newest = |store: &Store| {
                 let name = format!("{:016x}.snap", store.status().raft_index);
@@ -327,7 +328,7 @@ fn idle_snapshot(name: &str) -> Scratch {
                 more += 1;
                 assert!(more < 100, "no snapshot begins with the newest entry");
                 for number in 0..20 {
-                    put(&store, "/more", value(number), 0).await;
+                    put(&store, "/more", noise(number), 0).await;
                 }
                 // As long as it takes to be idle, and for a snapshot.
                 timer::sleep(Duration::from_millis(1_000)).await;
@@ -339,6 +340,13 @@ fn idle_snapshot(name: &str) -> Scratch {
     // As after a crash of a version without this record, so that only the snapshot shows a loss.
     fs::remove_file(directory.0.join("member/wal/DURABLE")).ok();
     directory
+}
+
+/// It does not compress, so its segments are not packed. A packed one would show a loss by itself.
+fn noise(number: usize) -> Vec<u8> {
+    (0..16_384)
+        .map(|byte| BuildHasherDefault::<DefaultHasher>::new().hash_one((number, byte)) as u8)
+        .collect()
 }
 
 /// Overwrites the first block of the newest entry. A recycled segment also has frames with another number.

@@ -333,9 +333,11 @@ impl<S: SegmentBytes> SegmentBytes for Unpacked<S> {
                 }
                 let payload = frame.offset + HEADER_BYTES as u64;
                 if let Some((source, target)) = overlap(&frame.expanded, payload, &wanted)
-                    && let Some(source) = expanded.as_ref().and_then(|all| all.get(source))
+                    && let Some(rest) = expanded.as_ref().and_then(|all| all.get(source.start..))
                 {
-                    buffer[target].copy_from_slice(source);
+                    // A damaged header may state more than the piece has.
+                    let length = source.len().min(rest.len());
+                    buffer[target][..length].copy_from_slice(&rest[..length]);
                 }
             }
         }

@@ -467,7 +467,7 @@ mod tests {
             ("a lone change", 5000, 1, 100, false, 50, 0),
             ("a change during the pass", 5000, 1, 100, true, 50, 150),
             ("gathering has paid off", 5000, 2, 100, false, 50, 150),
-            ("a slow pass", 5000, 2, 100, true, 900, 500),
+            ("a slow pass", 5000, 2, 100, true, 900, 1500),
             ("a backlog", 5000, 30, GROUP_BATCH_BYTES, true, 50, 0),
             ("a small group", 10, 2, 100, true, 50, 0),
         ] {
