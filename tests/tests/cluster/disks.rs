@@ -218,6 +218,23 @@ fn delete_and_compact(disk: &SmallDisk) {
 }
 
 #[test]
+fn an_idle_store_deletes_its_spares_on_a_small_disk() {
+    let Some(disk) = SmallDisk::of_each_kind("spares on a small disk", 180 << 20).next() else {
+        return;
+    };
+    let data = disk.path().join("data");
+    let server = Mainstay::store(&data, &[]);
+    let has_spare =
+        || files(&data).iter().any(|path| path.extension().is_some_and(|end| end == "spare"));
+    let value = "a".repeat(100_000);
+    wait_for("a packed segment leaves a spare", || {
+        put(&server.etcd, "a", &value);
+        has_spare()
+    });
+    wait_for("it is deleted", || !has_spare());
+}
+
+#[test]
 fn full_follower_is_visible_says_why_it_lags_and_recovers_by_a_compaction() {
     let _exclusive = one_at_a_time();
     SmallDisk::of_each_kind("a follower with a full disk", 100 << 20)

@@ -12,6 +12,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 use std::thread::JoinHandle;
 
 use mainstay_runtime::local::AbortOnPanic;
+use mainstay_runtime::timer::monotonic_ms;
 use mainstay_runtime::timing::background::Kind;
 
 use super::spares::{Files, RETRY_INTERVAL};
@@ -81,6 +82,9 @@ pub(crate) struct Progress {
     /// A segment is being copied, so none may be released, and no other be copied.
     is_shrinking: bool,
     has_stop: bool,
+    /// The end of the WAL at the last look, and the time from which it is idle unless it grows.
+    seen_position: u64,
+    idle_from_ms: u64,
 }
 
 impl Work {
@@ -101,14 +105,25 @@ impl Work {
                 Err(TryRecvError::Empty) => {}
             }
             if !self.release_next() && !self.shrink_next() && !self.progress.has_stop {
+                self.delete_spares_if_idle();
                 match self.commands.recv_timeout(RETRY_INTERVAL) {
-                    // An idle store needs no spares.
-                    Err(RecvTimeoutError::Timeout) => self.files.delete_spares(),
+                    Err(RecvTimeoutError::Timeout) => {}
                     result => return result.ok(),
                 }
             }
         }
         None
+    }
+
+    /// An idle store needs no spares. Commands do not tell: a small disk is measured at every tick.
+    fn delete_spares_if_idle(&mut self) {
+        let position = self.shared.lock().durable_position();
+        let now_ms = monotonic_ms();
+        if replace(&mut self.progress.seen_position, position) != position {
+            self.progress.idle_from_ms = now_ms + RETRY_INTERVAL.as_millis() as u64;
+        } else if now_ms >= self.progress.idle_from_ms {
+            self.files.delete_spares();
+        }
     }
 
     /// Waits until `job` may take a step, and carries out commands meanwhile.
