@@ -72,7 +72,7 @@ impl Entry {
     }
 
     fn bytes(&self) -> usize {
-        let record_bytes = self.record.as_ref().map_or(0, |record| record.key_and_value().len());
+        let record_bytes = self.record.as_ref().map_or(0, |record| record.length());
         COMPARE_CACHE_ENTRY_BYTES + 2 * self.range.start().len() + record_bytes
     }
 }

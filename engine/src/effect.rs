@@ -26,7 +26,7 @@ impl Change {
     pub(crate) fn detach(&mut self, deleted_bytes: &mut usize) {
         let Some(previous) = self.previous.as_mut().filter(|one| one.is_in_place()) else { return };
         if self.record.is_tombstone() {
-            let Some(left) = deleted_bytes.checked_sub(previous.key_and_value().len()) else {
+            let Some(left) = deleted_bytes.checked_sub(previous.length()) else {
                 return;
             };
             *deleted_bytes = left;
@@ -52,14 +52,14 @@ impl Effect {
     pub(crate) fn bytes_with_previous(&self) -> usize {
         const OVERHEAD: usize = 64;
         let previous = self.changes.iter().filter_map(|change| change.previous.as_ref());
-        let bytes = |record: &Record| record.key().len() + record.value().len() + OVERHEAD;
+        let bytes = |record: &Record| record.length() + OVERHEAD;
         self.bytes() + previous.map(bytes).sum::<usize>()
     }
 
     /// Approximate size in memory and in the log.
     pub fn bytes(&self) -> usize {
         const OVERHEAD: usize = 64;
-        let payload = |change: &Change| change.record.key().len() + change.record.value().len();
+        let payload = |change: &Change| change.record.length();
         self.changes.iter().map(|change| payload(change) + OVERHEAD).sum()
     }
 }
@@ -88,7 +88,7 @@ impl Deleted {
     pub(crate) fn new(mut records: Vec<Record>) -> Deleted {
         records.sort_by(|left, right| left.key().cmp(right.key()));
         records.shrink_to_fit();
-        let bytes = records.iter().map(|record| record.key().len() + record.value().len() + 64);
+        let bytes = records.iter().map(|record| record.length() + 64);
         Deleted { bytes: bytes.sum(), records }
     }
 

@@ -8,6 +8,7 @@ pub mod alarms;
 pub mod auth_version;
 pub mod catch_up;
 pub mod cluster;
+mod cold;
 mod compare_cache;
 mod compression;
 mod directories;

@@ -356,6 +356,23 @@ pub(crate) const PEER_HASHES: usize = 4;
 /// How long a member waits for a peer's hash: enough for millions of keys on a busy member.
 pub(crate) const PEER_HASH_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// The values that may become cold. A smaller one would save little, and LZ4 reaches back no further into its base.
+pub(crate) const COLD_VALUE_BYTES: RangeInclusive<usize> = 1 << 10..=u16::MAX as usize;
+
+/// Values become cold only in a store with this many live bytes, or with this part of its budget if that is less.
+/// Reading one takes a microsecond for each 5 KB, which the memory of a smaller store is not worth.
+pub(crate) const COLD_LIVE_BYTES: u64 = 64 << 20;
+pub(crate) const COLD_BUDGET_PARTS: u64 = 32;
+
+/// How long a value stays plain at least, and so the shortest pause between two sweeps. A pod starts within it.
+pub(crate) const COLD_AFTER: Duration = Duration::from_secs(5);
+
+/// The pause is also this many times what the last sweep has computed.
+pub(crate) const COLD_PAUSE_FACTOR: u32 = 30;
+
+/// The keys that a sweep takes from a shard at once: some tens of microseconds under its lock.
+pub(crate) const COLD_SLICE_KEYS: usize = 512;
+
 /// zstd's level for packed segments and snapshots. Higher ones gain nothing on Kubernetes objects.
 pub(crate) const COMPRESSION_LEVEL: i32 = 1;
 

@@ -38,7 +38,7 @@ fn growth_bytes(transaction: &Transaction, view: &impl View) -> Option<usize> {
     let of_operation = |operation: &Operation| match operation {
         Operation::Put(put) => {
             let old = view.newest(&put.key).filter(|record| !record.is_tombstone())?;
-            Some(put.value.len().saturating_sub(old.value().len()))
+            Some(put.value.len().saturating_sub(old.value_length()))
         }
         Operation::Transaction(nested) => growth_bytes(nested, view),
         Operation::Range(_) | Operation::Past(_) | Operation::DeleteRange(_) => Some(0),

@@ -271,6 +271,9 @@ pub enum Message {
         slice: snapshot::Slice,
     },
 
+    /// From core 0 to a shard: other forms of its records.
+    Forms(Vec<crate::cold::Form>),
+
     /// From the coordinator to a shard.
     Gather(Gather),
     Gathered {

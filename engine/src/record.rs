@@ -4,12 +4,13 @@ pub(crate) mod chunk;
 pub(crate) mod packer;
 mod row;
 
+use std::borrow::Cow;
 use std::fmt;
 
 use bytes::Bytes;
 use chunk::Chunk;
+use row::{Cold, Metadata, RowRef};
 pub(crate) use row::{FOREIGN_TAG, has_foreign_tag};
-use row::{Metadata, RowRef};
 
 /// The store's revision: a counter over all changes. A fresh store is at revision 1, as etcd's is.
 pub type Revision = i64;
@@ -23,7 +24,8 @@ pub type LeaseId = i64;
 /// One version of one key, or the tombstone that ended it.
 ///
 /// A record is immutable and reference counted across cores. Metadata, key and value are a single
-/// allocation, or stay in the snapshot data that they were loaded with.
+/// allocation, or stay in the snapshot data that they were loaded with. A cold record's value is
+/// compressed, and is expanded each time that it is read.
 #[derive(Clone)]
 #[repr(transparent)]
 pub struct Record(RowRef);
@@ -40,7 +42,7 @@ impl Eq for Record {}
 impl fmt::Debug for Record {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let key = self.key().escape_ascii();
-        let value = self.value().escape_ascii();
+        let value = self.value().escape_ascii().to_string();
         write!(formatter, "Record(\"{key}\" = \"{value}\", {:?})", self.0.metadata())
     }
 }
@@ -90,7 +92,7 @@ impl Record {
 
     /// Copies this record to an allocation of its own.
     pub(crate) fn unshare(&mut self) {
-        self.0 = RowRef::new(self.0.metadata(), self.key(), self.value());
+        self.0 = RowRef::new(self.0.metadata(), self.key(), &self.value());
     }
 
     /// Like [`new`](Record::new), from key and value already concatenated.
@@ -133,8 +135,65 @@ impl Record {
     }
 
     /// The key followed by the value.
-    pub(crate) fn key_and_value(&self) -> &[u8] {
+    pub(crate) fn key_and_value(&self) -> Cow<'_, [u8]> {
+        self.expanded_after(self.key()).map_or(Cow::Borrowed(self.0.data()), Cow::Owned)
+    }
+
+    /// The same without a copy, for a record that is not cold.
+    pub(crate) fn stored_key_and_value(&self) -> &[u8] {
+        assert!(!self.is_cold());
         self.0.data()
+    }
+
+    /// The length of the key and the value.
+    #[inline]
+    pub fn length(&self) -> usize {
+        self.0.cold().map_or(self.0.data().len(), |cold| self.0.key_length() + cold.value_length)
+    }
+
+    #[inline]
+    pub fn value_length(&self) -> usize {
+        self.length() - self.0.key_length()
+    }
+
+    /// The same version, with its value compressed against that of `base`, which must be live and not cold.
+    pub(crate) fn compressed_against(&self, base: &Record) -> Record {
+        assert!(!self.is_tombstone() && !base.is_tombstone() && !base.is_cold());
+        let value = self.value();
+        let compressed = lz4_flex::block::compress_with_dict(&value, &base.value());
+        let cold = Cold { base: base.0.clone(), value_length: value.len() };
+        Record(RowRef::on_heap(self.0.metadata(), Some(cold), self.key(), &compressed))
+    }
+
+    /// Whether each use of the value makes a copy.
+    #[inline]
+    pub fn is_cold(&self) -> bool {
+        self.0.cold().is_some()
+    }
+
+    /// The record that a cold one is compressed against, and whether nothing else refers to that.
+    pub(crate) fn base(&self) -> Option<(Record, bool)> {
+        let base = &self.0.cold()?.base;
+        let is_orphan = base.is_unique();
+        Some((Record(base.clone()), is_orphan))
+    }
+
+    /// The length of the value as it is stored.
+    pub(crate) fn stored_value_length(&self) -> usize {
+        self.stored_value().len()
+    }
+
+    /// `prefix` followed by the value, if that is compressed.
+    #[inline]
+    fn expanded_after(&self, prefix: &[u8]) -> Option<Vec<u8>> {
+        let Cold { base, value_length } = self.0.cold()?;
+        let mut bytes = vec![0; prefix.len() + value_length];
+        let (start, value) = bytes.split_at_mut(prefix.len());
+        start.copy_from_slice(prefix);
+        let [compressed, dictionary] = [&self.0, base].map(|row| &row.data()[row.key_length()..]);
+        let length = lz4_flex::block::decompress_into_with_dict(compressed, value, dictionary);
+        assert_eq!(length.ok(), Some(*value_length), "a value in memory is damaged");
+        Some(bytes)
     }
 
     /// Prefetches the metadata and, on the heap, a key of typical length.
@@ -167,19 +226,24 @@ impl Record {
 
     /// The value; empty for a tombstone.
     #[inline]
-    pub fn value(&self) -> &[u8] {
+    pub fn value(&self) -> Cow<'_, [u8]> {
+        self.expanded_after(&[]).map_or(Cow::Borrowed(self.stored_value()), Cow::Owned)
+    }
+
+    #[inline]
+    fn stored_value(&self) -> &[u8] {
         &self.0.data()[self.0.key_length()..]
     }
 
-    /// The value as shared bytes that keep this record alive: nothing is copied.
+    /// The value as shared bytes that keep this record alive. Only a cold one is copied.
     pub fn value_bytes(&self) -> Bytes {
         struct Value(Record);
         impl AsRef<[u8]> for Value {
             fn as_ref(&self) -> &[u8] {
-                self.0.value()
+                self.0.stored_value()
             }
         }
-        Bytes::from_owner(Value(self.clone()))
+        self.expanded_after(&[]).map_or_else(|| Bytes::from_owner(Value(self.clone())), Bytes::from)
     }
 
     /// The revision at which the key was last created; 0 for a tombstone.
@@ -216,7 +280,7 @@ mod tests {
     fn a_record_returns_its_fields() {
         let record = Record::new(b"key", b"value", 3, 7, 2, 9);
         assert_eq!(record.key(), b"key");
-        assert_eq!(record.value(), b"value");
+        assert_eq!(record.value()[..], *b"value");
         assert_eq!(record.value_bytes(), Bytes::from_static(b"value"));
         assert_eq!(
             (record.create_revision(), record.mod_revision(), record.version(), record.lease()),
@@ -238,7 +302,7 @@ mod tests {
         assert_eq!(placeholder, Record::tombstone(b"key", PLACEHOLDER_REVISION));
         for (mut tombstone, (revision, is_shared)) in tombstones.into_iter().zip(revisions) {
             assert_eq!(tombstone, Record::tombstone(b"key", revision));
-            assert_eq!(tombstone.key_and_value(), b"key");
+            assert_eq!(tombstone.key_and_value()[..], *b"key");
             assert_eq!(tombstone.deleted_value_bytes(), if is_shared { 5 } else { 0 });
             tombstone.unshare();
             assert_eq!(tombstone, Record::tombstone(b"key", revision));
@@ -247,10 +311,28 @@ mod tests {
     }
 
     #[test]
+    fn a_cold_record_reads_as_before_and_keeps_its_base_while_anything_refers_to_it() {
+        let value = |last: u8| Vec::from_iter((0..=255).chain([last]));
+        let base = Record::new(b"a", &value(1), 2, 2, 1, 0);
+        let plain = Record::new(b"b", &value(2), 3, 7, 2, 9);
+        let cold = plain.compressed_against(&base);
+        assert!(cold.is_cold() && cold.stored_value_length() < 40);
+        assert_eq!(cold.base(), Some((base.clone(), false)));
+        let tombstone = cold.deleted_at(8);
+        assert_eq!((&cold, cold.length(), cold.value_bytes()), (&plain, 258, plain.value_bytes()));
+        assert_eq!(cold.key_and_value(), plain.key_and_value());
+        drop(cold);
+        assert!(!tombstone.is_cold() && tombstone == Record::tombstone(b"b", 8));
+        assert!(!base.0.is_unique());
+        drop(tombstone);
+        assert!(base.0.is_unique());
+    }
+
+    #[test]
     fn an_empty_value_is_not_a_tombstone() {
         assert!(!Record::new(b"k", b"", 1, 1, 1, 0).is_tombstone());
         let gone = Record::tombstone(b"k", 5);
         assert!(gone.is_tombstone());
-        assert_eq!((gone.key(), gone.value(), gone.mod_revision()), (&b"k"[..], &b""[..], 5));
+        assert_eq!((gone.key(), &*gone.value(), gone.mod_revision()), (&b"k"[..], &b""[..], 5));
     }
 }

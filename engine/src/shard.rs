@@ -283,6 +283,10 @@ impl Shard {
         self.mvcc.compact_slice(max_keys)
     }
 
+    pub(crate) fn replace_forms(&mut self, forms: Vec<crate::cold::Form>) {
+        forms.into_iter().for_each(|form| self.mvcc.replace_form(form));
+    }
+
     /// Copies some records out of sparse snapshot chunks. Returns whether it is done.
     pub(crate) fn relocate_slice(&mut self) -> bool {
         const KEYS: u32 = 512;

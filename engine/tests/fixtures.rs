@@ -84,7 +84,7 @@ async fn describe(store: &Store) -> String {
                 record.mod_revision(),
                 record.version(),
                 record.lease(),
-                record.value().len(),
+                record.value_length(),
                 record.value().first().copied().unwrap_or_default(),
             )
             .expect("memory");

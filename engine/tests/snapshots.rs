@@ -452,9 +452,9 @@ fn lease_traffic_is_released_without_a_compaction() {
     // The second start has to fall back on an older snapshot.
     for _ in 0..2 {
         on_core_0(&directory, 2, NEVER, |store| async move {
-            assert_eq!(everything(&store, 2).await[0].value(), b"old");
+            assert_eq!(everything(&store, 2).await[0].value()[..], *b"old");
             let current = everything(&store, 0).await.remove(0);
-            assert_eq!(current.value(), b"new");
+            assert_eq!(current.value()[..], *b"new");
             assert_eq!(store.leases().await.expect("leases"), [current.lease()]);
             let range = KeyRange::prefix(b"/");
             let previous = false;

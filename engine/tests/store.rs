@@ -103,7 +103,7 @@ async fn write(store: &Store, key: &str, value: &str) -> i64 {
 async fn read(store: &Store, range: KeyRange) -> Vec<(String, String)> {
     let response = store.range(RangeRequest::new(range)).await.expect("a range");
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).expect("text");
-    response.records.iter().map(|record| (text(record.key()), text(record.value()))).collect()
+    response.records.iter().map(|record| (text(record.key()), text(&record.value()))).collect()
 }
 
 fn single(key: &str) -> KeyRange {
@@ -233,7 +233,7 @@ fn an_optimistic_update_succeeds_once() {
         let second = second.expect("a transaction");
         assert_eq!((first.succeeded, second.succeeded), (true, false));
         let OperationResponse::Range(found) = &second.responses[0] else { panic!("a range") };
-        assert_eq!(found.records[0].value(), b"1");
+        assert_eq!(found.records[0].value()[..], *b"1");
         assert_eq!(second.revision, first.revision, "it shows what it depends on");
     });
 }
@@ -326,7 +326,7 @@ fn previous_values_from_the_log_come_in_bounded_batches() {
             assert!((1..=12).contains(&batch.events.len()), "{} events", batch.events.len());
             assert_eq!(batch.revision, batch.events.last().unwrap().record.mod_revision());
             let previous = batch.events.iter().flat_map(|event| &event.previous);
-            lengths.extend(previous.map(|record| record.value().len()));
+            lengths.extend(previous.map(|record| record.value_length()));
         }
         assert!(lengths.into_iter().eq(1_000_000..1_000_000 + KEYS));
     });
@@ -558,7 +558,10 @@ fn very_many_keys_end_at_one_revision_while_others_go_on() {
             assert_eq!((events.events.len(), events.revision >= after), (100, true));
             for event in &events.events {
                 assert!(event.record.is_tombstone() && event.record.mod_revision() == after);
-                assert_eq!(event.previous.as_ref().map(|record| record.value()), Some(&b"x"[..]));
+                assert_eq!(
+                    event.previous.as_ref().map(|record| record.value()).as_deref(),
+                    Some(&b"x"[..])
+                );
             }
             *done.borrow_mut() = true;
         });

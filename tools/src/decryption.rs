@@ -34,18 +34,18 @@ impl Decryptor<'_> {
 
     pub(crate) fn decrypt<'r>(&self, record: &'r Record) -> Result<Cow<'r, [u8]>, String> {
         if !record.value().starts_with(ENCRYPTED) {
-            return Ok(record.value().into());
+            return Ok(record.value());
         }
         let path = self.path.ok_or("give the server's --encryption-provider-config")?;
         let invalid = |reason: &str| format!("{}: {reason}", path.display());
         let loaded = self.loaded.get_or_init(|| load(path)).as_ref().map_err(|it| invalid(it))?;
         for providers in &loaded.providers {
-            let mut opened = providers.open(record.value(), record.key());
+            let mut opened = providers.open(&record.value(), record.key());
             if let Ok(Opened::Asks(request)) = opened {
-                let kms = providers.kms(record.value()).expect("it has asked");
+                let kms = providers.kms(&record.value()).expect("it has asked");
                 let service = loaded.services.iter().find(|it| it.kms.name == kms.name);
                 learn_key(service.expect("each KMS provider has one"), request)?;
-                opened = providers.open(record.value(), record.key());
+                opened = providers.open(&record.value(), record.key());
             }
             if let Ok(Opened::Value { value, .. }) = opened
                 && is_encoded(&value)

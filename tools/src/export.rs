@@ -1,5 +1,6 @@
 //! `mainstayctl export`: writes the data as an etcd snapshot file, for `etcdctl snapshot restore`.
 
+use std::borrow::Cow;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -129,7 +130,7 @@ impl KeyVersion for Version {
     fn key(&self) -> &[u8] {
         self.0.key()
     }
-    fn value(&self) -> &[u8] {
+    fn value(&self) -> Cow<'_, [u8]> {
         self.0.value()
     }
     fn create_revision(&self) -> i64 {

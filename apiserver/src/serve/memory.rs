@@ -68,7 +68,7 @@ pub(super) fn start(data: Option<(Store, i64)>, shares_process: bool) {
         };
         Some((store, QuotaPolicy::new(budget_bytes, most_bytes)))
     });
-    spawn_local(enforce(budget_bytes, data, measure));
+    spawn_local(enforce(budget_bytes, data, measure, shares_process));
     spawn_local(release_when_idle());
 }
 
@@ -76,6 +76,7 @@ async fn enforce(
     budget_bytes: u64,
     mut data: Option<(Store, QuotaPolicy)>,
     measure: impl Fn() -> u64,
+    shares_process: bool,
 ) {
     let mut level = Level::Normal;
     loop {
@@ -94,9 +95,12 @@ async fn enforce(
             let reserved_for_deletion_bytes =
                 deletion_reserve_bytes(store.live_keys(), budget_bytes);
             policy.derived_bytes = derived_charge_bytes(derived::held_bytes() as u64, budget_bytes);
-            store.set_memory_quota(
-                policy.update(used_bytes + reserved_for_deletion_bytes, live_bytes),
-            );
+            // A restart loads all values whole, so what cold ones save is no room for more data.
+            let whole_bytes = memory::allocated_bytes()
+                .filter(|_| !shares_process)
+                .map_or(0, |bytes| bytes as u64 + store.saved_bytes());
+            let needed_bytes = used_bytes.max(whole_bytes) + reserved_for_deletion_bytes;
+            store.set_memory_quota(policy.update(needed_bytes, live_bytes));
             match (was_reached, policy.is_reached) {
                 (false, true) => tracing::error!(
                     live_bytes,

@@ -155,7 +155,7 @@ fn size_hint(item: &Item) -> usize {
 }
 
 fn effect_size_hint(effect: &Effect) -> usize {
-    effect.changes.iter().map(|change| change.record.key_and_value().len() + 32).sum()
+    effect.changes.iter().map(|change| change.record.length() + 32).sum()
 }
 
 pub(crate) fn put_effect(payload: &mut impl Sink, effect: &Effect, revision_before: Revision) {
@@ -175,7 +175,7 @@ pub(crate) fn put_effect(payload: &mut impl Sink, effect: &Effect, revision_befo
         put_varint(payload, (effect.revision - record.create_revision()) as u64);
         put_varint(payload, record.version() as u64);
         put_signed(payload, record.lease());
-        put_bytes(payload, record.value());
+        put_bytes(payload, &record.value());
     }
 }
 

@@ -7,6 +7,7 @@ use super::compaction_queue::CompactionQueue;
 use super::order::Order;
 use super::relocation::Relocation;
 use super::version::{Entries, Handle, Left, Superseded, Versions, Visible};
+use crate::cold::Form;
 use crate::directories::ShardDirectories;
 use crate::error::StoreError;
 use crate::hash_index::{HashIndex, HashIndexBuilder};
@@ -27,6 +28,8 @@ pub struct Usage {
     pub versions: usize,
     /// Bytes of the keys and values of all versions.
     pub version_bytes: usize,
+    /// The part of those that cold values do not take.
+    pub saved_bytes: usize,
 }
 
 /// Multi-version state: each key's newest version, committed or not, and the older ones that are
@@ -58,7 +61,8 @@ pub struct Mvcc {
 impl Usage {
     pub(super) fn count_out(&mut self, record: &Record) {
         self.versions -= 1;
-        self.version_bytes -= bytes(record);
+        self.version_bytes -= record.length();
+        self.saved_bytes -= saved_bytes(record);
     }
 }
 
@@ -70,11 +74,16 @@ impl Mvcc {
 
     /// The memory of the live records with the index, and that of older versions and tombstones.
     pub(crate) fn memory_bytes(&self) -> (usize, usize) {
-        let Usage { live_keys, live_bytes, versions, version_bytes } = self.usage;
+        let Usage { live_keys, live_bytes, versions, version_bytes, saved_bytes } = self.usage;
         let index =
             self.entries.len() * size_of::<(Versions, Handle)>() + self.hashes.allocated_bytes();
         let live = live_bytes + live_keys * Record::header_bytes();
-        (live + index, (version_bytes + versions * Record::header_bytes()).saturating_sub(live))
+        let old = (version_bytes + versions * Record::header_bytes()).saturating_sub(live);
+        // Nearly all cold versions are live.
+        (
+            live.saturating_sub(saved_bytes) + index,
+            old.saturating_sub(saved_bytes.saturating_sub(live)),
+        )
     }
 
     /// The newest version of a key, committed or not, unless it is deleted.
@@ -143,6 +152,15 @@ impl Mvcc {
         self.count_superseded(&before);
         self.note_change(revision, handle, retained || tombstone);
         Some(before)
+    }
+
+    /// Replaces a key's newest version by another form of it, unless the key has changed meanwhile.
+    pub(crate) fn replace_form(&mut self, Form { old, new }: Form) {
+        let handle = self.handle_of(old.key(), placement::hash(old.key()));
+        if let Some(handle) = handle.filter(|&handle| self.entries.get(handle).newest().is(&old)) {
+            self.usage.saved_bytes = self.usage.saved_bytes + saved_bytes(&new) - saved_bytes(&old);
+            self.entries.get_mut(handle).replace_form(new);
+        }
     }
 
     /// Restores a new key from a snapshot: its newest version or tombstone, and the previous
@@ -286,21 +304,22 @@ impl Mvcc {
 
     pub(super) fn count_in(&mut self, record: &Record) {
         self.usage.versions += 1;
-        self.usage.version_bytes += bytes(record);
+        self.usage.version_bytes += record.length();
+        self.usage.saved_bytes += saved_bytes(record);
         self.count_newest(record);
     }
 
     fn count_newest(&mut self, record: &Record) {
         if !record.is_tombstone() {
             self.usage.live_keys += 1;
-            self.usage.live_bytes += bytes(record);
+            self.usage.live_bytes += record.length();
         }
     }
 
     pub(super) fn count_superseded(&mut self, record: &Record) {
         if !record.is_tombstone() {
             self.usage.live_keys -= 1;
-            self.usage.live_bytes -= bytes(record);
+            self.usage.live_bytes -= record.length();
         }
     }
 }
@@ -323,8 +342,8 @@ pub(crate) fn check_revision(
     Ok(())
 }
 
-fn bytes(record: &Record) -> usize {
-    record.key().len() + record.value().len()
+fn saved_bytes(record: &Record) -> usize {
+    record.value_length() - record.stored_value_length()
 }
 
 /// Inserts in revision order, which is usually at or near the end.

@@ -384,6 +384,6 @@ fn compare(target: SortTarget, left: &Record, right: &Record) -> Ordering {
         SortTarget::Version => left.version().cmp(&right.version()),
         SortTarget::Create => left.create_revision().cmp(&right.create_revision()),
         SortTarget::Mod => left.mod_revision().cmp(&right.mod_revision()),
-        SortTarget::Value => left.value().cmp(right.value()),
+        SortTarget::Value => left.value().cmp(&right.value()),
     }
 }

@@ -175,7 +175,7 @@ pub(crate) fn holds_for(compare: &Compare, record: Option<&Record>) -> bool {
         CompareTarget::Mod(revision) => number(Record::mod_revision).cmp(revision),
         CompareTarget::Lease(lease) => number(Record::lease).cmp(lease),
         CompareTarget::Value(value) => match record {
-            Some(record) => record.value().cmp(&value[..]),
+            Some(record) => record.value()[..].cmp(value),
             None => return false,
         },
     };
@@ -293,7 +293,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
         let response = build_response(request, records, count, self.revision);
         // The response will have a copy of each record.
         let value_bytes =
-            |record: &Record| if request.keys_only { 0 } else { record.value().len() };
+            |record: &Record| if request.keys_only { 0 } else { record.value_length() };
         let bytes =
             |record: &Record| RESPONSE_RECORD_BYTES + record.key().len() + value_bytes(record);
         allocation::charge(response.records.iter().map(bytes).sum());
@@ -327,7 +327,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
         let revision = self.take_revision();
         let value = match &current {
             Some(current) if put.ignore_value => current.value(),
-            _ => &put.value[..],
+            _ => put.value[..].into(),
         };
         let lease = match &current {
             Some(current) if put.ignore_lease => current.lease(),
@@ -336,7 +336,7 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
         let (create_revision, version) = current
             .as_ref()
             .map_or((revision, 1), |current| (current.create_revision(), current.version() + 1));
-        let record = Record::new(&put.key, value, create_revision, revision, version, lease);
+        let record = Record::new(&put.key, &value, create_revision, revision, version, lease);
         self.written.push(Change { record, previous: base });
         current.filter(|_| put.previous)
     }

@@ -149,6 +149,11 @@ impl Versions {
         self.newest.is_in_place()
     }
 
+    /// Replaces the newest version by an equal one.
+    pub(super) fn replace_form(&mut self, record: Record) {
+        self.newest = record;
+    }
+
     /// Makes `record`, which must not be older, the only version and returns the previous one.
     pub(super) fn replace(&mut self, record: Record) -> Record {
         assert!(self.older.is_empty() && self.newest.mod_revision() <= record.mod_revision());

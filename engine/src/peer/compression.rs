@@ -10,15 +10,11 @@ use zstd::stream::raw::{
 };
 
 use super::{PeerMessage, limits};
+use crate::cold::is_harmless;
 use crate::log::raw::RawBatch;
 use crate::message::Request;
 use crate::request::{CompareTarget, KeyRange, Operation, Transaction};
 use crate::sequencer::{LogEntry, revisions};
-
-/// Other programs' keys may hold anything. The word also covers custom resources that stand for Secrets.
-fn is_harmless(key: &[u8]) -> bool {
-    key.starts_with(b"/registry/") && !key.windows(6).any(|word| word == b"secret")
-}
 
 pub(super) fn may_compress(message: &PeerMessage) -> bool {
     match message {

@@ -94,7 +94,7 @@ mod tests {
             assert!(*record == Record::new(&key, &value, 2, 5, 3, number as i64), "{number}");
         }
         let packed = records.iter().filter(|record| record.is_in_place());
-        assert!(packed.map(|record| record.value().len()).sum::<usize>() > 2 * chunk::CAPACITY);
+        assert!(packed.map(|record| record.value_length()).sum::<usize>() > 2 * chunk::CAPACITY);
         assert!(!records.iter().any(Record::is_in_sparse_chunk));
     }
 

@@ -5,6 +5,8 @@
 //!
 //! A reference with the tag `DELETED` reads as the tombstone that ends the row's version. So a deletion
 //! allocates nothing, however many keys it has.
+//!
+//! A [cold](crate::cold) row is on the heap, and has a [`Cold`] between itself and its data.
 #![allow(unsafe_code)] // a tagged, reference-counted pointer
 
 use std::alloc::{self, Layout};
@@ -57,7 +59,19 @@ struct Row {
     deleted_after: AtomicU32,
 }
 
+/// What a row needs to expand its value.
+#[repr(C)]
+pub(super) struct Cold {
+    /// A live row that is not cold. Its value is the dictionary.
+    pub(super) base: RowRef,
+    pub(super) value_length: usize,
+}
+
 const _: () = assert!(size_of::<Row>() == 56 && align_of::<Row>() > TAGS);
+const _: () = assert!(align_of::<Cold>() <= align_of::<Row>());
+
+/// The `data_offset` of a heap row that is not cold.
+const PLAIN_DATA_OFFSET: i32 = (size_of::<Row>() - offset_of!(Row, data_offset)) as i32;
 
 /// A shared reference to an immutable row. `key_length <= data_length`, and the data lies in the
 /// same allocation or chunk.
@@ -69,8 +83,8 @@ unsafe impl Send for RowRef {}
 // SAFETY: as for `Send`.
 unsafe impl Sync for RowRef {}
 
-fn heap_layout(data_length: u32) -> Layout {
-    let size = size_of::<Row>() + data_length as usize;
+fn heap_layout(data_length: u32, is_cold: bool) -> Layout {
+    let size = size_of::<Row>() + usize::from(is_cold) * size_of::<Cold>() + data_length as usize;
     Layout::from_size_align(size, align_of::<Row>()).expect("4 GiB fit the address space")
 }
 
@@ -79,25 +93,35 @@ pub(super) fn packed_bytes(data_length: usize) -> usize {
     (size_of::<Row>() + data_length).next_multiple_of(align_of::<Row>())
 }
 
-/// Writes a row with one reference, followed by its data.
+/// Writes a row with one reference, followed by `cold` and its data.
 ///
 /// # Safety
-/// `start` must be aligned for a row, and be valid for writing it, the key and the value, which
+/// `start` must be aligned for a row, and be valid for writing it, `cold`, the key and the value, which
 /// together must be below 4 GiB.
 // SAFETY: guaranteed by the caller, as described above.
-unsafe fn write(start: NonNull<u8>, metadata: Metadata, key: &[u8], value: &[u8]) {
+unsafe fn write(
+    start: NonNull<u8>,
+    metadata: Metadata,
+    cold: Option<Cold>,
+    key: &[u8],
+    value: &[u8],
+) {
+    let cold_bytes = cold.as_ref().map_or(0, size_of_val);
     let row = Row {
         metadata,
         references: AtomicU64::new(1),
         key_length: key.len() as u32,
-        data_offset: (size_of::<Row>() - offset_of!(Row, data_offset)) as i32,
+        data_offset: PLAIN_DATA_OFFSET + cold_bytes as i32,
         data_length: (key.len() + value.len()) as u32,
         deleted_after: AtomicU32::new(0),
     };
     // SAFETY: guaranteed by the caller.
     unsafe {
         start.cast().write(row);
-        let data = start.add(size_of::<Row>()).as_ptr();
+        if let Some(cold) = cold {
+            start.add(size_of::<Row>()).cast().write(cold);
+        }
+        let data = start.add(size_of::<Row>() + cold_bytes).as_ptr();
         data.copy_from_nonoverlapping(key.as_ptr(), key.len());
         data.add(key.len()).copy_from_nonoverlapping(value.as_ptr(), value.len());
     }
@@ -106,13 +130,24 @@ unsafe fn write(start: NonNull<u8>, metadata: Metadata, key: &[u8], value: &[u8]
 impl RowRef {
     /// Copies a key and a value to the heap.
     pub(super) fn new(metadata: Metadata, key: &[u8], value: &[u8]) -> RowRef {
+        RowRef::on_heap(metadata, None, key, value)
+    }
+
+    /// With `cold`, the value is compressed.
+    #[inline]
+    pub(super) fn on_heap(
+        metadata: Metadata,
+        cold: Option<Cold>,
+        key: &[u8],
+        value: &[u8],
+    ) -> RowRef {
         let data_length = u32::try_from(key.len() + value.len()).expect("a record is below 4 GiB");
-        let layout = heap_layout(data_length);
+        let layout = heap_layout(data_length, cold.is_some());
         // SAFETY: the layout is not empty.
         let start = NonNull::new(unsafe { alloc::alloc(layout) });
         let start = start.unwrap_or_else(|| alloc::handle_alloc_error(layout));
-        // SAFETY: the new allocation is aligned for the row and holds it, the key and the value.
-        unsafe { write(start, metadata, key, value) };
+        // SAFETY: the new allocation is aligned for the row and holds it, `cold`, the key and the value.
+        unsafe { write(start, metadata, cold, key, value) };
         RowRef(start)
     }
 
@@ -134,7 +169,7 @@ impl RowRef {
         // SAFETY: the row is aligned and within the chunk, and the caller owns its bytes.
         let start = unsafe {
             let start = chunk.data().add(offset);
-            write(start, metadata, key, value);
+            write(start, metadata, None, key, value);
             start
         };
         RowRef(start.map_addr(|address| address | IN_PLACE))
@@ -177,6 +212,25 @@ impl RowRef {
     fn row(&self) -> &Row {
         // SAFETY: this reference keeps the row alive, and every constructor aligns it.
         unsafe { &*self.start().cast() }
+    }
+
+    /// Where the row has its [`Cold`], also if this is a tombstone.
+    #[inline]
+    fn cold_pointer(&self) -> Option<*mut Cold> {
+        let is_cold = !self.is_in_place() && self.row().data_offset != PLAIN_DATA_OFFSET;
+        is_cold.then(|| self.start().wrapping_add(size_of::<Row>()).cast())
+    }
+
+    /// `None` unless this is a live version whose value is compressed.
+    #[inline]
+    pub(super) fn cold(&self) -> Option<&Cold> {
+        // SAFETY: `write` has put it there, and it is immutable while the row has a reference.
+        self.cold_pointer().filter(|_| !self.is_deleted()).map(|cold| unsafe { &*cold })
+    }
+
+    /// Whether this is the only reference to a heap row.
+    pub(super) fn is_unique(&self) -> bool {
+        !self.is_in_place() && self.row().references.load(Ordering::Relaxed) == 1
     }
 
     /// This reference's chunk, which must only be dropped together with the reference.
@@ -249,7 +303,7 @@ impl RowRef {
         unsafe { std::slice::from_raw_parts(self.start().offset(offset), row.data_length as usize) }
     }
 
-    /// The key followed by the value.
+    /// The key followed by the value, as that is stored.
     #[inline]
     pub(super) fn data(&self) -> &[u8] {
         if self.is_deleted() { &self.stored()[..self.key_length()] } else { self.stored() }
@@ -279,9 +333,15 @@ impl Drop for RowRef {
             drop(ManuallyDrop::into_inner(chunk));
         } else if self.row().references.fetch_sub(1, Ordering::Release) == 1 {
             fence(Ordering::Acquire);
-            let layout = heap_layout(self.row().data_length);
-            // SAFETY: this was the last reference, and `new` allocated the row with this layout.
-            unsafe { alloc::dealloc(self.start(), layout) };
+            let cold = self.cold_pointer();
+            let layout = heap_layout(self.row().data_length, cold.is_some());
+            // SAFETY: this was the last reference, and `on_heap` allocated the row with this layout.
+            unsafe {
+                if let Some(cold) = cold {
+                    cold.drop_in_place();
+                }
+                alloc::dealloc(self.start(), layout);
+            }
         }
     }
 }

@@ -2,10 +2,25 @@
 
 use super::write::collect::Collecting;
 use super::{GlobalRequestId, Outbox, Output, Replica};
+use crate::cold::Form;
 use crate::message::{Message, Response};
 use crate::watch::Summary;
 
 impl Replica {
+    /// Passes the results of a sweep to the owners of their keys.
+    pub(crate) fn distribute_forms(&mut self, mut forms: Vec<Form>, out: &mut Output) {
+        while let Some(owner) = forms.first().map(|form| self.placement.owner_of(form.old.key())) {
+            let own = forms
+                .extract_if(.., |form| self.placement.owner_of(form.old.key()) == owner)
+                .collect();
+            if owner == self.core {
+                self.shard.replace_forms(own);
+            } else {
+                self.send(owner, Message::Forms(own), out);
+            }
+        }
+    }
+
     pub(super) fn handle(&mut self, from: usize, message: Message, now_ms: u64, out: &mut Output) {
         match message {
             Message::Evaluate { request_id, transaction, epoch } => {
@@ -41,6 +56,7 @@ impl Replica {
             Message::SliceTaken { request_id, slice } => {
                 self.respond(request_id, Ok(Response::SnapshotSlice(slice)), out);
             }
+            Message::Forms(forms) => self.shard.replace_forms(forms),
             Message::Gather(gather) => {
                 if self.hold(&gather) {
                     self.collect(Collecting::new(gather), out);

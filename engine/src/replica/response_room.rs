@@ -98,7 +98,7 @@ pub(super) fn check_kept_values(
 fn kept_bytes(transaction: &Transaction, view: &impl View) -> usize {
     let of_operation = |operation: &Operation| match operation {
         Operation::Put(put) if put.ignore_value => {
-            view.newest(&put.key).map_or(0, |record| record.value().len())
+            view.newest(&put.key).map_or(0, |record| record.value_length())
         }
         Operation::Transaction(nested) => kept_bytes(nested, view),
         _ => 0,

@@ -107,7 +107,7 @@ impl Encoder {
         let record = &entry.record;
         let ascends = self.last.as_ref().is_none_or(|last| last.key() < record.key());
         assert!(ascends, "the keys of a run ascend");
-        let length = record.key_and_value().len();
+        let length = record.length();
         self.footer.records += 1;
         if !record.is_tombstone() {
             self.footer.live_bytes += length as u64;
@@ -187,7 +187,12 @@ impl Encoder {
         }
         let entries = std::mem::take(&mut self.entries);
         self.entries_bytes = 0;
-        let rows = entries.iter().map(RecordRow::of).collect();
+        let joined = Vec::from_iter(entries.iter().map(|entry| entry.record.key_and_value()));
+        let rows = entries
+            .iter()
+            .zip(&joined)
+            .map(|(entry, joined)| RecordRow::of(entry, joined))
+            .collect();
         let payload = archive(&RecordRows { rows });
         let first_key = entries[0].record.key();
         let mut compressor = self.compressor.take();
@@ -274,7 +279,7 @@ mod tests {
             stated in prop::option::of(prop_oneof![1..3000_u32, any::<u32>()]),
         ) {
             let entry = Settled { record: Record::new(b"k", &[7; 2000], 2, 2, 1, 0), previous: 0 };
-            let payload = archive(&RecordRows { rows: vec![RecordRow::of(&entry)] });
+            let payload = archive(&RecordRows { rows: vec![RecordRow::of(&entry, &entry.record.key_and_value())] });
             let mut stored = Compressor::default().compress(&payload).unwrap().to_vec();
             if let Some((at, bits)) = change {
                 let at = at % stored.len();

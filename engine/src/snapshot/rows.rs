@@ -99,7 +99,7 @@ pub(super) struct DirectoryRows<'a> {
 }
 
 impl<'a> RecordRow<'a> {
-    pub(super) fn of(entry: &'a Settled) -> RecordRow<'a> {
+    pub(super) fn of(entry: &Settled, joined: &'a [u8]) -> RecordRow<'a> {
         let record = &entry.record;
         RecordRow {
             create_revision: record.create_revision(),
@@ -108,7 +108,7 @@ impl<'a> RecordRow<'a> {
             lease: record.lease(),
             previous: entry.previous,
             key_length: record.key().len() as u32,
-            joined: record.key_and_value(),
+            joined,
         }
     }
 }

@@ -189,5 +189,5 @@ fn previous_bytes(batch: &Batch) -> usize {
 
 /// A record's approximate size in memory or on the wire.
 pub(crate) fn bytes_of_record(record: &Record) -> usize {
-    64 + record.key().len() + record.value().len()
+    64 + record.length()
 }

@@ -1,6 +1,7 @@
 //! Imports from every kind of source: constructed databases, and servers with TLS, with users or
 //! without snapshot support.
 
+use std::borrow::Cow;
 use std::path::Path;
 
 use bytes::Bytes;
@@ -22,8 +23,8 @@ impl KeyVersion for Version {
     fn key(&self) -> &[u8] {
         &self.0.key
     }
-    fn value(&self) -> &[u8] {
-        &self.0.value
+    fn value(&self) -> Cow<'_, [u8]> {
+        Cow::Borrowed(&self.0.value)
     }
     fn create_revision(&self) -> i64 {
         self.0.create_revision

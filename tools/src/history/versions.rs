@@ -171,7 +171,7 @@ impl Versions<'_> {
             self.candidates.entry((origin.history, key.clone())).or_default().add(record);
         }
         let created = record.create_revision();
-        let bytes = record.value().len();
+        let bytes = record.value_length();
         self.list.push(Version { origin, revision, created, change, key, bytes });
     }
 

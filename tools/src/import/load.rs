@@ -138,8 +138,8 @@ impl Loaded {
         } else {
             self.versions += 1;
         }
-        self.settings.observe(record.key(), record.value());
-        staging.observe(record.key(), record.value());
+        self.settings.observe(record.key(), &record.value());
+        staging.observe(record.key(), &record.value());
     }
 
     /// Adds the outcomes of the requests that only etcd's WAL has, each with its index.

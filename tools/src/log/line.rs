@@ -105,7 +105,7 @@ pub(super) fn item_text(item: &Item) -> Vec<String> {
                     record.create_revision(),
                     record.version(),
                     record.lease(),
-                    record.value().len()
+                    record.value_length()
                 )
             };
             effect.changes.iter().map(|one| change(&one.record)).collect()
@@ -140,7 +140,7 @@ pub(super) fn item_json(item: &Item) -> Value {
                     change["createRevision"] = record.create_revision().into();
                     change["version"] = record.version().into();
                     change["lease"] = record.lease().into();
-                    change["valueBytes"] = record.value().len().into();
+                    change["valueBytes"] = record.value_length().into();
                 }
                 change
             };

@@ -3,6 +3,7 @@
 //! It holds the newest version of every key at one revision, and the leases. All of it is in memory
 //! once.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
@@ -103,8 +104,8 @@ impl KeyVersion for Version {
     fn key(&self) -> &[u8] {
         &self.0.key
     }
-    fn value(&self) -> &[u8] {
-        &self.0.value
+    fn value(&self) -> Cow<'_, [u8]> {
+        Cow::Borrowed(&self.0.value)
     }
     fn create_revision(&self) -> i64 {
         self.0.create_revision

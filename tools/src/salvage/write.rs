@@ -56,7 +56,7 @@ pub(super) fn write(
     records.sort_unstable_by(|left, right| {
         (left.mod_revision(), left.key()).cmp(&(right.mod_revision(), right.key()))
     });
-    records.iter().for_each(|record| staging.observe(record.key(), record.value()));
+    records.iter().for_each(|record| staging.observe(record.key(), &record.value()));
     for id in records.iter().map(Record::lease) {
         if id != 0 && leases.insert(id) {
             let lease = Lease { id, ttl: REPLACEMENT_LEASE_SECONDS, remaining_ttl: 0 };

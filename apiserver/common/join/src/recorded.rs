@@ -14,7 +14,7 @@ pub fn prefix() -> String {
 /// What the members have recorded.
 pub async fn of_members(store: &Store) -> Result<Vec<Record>, StoreError> {
     let stored = store.range(RangeRequest::new(KeyRange::prefix(prefix().as_bytes()))).await?;
-    Ok(stored.records.iter().filter_map(|it| Record::decode(it.value())).collect())
+    Ok(stored.records.iter().filter_map(|it| Record::decode(&it.value())).collect())
 }
 
 const FORMAT: u32 = 1;

@@ -1,6 +1,7 @@
 //! Writes an etcd database and reads it back: `database KEYS VALUE_BYTES FILE`. Used for benchmarks
 //! and as input for `mainstayctl import`.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::io::Write;
 use std::sync::Arc;
@@ -22,8 +23,8 @@ impl KeyVersion for Version {
     fn key(&self) -> &[u8] {
         self.key.as_bytes()
     }
-    fn value(&self) -> &[u8] {
-        &self.value
+    fn value(&self) -> Cow<'_, [u8]> {
+        Cow::Borrowed(&self.value)
     }
     fn create_revision(&self) -> i64 {
         self.revision

@@ -141,6 +141,9 @@ fn compare(compare: Compare) -> Result<store::Compare, EtcdError> {
 /// Converts one version of a key.
 pub(super) fn key_value(record: &Record, keys_only: bool) -> KeyValue {
     mainstay_request::step();
+    if record.is_cold() && !keys_only {
+        mainstay_request::reserve(record.value_length());
+    }
     KeyValue {
         key: Bytes::copy_from_slice(record.key()),
         create_revision: record.create_revision(),

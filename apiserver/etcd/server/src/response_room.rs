@@ -114,7 +114,8 @@ async fn check_reads(
     });
     collect_puts(transaction, &mut puts);
     let status = store.status();
-    let store_bytes = status.live_bytes as usize
+    // Any value may be cold.
+    let store_bytes = 2 * status.live_bytes as usize
         + status.keys as usize * RESPONSE_RECORD_BYTES
         + puts.iter().map(|(_, bytes)| bytes).sum::<usize>();
     let most_bytes = intervals * store_bytes + keys * store_bytes.min(server.options.request_bytes);
@@ -142,7 +143,9 @@ async fn check_reads(
         };
         let records = found.map_err(from_store)?.records;
         let size = move |one: Record| {
-            RESPONSE_RECORD_BYTES + one.key().len() + if keys_only { 0 } else { one.value().len() }
+            // A cold value is expanded before it is encoded.
+            let values = if keys_only { 0 } else { 1 + usize::from(one.is_cold()) };
+            RESPONSE_RECORD_BYTES + one.key().len() + values * one.value_length()
         };
         let is_large = records.len() > INLINE_ITEMS;
         bytes += by_size(is_large, move || records.into_iter().map(size).sum::<usize>()).await?;

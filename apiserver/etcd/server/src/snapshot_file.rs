@@ -3,6 +3,7 @@
 //! The file holds the latest version of every key at one revision, marked as compacted up to it.
 //! Only references to the versions are held, and the file is built a piece at a time.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -99,8 +100,11 @@ impl KeyVersion for Version {
     fn key(&self) -> &[u8] {
         self.0.key()
     }
-    fn value(&self) -> &[u8] {
+    fn value(&self) -> Cow<'_, [u8]> {
         self.0.value()
+    }
+    fn value_length(&self) -> usize {
+        self.0.value_length()
     }
     fn create_revision(&self) -> i64 {
         self.0.create_revision()

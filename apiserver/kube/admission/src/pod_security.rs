@@ -257,8 +257,8 @@ async fn violations_in(
     let mut total = 0;
     loop {
         let page = request.lister.page(entry, namespace, &start, CHUNK).await?;
-        for stored in &page.items {
-            let pod = request.lister.object(entry, stored)?;
+        for item in &page.items {
+            let pod = request.lister.object(entry, &item.load())?;
             if settings.exempts_class(pod.get("spec").unwrap_or(&Value::Null)) {
                 continue;
             }
@@ -272,14 +272,12 @@ async fn violations_in(
             }
         }
         let is_late = timer::monotonic_ms() > deadline_ms;
-        let more = page.items.last().filter(|_| page.remaining > 0);
-        let Some(last) = more else { break };
+        let Some(next) = page.next_key() else { break };
         if is_late {
             total += page.remaining;
             break;
         }
-        start = last.key.to_vec();
-        start.push(0);
+        start = next;
     }
     for pod in same_controller {
         if findings.checked >= CHECKED_PODS || timer::monotonic_ms() > deadline_ms {

@@ -156,7 +156,8 @@ impl<F: Fn(Event<'_>)> Follower<'_, F> {
                 self.left_out.doubt();
             }
             informer::Event::Listed(items) => {
-                for stored in items {
+                for item in items {
+                    let stored = item.into_stored();
                     let object = lister.decode_in_turn(&mut pacer, entry, &stored).await?;
                     if self.admits(&stored, &object) {
                         let namespace = object::namespace(&object);

@@ -8,6 +8,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_request::Section;
@@ -102,8 +103,8 @@ pub trait Lister {
         build: bool,
     ) -> Listed<'a, Option<Page>>;
 
-    /// What that index has now, without waiting. Records may be stale or missing.
-    fn last_seen_on_node(&self, entry: &Entry, namespace: &str, node: &str) -> Option<Vec<Stored>>;
+    /// The keys that that index has now, without waiting. They may be stale or incomplete.
+    fn last_seen_on_node(&self, entry: &Entry, namespace: &str, node: &str) -> Option<Vec<Bytes>>;
 
     /// Passes every record of a directory to `each`, as of one linearizable read, and returns its revision.
     /// No conversion webhook is called.
@@ -277,8 +278,8 @@ impl dyn Lister + '_ {
         // Tenants can make these many and wide.
         let decoding = pin!(async {
             let mut objects = Vec::with_capacity(page.items.len());
-            for stored in &page.items {
-                objects.push(self.any_object(entry, stored).await?);
+            for item in &page.items {
+                objects.push(self.any_object(entry, &item.load()).await?);
             }
             Ok(objects)
         });

@@ -78,7 +78,7 @@ pub async fn slices(
 ) -> Result<Vec<Object>, ApiError> {
     let entry = entry(lister, "discovery.k8s.io", "endpointslices")?;
     let page = lister.page(&entry, namespace, b"", 0).await?;
-    let decoded = page.items.iter().filter_map(|stored| lister.decode(&entry, stored).ok());
+    let decoded = page.items.iter().filter_map(|item| lister.decode(&entry, &item.load()).ok());
     let mut slices: Vec<Object> = decoded.collect();
     slices.retain(|slice| {
         let labels = object::labels(slice);

@@ -132,8 +132,8 @@ async fn reconcile_endpoints(
     let found: Vec<(String, i64)> = items
         .iter()
         .map(|item| {
-            let key = String::from_utf8_lossy(&item.key);
-            (key[folder.len().min(key.len())..].to_owned(), item.revision)
+            let key = String::from_utf8_lossy(item.key());
+            (key[folder.len().min(key.len())..].to_owned(), item.revision())
         })
         .collect();
     let live = observer.live(&found, timer::monotonic_ms());

@@ -129,7 +129,8 @@ async fn first_dependent(
     let mut start = Vec::new();
     loop {
         let page = records.range(&directory, &start, DEPENDENT_PAGE_RECORDS, Read::Local).await?;
-        for stored in &page.items {
+        for item in &page.items {
+            let stored = &item.load();
             mainstay_request::steps(stored.value.len() / 1024);
             if finder.find(&stored.value).is_none() {
                 continue;
@@ -139,9 +140,9 @@ async fn first_dependent(
                 return Ok(Some(object::name(&found).to_owned()));
             }
         }
-        match page.items.last() {
-            Some(last) if page.remaining > 0 => start = [&last.key[..], b"\0"].concat(),
-            _ => return Ok(None),
+        match page.next_key() {
+            Some(next) => start = next,
+            None => return Ok(None),
         }
     }
 }

@@ -325,7 +325,8 @@ impl Manager {
         match event {
             informer::Event::Listing | informer::Event::Synced => {}
             informer::Event::Listed(items) => {
-                for one in &items {
+                for item in &items {
+                    let one = item.load();
                     self.notice(WatchEvent::read(&one.key, Some(&one.value), None), one.revision);
                 }
             }

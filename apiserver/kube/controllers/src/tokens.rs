@@ -129,11 +129,11 @@ async fn queue_namespace(manager: &Manager, target: &Target) -> Result<Next, Api
         .records()
         .range(&directory, b"", 0, Read::Quorum)
         .await?;
-    let concerned = page.items.iter().filter(|stored| may_have(&stored.value, ACCOUNT_TYPE));
+    let concerned = page.items.iter().filter(|item| may_have(&item.load().value, ACCOUNT_TYPE));
     let task = |key: &str| {
         let name = key.strip_prefix(&directory)?;
         Some(Task::new(Controller::AccountToken, format!("{}/{name}", target.namespace)))
     };
-    manager.add(concerned.filter_map(|stored| task(std::str::from_utf8(&stored.key).ok()?)));
+    manager.add(concerned.filter_map(|item| task(std::str::from_utf8(item.key()).ok()?)));
     Ok(Next::Done)
 }

@@ -45,7 +45,7 @@ pub(in crate::serve) async fn read_store(store: &Store) -> StoredTrust {
     let mut stored = StoredTrust::default();
     for key in storage_keys() {
         if let Ok((Some(record), _)) = store.get(key.as_bytes(), true).await {
-            stored.observe(key.as_bytes(), record.value());
+            stored.observe(key.as_bytes(), &record.value());
         }
     }
     stored

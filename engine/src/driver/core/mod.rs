@@ -1,10 +1,11 @@
 //! Drives one core's replica and carries out its output.
 //!
 //! `requests` come from this core's tasks, `exchange` connects the cores, `shard_reads` and
-//! `lookups` serve reads, `watchers` wait for events, `log` runs on core 0, and `background` does
+//! `lookups` serve reads, `watchers` wait for events, `log` and `cooling` run on core 0, and `background` does
 //! the rest.
 
 mod background;
+mod cooling;
 mod exchange;
 mod log;
 mod lookups;
@@ -215,6 +216,9 @@ impl CoreState {
         spawn_local(Rc::clone(self).resume_work());
         spawn_local(Rc::clone(self).compact());
         spawn_local(Rc::clone(self).relocate());
+        if self.number == 0 {
+            spawn_local(Rc::clone(self).cool());
+        }
         spawn_local(Rc::clone(self).work());
         spawn_local(Rc::clone(self).serve_lookups());
         // WAL replay may have restored versions that were already compacted.

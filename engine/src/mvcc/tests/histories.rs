@@ -237,7 +237,7 @@ impl Pair {
             self.read(keys);
         }
         let newest = self.model.at(self.model.revision());
-        let bytes = |record: &Record| record.key().len() + record.value().len();
+        let bytes = |record: &Record| record.length();
         let usage = self.mvcc.usage();
         assert_eq!(usage.live_keys, newest.len(), "seed {}", self.seed);
         assert_eq!(usage.live_bytes, newest.values().map(bytes).sum::<usize>());
@@ -262,7 +262,7 @@ impl Pair {
         self.model.compacted = self.committed;
         while !self.mvcc.compact_slice(7) {}
         self.compare_everything(keys);
-        let Usage { live_keys, live_bytes, versions, version_bytes } = self.mvcc.usage();
+        let Usage { live_keys, live_bytes, versions, version_bytes, .. } = self.mvcc.usage();
         assert_eq!((versions, version_bytes), (live_keys, live_bytes), "seed {}", self.seed);
         let everything = KeyRange::From(Bytes::new());
         assert_eq!(self.mvcc.newest_in(&everything).count(), live_keys, "seed {}", self.seed);

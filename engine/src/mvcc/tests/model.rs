@@ -113,7 +113,7 @@ impl Run<'_> {
             }
             CompareTarget::Mod(r) => compare_with(compare.comparison, &record.mod_revision(), r),
             CompareTarget::Lease(l) => compare_with(compare.comparison, &record.lease(), l),
-            CompareTarget::Value(v) => compare_with(compare.comparison, record.value(), &v[..]),
+            CompareTarget::Value(v) => compare_with(compare.comparison, &*record.value(), &v[..]),
         })
     }
 
@@ -133,7 +133,9 @@ impl Run<'_> {
                 let kept = before.as_ref();
                 let record = Record::new(
                     &put.key,
-                    kept.filter(|_| put.ignore_value).map_or(&put.value[..], |r| r.value()),
+                    &kept
+                        .filter(|_| put.ignore_value)
+                        .map_or(put.value.clone(), |r| r.value_bytes()),
                     kept.map_or(new_revision, |record| record.create_revision()),
                     new_revision,
                     kept.map_or(0, |record| record.version()) + 1,
@@ -203,7 +205,7 @@ impl Run<'_> {
                     SortTarget::Version => left.version().cmp(&right.version()),
                     SortTarget::Create => left.create_revision().cmp(&right.create_revision()),
                     SortTarget::Mod => left.mod_revision().cmp(&right.mod_revision()),
-                    SortTarget::Value => left.value().cmp(right.value()),
+                    SortTarget::Value => left.value().cmp(&right.value()),
                 }
             });
         }

@@ -115,7 +115,12 @@ fn value_at(mvcc: &Mvcc, key: &[u8], revision: Revision) -> Vec<u8> {
 
 fn values(records: &[Record]) -> Vec<(&str, &str)> {
     let text = |bytes| std::str::from_utf8(bytes).expect("the tests write text");
-    records.iter().map(|record| (text(record.key()), text(record.value()))).collect()
+    records
+        .iter()
+        .map(|record| {
+            (text(record.key()), text(&record.stored_key_and_value()[record.key().len()..]))
+        })
+        .collect()
 }
 
 fn range_of(response: &OperationResponse) -> &RangeResponse {
@@ -314,10 +319,10 @@ fn ignore_value_and_ignore_lease_keep_what_is_there() {
     store.run(vec![put_with_lease("k", 8)]);
     store.run(vec![Operation::Put(Put { ignore_lease: true, ..a_put("k", "w") })]);
     let record = store.mvcc.newest(b"k").expect("it was put");
-    assert_eq!((record.value(), record.lease(), record.version()), (&b"w"[..], 8, 2));
+    assert_eq!((&*record.value(), record.lease(), record.version()), (&b"w"[..], 8, 2));
     store.run(vec![Operation::Put(Put { ignore_value: true, lease: 6, ..a_put("k", "") })]);
     let record = store.mvcc.newest(b"k").expect("it was put");
-    assert_eq!((record.value(), record.lease(), record.version()), (&b"w"[..], 6, 3));
+    assert_eq!((&*record.value(), record.lease(), record.version()), (&b"w"[..], 6, 3));
     // A put without `ignore_lease` detaches the key from its lease.
     store.run(vec![put("k", "z")]);
     assert_eq!(store.mvcc.newest(b"k").map(Record::lease), Some(0));
@@ -325,7 +330,7 @@ fn ignore_value_and_ignore_lease_keep_what_is_there() {
     let keep = Operation::Put(Put { ignore_value: true, ..a_put("k", "") });
     assert_eq!(store.refuse(vec![delete(single("k")), keep.clone()]), StoreError::KeyNotFound);
     store.run(vec![delete(single("k")), put("k", "again"), keep]);
-    assert_eq!(store.mvcc.newest(b"k").map(Record::value), Some(&b"again"[..]));
+    assert_eq!(store.mvcc.newest(b"k").map(Record::value).as_deref(), Some(&b"again"[..]));
 }
 
 #[test]
@@ -341,7 +346,8 @@ fn previous_is_what_the_operation_found() {
         let OperationResponse::Put { previous } = &response.responses[0] else {
             panic!("{response:?}")
         };
-        let value = previous.as_ref().map(|record| record.value());
+        let value = previous.as_ref().map(Record::value_bytes);
+        let value = value.as_deref();
         assert_eq!(value, expected.map(str::as_bytes));
     }
 }
@@ -434,7 +440,9 @@ fn a_change_carries_the_version_before_the_transaction() {
     let before: Vec<_> = evaluation
         .changes
         .iter()
-        .map(|change| change.previous.as_ref().map(|record| record.value()))
+        .map(|change| {
+            change.previous.as_ref().map(Record::stored_key_and_value).map(|all| &all[1..])
+        })
         .collect();
     assert_eq!(before, [Some(&b"again"[..]), Some(b"again"), Some(b"again"), None]);
 }
@@ -482,7 +490,7 @@ fn what_is_evicted_is_looked_up() {
     {
         assert_eq!(store.mvcc.get_at(key.as_bytes(), revision), expected, "{key} at {revision}");
     }
-    assert_matches!(store.mvcc.get_at(b"a", 5), Visible::Live(record) if record.value() == b"va");
+    assert_matches!(store.mvcc.get_at(b"a", 5), Visible::Live(record) if record.value()[..] == *b"va");
     store.mvcc.evict(7);
     assert!(!store.mvcc.evict_slice(1) && store.mvcc.evict_slice(9));
     for (key, revision, expected) in

@@ -9,7 +9,7 @@ use crate::record::Record;
 #[derive(Debug)]
 enum Content {
     Bytes(Bytes),
-    /// Its key followed by its value.
+    /// Its key followed by its value. It is not cold.
     Record(Record),
 }
 
@@ -37,8 +37,10 @@ impl Contents {
     }
 
     pub(super) fn add_record(&mut self, record: &Record) {
-        if !record.key_and_value().is_empty() {
-            self.bytes += record.key_and_value().len();
+        if record.is_cold() {
+            self.add(&record.key_and_value().into_owned().into());
+        } else if record.length() > 0 {
+            self.bytes += record.length();
             self.list.push(Content::Record(record.clone()));
         }
     }
@@ -50,7 +52,7 @@ impl Contents {
     pub(super) fn get(&self, position: usize) -> &[u8] {
         match &self.list[position] {
             Content::Bytes(bytes) => bytes,
-            Content::Record(record) => record.key_and_value(),
+            Content::Record(record) => record.stored_key_and_value(),
         }
     }
 }

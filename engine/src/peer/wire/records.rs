@@ -26,7 +26,7 @@ pub(super) fn row(record: &Record, contents: &mut Contents) -> RecordRow {
         version: record.version(),
         lease: record.lease(),
         key: record.key().len() as u32,
-        value: record.value().len() as u32,
+        value: record.value_length() as u32,
     }
 }
 

@@ -24,7 +24,7 @@ impl StateHash {
     pub(crate) fn add(&mut self, record: &Record) {
         let numbers = [
             record.key().len() as i64,
-            record.value().len() as i64,
+            record.value_length() as i64,
             record.create_revision(),
             record.mod_revision(),
             record.version(),
@@ -32,7 +32,7 @@ impl StateHash {
         ];
         numbers.iter().for_each(|number| self.state.update(&number.to_le_bytes()));
         self.state.update(record.key());
-        self.state.update(record.value());
+        self.state.update(&record.value());
     }
 
     pub(crate) fn value(&self) -> u64 {

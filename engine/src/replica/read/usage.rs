@@ -40,7 +40,7 @@ impl UsageByPrefix {
         }
         if let Some(last) = self.open.last_mut() {
             last.keys += 1;
-            last.bytes += (key.len() + record.value().len()) as u64;
+            last.bytes += (key.len() + record.value_length()) as u64;
         }
     }
 

@@ -214,7 +214,7 @@ fn assign_to_record(record: &mut Record, revision: Revision) {
         let created = if created == PLACEHOLDER_REVISION { revision } else { created };
         let version = record.version();
         let lease = record.lease();
-        Record::new(record.key(), record.value(), created, revision, version, lease)
+        Record::new(record.key(), &record.value(), created, revision, version, lease)
     };
 }
 

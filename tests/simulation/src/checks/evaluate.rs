@@ -108,7 +108,7 @@ impl State<'_> {
             .map_or((self.revision, 1), |record| (record.create_revision(), record.version() + 1));
         let existing = before.as_ref();
         let value = match existing.filter(|_| put.ignore_value) {
-            Some(record) => record.value(),
+            Some(record) => &record.value_bytes(),
             None => &put.value,
         };
         let lease = existing.filter(|_| put.ignore_lease).map_or(put.lease, Record::lease);
@@ -152,7 +152,7 @@ fn one_holds(compare: &Compare, record: Option<&Record>) -> bool {
         CompareTarget::Mod(target) => number(Record::mod_revision).cmp(target),
         CompareTarget::Lease(target) => number(Record::lease).cmp(target),
         CompareTarget::Value(target) => match record {
-            Some(record) => record.value().cmp(&target[..]),
+            Some(record) => record.value()[..].cmp(target),
             None => return false,
         },
     };

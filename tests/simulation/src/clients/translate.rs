@@ -127,7 +127,7 @@ fn versions(records: &[Record]) -> Vec<Version> {
 pub(crate) fn version(record: &Record) -> Version {
     Version {
         key: Bytes::copy_from_slice(record.key()),
-        value: Bytes::copy_from_slice(record.value()),
+        value: Bytes::copy_from_slice(&record.value()),
         create_revision: record.create_revision(),
         mod_revision: record.mod_revision(),
         version: record.version(),

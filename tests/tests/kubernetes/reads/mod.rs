@@ -1,5 +1,6 @@
 //! Lists and watches.
 
+mod cold_values;
 mod equal_lists;
 mod history;
 mod indexes;

@@ -69,7 +69,7 @@ impl Index {
         }
         let numbers =
             [record.create_revision(), record.mod_revision(), record.version(), record.lease()];
-        self.0.insert(record.key().into(), Entry::new(record.value(), numbers));
+        self.0.insert(record.key().into(), Entry::new(&record.value(), numbers));
         false
     }
 

@@ -243,7 +243,7 @@ impl Follower<'_> {
         // Removing large files later would add to the downtime.
         workspace::remove(&staging.scratch())?;
         self.workspace.next()?;
-        let observe = |record: &Record| staging.observe(record.key(), record.value());
+        let observe = |record: &Record| staging.observe(record.key(), &record.value());
         LiveCopy::open(&staging.data(), observe).map_err(|error| match error {
             DiskError::Log(_) | DiskError::NoLog { .. } | DiskError::BadFormat { .. } => {
                 Stop::Outdated(format!("the copy is damaged ({error})"))

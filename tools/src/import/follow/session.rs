@@ -227,7 +227,7 @@ impl<'a> Session<'a> {
             )));
         }
         let (effect, bytes) = self.partial.get_or_insert((Effect { revision, changes: vec![] }, 0));
-        *bytes += record.key().len() + record.value().len() + 64;
+        *bytes += record.length() + 64;
         if *bytes > REVISION_BYTES_MAX {
             return Err(Stop::Outdated(format!("revision {revision} is too large for the WAL")));
         }

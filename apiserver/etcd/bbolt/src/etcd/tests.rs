@@ -1,5 +1,6 @@
 //! Round-trip tests, and tests that damaged input yields only errors.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -22,8 +23,8 @@ impl KeyVersion for Stored {
     fn key(&self) -> &[u8] {
         &self.0.key
     }
-    fn value(&self) -> &[u8] {
-        &self.0.value
+    fn value(&self) -> Cow<'_, [u8]> {
+        Cow::Borrowed(&self.0.value)
     }
     fn create_revision(&self) -> i64 {
         self.0.create_revision

@@ -1,5 +1,6 @@
 //! Streams a database that etcd can start from.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use prost::Message;
@@ -18,7 +19,11 @@ pub const STORAGE_VERSION: &str = "3.6.0";
 /// Access to one version of one key.
 pub trait KeyVersion {
     fn key(&self) -> &[u8];
-    fn value(&self) -> &[u8];
+    fn value(&self) -> Cow<'_, [u8]>;
+    /// The plan of a file needs only this, which may be cheaper.
+    fn value_length(&self) -> usize {
+        self.value().len()
+    }
     fn create_revision(&self) -> i64;
     fn mod_revision(&self) -> i64;
     /// 0 for a deletion.
@@ -275,7 +280,7 @@ pub(super) fn key_value_bytes(version: &impl KeyVersion) -> usize {
     let number =
         |(_, value): (u8, i64)| if value == 0 { 0 } else { 1 + encoded_len_varint(value as u64) };
     let numbers: usize = numbers(version).into_iter().map(number).sum();
-    bytes(version.key().len()) + bytes(version.value().len()) + numbers
+    bytes(version.key().len()) + bytes(version.value_length()) + numbers
 }
 
 /// Encodes a `KeyValue` without an intermediate copy of the value.
@@ -285,7 +290,7 @@ pub(super) fn write_key_value(version: &impl KeyVersion, out: &mut Vec<u8>) {
     write_number(create, out);
     write_number(modified, out);
     write_number(count, out);
-    write_bytes(5, version.value(), out);
+    write_bytes(5, &version.value(), out);
     write_number(lease, out);
 }
 

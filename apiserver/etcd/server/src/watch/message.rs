@@ -103,7 +103,7 @@ pub(super) fn may_exceed(events: &[Event], limit: usize) -> bool {
     /// An upper bound on the numbers, tags and lengths of a record or a message header.
     const AROUND_BYTES: usize = 128;
     let records = events.iter().flat_map(|event| event.previous.iter().chain([&event.record]));
-    let bytes = records.map(|record| AROUND_BYTES + record.key().len() + record.value().len());
+    let bytes = records.map(|record| AROUND_BYTES + record.length());
     AROUND_BYTES + bytes.sum::<usize>() > limit
 }
 

@@ -17,7 +17,7 @@ use mainstay_json::{Value, json};
 use mainstay_kube_base::catalog::Entry;
 use mainstay_kube_base::lister::{Lister, Read, Records, View};
 use mainstay_kube_base::random::Random;
-use mainstay_kube_base::storage::{SharedKey, SideWrite, Stored, keys};
+use mainstay_kube_base::storage::{PageItem, SharedKey, SideWrite, Stored, keys};
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_resources::address_range::{AddressRange, ServiceRanges};
@@ -85,8 +85,8 @@ struct ServiceCidr {
 
 async fn service_cidrs(allocator: &Allocator, read: Read) -> Result<Vec<ServiceCidr>, ApiError> {
     let page = allocator.records.range(&keys::directory("servicecidrs", ""), b"", 0, read).await?;
-    let read = |stored| {
-        let object = allocator.records.decode_stored(stored)?;
+    let read = |item: &PageItem| {
+        let object = allocator.records.decode_stored(&item.load())?;
         let name = object::name(&object).to_owned();
         Ok(ServiceCidr { name, ranges: ranges_of(&object), is_ready: is_ready(&object) })
     };

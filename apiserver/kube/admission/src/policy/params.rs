@@ -138,8 +138,8 @@ async fn select(
     loop {
         let page = lister.page(&target.entry, &target.namespace, &start, CHUNK).await;
         let page = page.map_err(|error| error.to_string())?;
-        for stored in &page.items {
-            let object = lister.object(&target.entry, stored);
+        for item in &page.items {
+            let object = lister.object(&target.entry, &item.load());
             let object = object.map_err(|error| error.to_string())?;
             if selector_matches(selector, object::labels(&object).unwrap_or(&empty)) {
                 found.push(Some(Rc::unwrap_or_clone(object)));
@@ -148,9 +148,8 @@ async fn select(
         if found.len() > MAX_PARAMS {
             return Err(format!("the paramRef selects more than {MAX_PARAMS} objects"));
         }
-        let Some(last) = page.items.last().filter(|_| page.remaining > 0) else { break };
-        start = last.key.to_vec();
-        start.push(0);
+        let Some(next) = page.next_key() else { break };
+        start = next;
     }
     Ok(found)
 }

@@ -7,8 +7,8 @@ use std::future::ready;
 use futures_util::TryFutureExt as _;
 
 use super::{
-    ChangeStream, LocalFuture, Outcomes, Page, Properties, SideWrite, Storage, StorageError,
-    Stored, Transaction, Usage, Write, WriteQueues, Written, transaction,
+    ChangeStream, LocalFuture, Outcomes, Page, PageItem, Properties, SideWrite, Storage,
+    StorageError, Stored, Transaction, Usage, Write, WriteQueues, Written, transaction,
 };
 
 pub type Pending<'a, T> = LocalFuture<'a, Result<T, StorageError>>;
@@ -25,6 +25,14 @@ pub struct Range<'a> {
     /// The reader goes on while records remain. So the page may end after any record, to bound the values that
     /// are copied to receive or decrypt them.
     pub may_end_early: bool,
+    /// Only the key that equals `prefix` is wanted, so the others may be left out.
+    pub is_single: bool,
+}
+
+impl<'a> Range<'a> {
+    fn whole([prefix, start]: [&'a [u8]; 2], limit: usize, revision: i64, is_recent: bool) -> Self {
+        Range { prefix, start, limit, revision, is_recent, may_end_early: false, is_single: false }
+    }
 }
 
 /// What the health checks need to know.
@@ -113,8 +121,7 @@ impl<T: Backend> Storage for T {
         limit: usize,
         revision: i64,
     ) -> Pending<'a, Page> {
-        let range =
-            Range { prefix, start, limit, revision, is_recent: false, may_end_early: false };
+        let range = Range::whole([prefix, start], limit, revision, false);
         Box::pin(self.read_range(range).map_ok(|(page, _)| page))
     }
 
@@ -125,7 +132,7 @@ impl<T: Backend> Storage for T {
         limit: usize,
         revision: i64,
     ) -> Pending<'a, Page> {
-        let range = Range { prefix, start, limit, revision, is_recent: true, may_end_early: false };
+        let range = Range::whole([prefix, start], limit, revision, true);
         Box::pin(self.read_range(range).map_ok(|(page, _)| page))
     }
 
@@ -206,12 +213,26 @@ impl dyn Storage + '_ {
     /// Reads a range that [may end early](Range::may_end_early).
     pub fn range_part<'a>(
         &'a self,
-        [prefix, start]: [&'a [u8]; 2],
+        keys: [&'a [u8]; 2],
         limit: usize,
         revision: i64,
         is_recent: bool,
     ) -> Pending<'a, (Page, usize)> {
-        self.read_range(Range { prefix, start, limit, revision, is_recent, may_end_early: true })
+        self.read_range(Range {
+            may_end_early: true,
+            ..Range::whole(keys, limit, revision, is_recent)
+        })
+    }
+
+    /// The record that a key had at a revision which this member has reached, and the bytes that were copied for it.
+    pub async fn item_at(
+        &self,
+        key: &[u8],
+        revision: i64,
+    ) -> Result<Option<(PageItem, usize)>, StorageError> {
+        let range = Range { is_single: true, ..Range::whole([key, key], 1, revision, true) };
+        let (mut page, copied_bytes) = self.read_range(range).await?;
+        Ok(page.items.pop().filter(|item| item.key() == key).map(|item| (item, copied_bytes)))
     }
 
     pub fn check_history<'a>(&'a self, key: &'a [u8], revision: i64) -> Pending<'a, ()> {
@@ -247,7 +268,7 @@ pub(super) fn sample_usage<'a>(
 ) -> Pending<'a, Usage> {
     Box::pin(storage.range_recent(directory, directory, 1, 0).map_ok(|page| {
         let objects = page.items.len() + page.remaining;
-        let each = page.items.first().map_or(0, |first| first.value.len());
+        let each = page.items.first().map_or(0, PageItem::value_length);
         Usage { objects, bytes: objects * each }
     }))
 }

@@ -88,15 +88,17 @@ impl Backend for Bridge {
 
     fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
         let start = range.start.to_vec();
-        let Range { limit, revision, is_recent, may_end_early, .. } = range;
+        let Range { limit, revision, is_recent, may_end_early, is_single, .. } = range;
         self.call(range.prefix, async move |own, prefix| {
+            let start = &start;
             own.read_range(Range {
                 prefix,
-                start: &start,
+                start,
                 limit,
                 revision,
                 is_recent,
                 may_end_early,
+                is_single,
             })
             .await
         })

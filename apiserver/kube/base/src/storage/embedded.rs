@@ -18,7 +18,7 @@ use mainstay_runtime::timer;
 use super::backend::{Backend, Health, Pending, Range, at_once, sample_usage};
 use super::leases::{SharedLease, granted_seconds};
 use super::{
-    Change, ChangeStream, Changes, LocalFuture, Outcomes, Page, Properties, SideWrite,
+    Change, ChangeStream, Changes, LocalFuture, Outcomes, Page, PageItem, Properties, SideWrite,
     StorageError, Stored, Usage, Write, WriteQueues, Written, is_pending, request_scope,
 };
 use crate::limits::WATCH_BATCH_BYTES;
@@ -191,15 +191,19 @@ impl Backend for Embedded {
     }
 
     fn read_range<'a>(&'a self, range: Range<'a>) -> Pending<'a, (Page, usize)> {
-        let Range { prefix, start, limit, revision, is_recent, .. } = range;
+        let Range { prefix, start, limit, revision, is_recent, is_single, .. } = range;
         Box::pin(async move {
-            let range = key_range(prefix, start);
+            let range = if is_single {
+                KeyRange::Single(Bytes::copy_from_slice(prefix))
+            } else {
+                key_range(prefix, start)
+            };
             let serializable = self.is_local(is_recent);
             let request =
                 RangeRequest { limit, revision, serializable, ..RangeRequest::new(range) };
             let response = self.store.range(request).await.map_err(to_storage_error)?;
             self.note_read(serializable);
-            let items: Vec<Stored> = response.records.iter().map(stored).collect();
+            let items = Vec::from_iter(response.records.iter().map(PageItem::from));
             let remaining = response.count.saturating_sub(items.len());
             Ok((Page { revision: response.revision, items, remaining }, 0))
         })
@@ -367,13 +371,7 @@ fn change(event: &Event) -> Result<Change, StorageError> {
 }
 
 fn stored(record: &Record) -> Stored {
-    Stored {
-        key: Bytes::copy_from_slice(record.key()),
-        value: record.value_bytes(),
-        revision: record.mod_revision(),
-        stale: false,
-        first: record.version() == 1,
-    }
+    PageItem::from(record).into_stored()
 }
 
 fn to_storage_error(error: StoreError) -> StorageError {

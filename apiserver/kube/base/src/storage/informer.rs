@@ -6,7 +6,7 @@ use std::rc::Rc;
 use mainstay_runtime::pacer::pace;
 use mainstay_runtime::timer;
 
-use super::{Change, ChangeStream, LocalFuture, Page, Storage, StorageError, Stored};
+use super::{Change, ChangeStream, LocalFuture, Page, PageItem, Storage, StorageError};
 use crate::backoff::Backoff;
 use crate::limits::{LIST_CHUNK_RECORDS, RELIST_BACKOFF, REMOTE_PAGE_BYTES, REMOTE_PAGE_RECORDS};
 
@@ -16,7 +16,7 @@ use crate::limits::{LIST_CHUNK_RECORDS, RELIST_BACKOFF, REMOTE_PAGE_BYTES, REMOT
 pub enum Event {
     /// A list starts. An object that it does not contain no longer exists.
     Listing,
-    Listed(Vec<Stored>),
+    Listed(Vec<PageItem>),
     /// The list is complete.
     Synced,
     Changed(Vec<Change>),
@@ -123,13 +123,13 @@ impl Informer {
                     Some(last) => {
                         let fitting = super::records_after(items.len(), copied_bytes);
                         self.list_from(
-                            self.key_after(&last.key),
+                            self.key_after(last.key()),
                             self.limit_after(&items).min(fitting),
                         )
                     }
                     None => self.connect(),
                 };
-                items.retain(|stored| self.skipped_prefix(&stored.key).is_none());
+                items.retain(|item| self.skipped_prefix(item.key()).is_none());
                 Ok(Event::Listed(items))
             }
             State::Connecting(changes) => {
@@ -165,11 +165,11 @@ impl Informer {
     }
 
     /// The size of the next page. etcd counts all remaining keys for each one, so its pages grow.
-    fn limit_after(&self, page: &[Stored]) -> usize {
+    fn limit_after(&self, page: &[PageItem]) -> usize {
         if self.storage.properties().has_local_reads {
             return LIST_CHUNK_RECORDS;
         }
-        let bytes: usize = page.iter().map(|stored| stored.value.len()).sum();
+        let bytes: usize = page.iter().map(PageItem::value_length).sum();
         let fitting = REMOTE_PAGE_BYTES.saturating_mul(page.len()) / bytes.max(1);
         fitting.min(4 * page.len()).clamp(1, REMOTE_PAGE_RECORDS)
     }
@@ -206,8 +206,8 @@ mod tests {
     use futures_util::FutureExt as _;
 
     use super::*;
-    use crate::storage::Write;
     use crate::storage::memory::Memory;
+    use crate::storage::{Stored, Write};
     use mainstay_test_support::wait::done;
 
     #[test]
@@ -232,7 +232,7 @@ mod tests {
         let mut informer = Informer::new(&storage, "/r/").skipping(&["/r/events/"]);
         assert_eq!(done(informer.next()), Event::Listing);
         let mut page = || match done(informer.next()) {
-            Event::Listed(items) => items.into_iter().map(|stored| stored.key).collect::<Vec<_>>(),
+            Event::Listed(items) => items.iter().map(|item| item.key().clone()).collect::<Vec<_>>(),
             other => panic!("{other:?}"),
         };
         assert_eq!(page(), ["/r/a"]);
@@ -257,7 +257,7 @@ mod tests {
         {
             let value = vec![0; bytes].into();
             let stored = Stored { key: "k".into(), value, revision: 1, stale: false, first: false };
-            assert_eq!(informer.limit_after(&vec![stored; count]), expected);
+            assert_eq!(informer.limit_after(&vec![stored.into(); count]), expected);
         }
     }
 }

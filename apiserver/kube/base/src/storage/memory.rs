@@ -104,6 +104,7 @@ impl Backend for Memory {
                 state.range(prefix, start, if revision == 0 { state.revision } else { revision });
             let count = items.len();
             items.truncate(if limit == 0 { usize::MAX } else { limit });
+            let items = Vec::from_iter(items.into_iter().map(Into::into));
             Ok((Page { revision: state.revision, remaining: count - items.len(), items }, 0))
         })
     }

@@ -20,6 +20,7 @@ pub mod informers;
 pub mod keys;
 mod leases;
 pub mod memory;
+mod page;
 pub mod prefix_router;
 pub mod prefixed;
 mod properties;
@@ -42,6 +43,7 @@ pub use self::contention::WriteQueues;
 pub use self::contention::{Attempts, SharedKey};
 pub use self::error::storage_error;
 pub use self::error::{TOO_LARGE, Unreadable, corruption};
+pub use self::page::{Page, PageItem};
 pub use self::properties::Properties;
 pub use self::request_scope::{forget_read_index, time_left};
 pub use self::transaction::Transaction;
@@ -63,16 +65,6 @@ pub struct Stored {
     pub stale: bool,
     /// The key has not been updated since its creation.
     pub first: bool,
-}
-
-/// Stored objects in order of their keys, at one revision.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Page {
-    /// The newest revision when it was read.
-    pub revision: i64,
-    pub items: Vec<Stored>,
-    /// How many keys the range holds beyond `items`.
-    pub remaining: usize,
 }
 
 /// The size of a resource.
@@ -284,9 +276,8 @@ pub async fn list_each<E>(
         if revision == 0 {
             revision = page.revision;
         }
-        let last = page.items.last().filter(|_| page.remaining > 0);
-        let next = last.map(|last| [&last.key[..], b"\0"].concat());
-        page.items.into_iter().try_for_each(&mut each)?;
+        let next = page.next_key();
+        page.items.into_iter().map(PageItem::into_stored).try_for_each(&mut each)?;
         let Some(next) = next else { return Ok(revision) };
         start = next;
     }

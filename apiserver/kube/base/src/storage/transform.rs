@@ -89,20 +89,27 @@ async fn open_page(
     let mut count = 0;
     let mut copied_bytes = 0;
     let mut length = 0;
-    for Stored { key, value, stale, .. } in &mut page.items {
+    for item in &mut page.items {
         if copied_bytes >= most_bytes {
             break;
         }
         length += 1;
-        *key = transform.outer_key(std::mem::take(key));
-        let opened = match transform.open(key, value) {
-            Some(opening) => opening.await?,
-            None => continue,
+        item.map_key(|key| transform.outer_key(key));
+        let stored = item.load();
+        let opened = match transform.open(&stored.key, &stored.value) {
+            Some(opening) => Some(opening.await?),
+            None => None,
         };
-        (*value, *stale) = opened;
-        copied_bytes += value.len();
+        if let Some((value, stale)) = opened {
+            copied_bytes += value.len();
+            *item = Stored { value, stale, ..stored.into_owned() }.into();
+        } else if item.is_cold() {
+            drop(stored);
+        } else {
+            continue;
+        }
         count += 1;
-        if count % LIST_DECODED_AT_ONCE == 0 || value.len() > INLINE_BODY_BYTES {
+        if count % LIST_DECODED_AT_ONCE == 0 || item.value_length() > INLINE_BODY_BYTES {
             pace().await;
         }
     }

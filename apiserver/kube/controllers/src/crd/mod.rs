@@ -109,9 +109,9 @@ impl Handler<'_> {
                 self.unlisted = self.client.catalog().definitions().into_iter().collect()
             }
             Event::Listed(items) => {
-                for stored in items {
-                    self.unlisted.remove(&name_of(&stored.key));
-                    self.set(&stored).await;
+                for item in items {
+                    self.unlisted.remove(&name_of(item.key()));
+                    self.set(&item.load()).await;
                 }
             }
             Event::Synced => {

@@ -166,12 +166,12 @@ async fn delete_objects(client: &dyn Client, entry: Rc<Entry>, now: Now) -> Resu
     loop {
         let page =
             client.records().range(&directory, &start, LIST_CHUNK_RECORDS, Read::Quorum).await?;
-        for stored in &page.items {
-            delete_object(client, &all, stored, now).await?;
+        for item in &page.items {
+            delete_object(client, &all, &item.load(), now).await?;
         }
-        match page.items.last() {
-            Some(last) if page.remaining > 0 => start = [&last.key[..], b"\0"].concat(),
-            last => return Ok(last.is_none() && start.is_empty()),
+        match page.next_key() {
+            Some(next) => start = next,
+            None => return Ok(page.items.is_empty() && start.is_empty()),
         }
     }
 }

@@ -179,7 +179,8 @@ async fn empty_of(
     }
     let what = format!("{}.{}", entry.resource.plural, entry.resource.group);
     *remaining.objects.entry(what).or_default() += count;
-    for stored in &page.items {
+    for item in &page.items {
+        let stored = item.load();
         let key = String::from_utf8_lossy(&stored.key);
         let metadata = Metadata::read(&key, &stored.value).unwrap_or_default();
         for finalizer in metadata.finalizers.unwrap_or_default() {

@@ -4,7 +4,9 @@ use http::StatusCode;
 use mainstay_json::json;
 use mainstay_kube_base::catalog::{Catalog, Target};
 use mainstay_kube_base::limits::LIST_CHUNK_RECORDS;
-use mainstay_kube_base::storage::{StorageError, Stored, Unreadable, corruption, storage_error};
+use mainstay_kube_base::storage::{
+    PageItem, StorageError, Stored, Unreadable, corruption, storage_error,
+};
 use mainstay_machinery::feature;
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::status::ApiError;
@@ -56,7 +58,8 @@ impl ObjectReader {
         let directory = target.entry.directory(&target.namespace).into_bytes();
         // A user may be allowed to list only this name.
         let name = format!("/{}", target.name);
-        let is_listed = |one: &Stored| target.name.is_empty() || one.key.ends_with(name.as_bytes());
+        let is_listed =
+            |one: &PageItem| target.name.is_empty() || one.key().ends_with(name.as_bytes());
         let mut start = directory.clone();
         let mut revision = 0;
         let mut found = Vec::new();
@@ -64,10 +67,9 @@ impl ObjectReader {
             let reading =
                 self.storage.undecoded().range(&directory, &start, LIST_CHUNK_RECORDS, revision);
             let page = reading.await.map_err(storage_error)?;
-            let last = page.items.last().filter(|_| page.remaining > 0);
-            let next = last.map(|last| [&last.key[..], b"\0"].concat());
+            let next = page.next_key();
             let mut pacer = Pacer::default();
-            for record in page.items.into_iter().filter(is_listed) {
+            for record in page.items.into_iter().filter(is_listed).map(PageItem::into_stored) {
                 pacer.step(record.value.len()).await;
                 let key = record.key.clone();
                 let Err(error) = self.storage.open(record).await else { continue };

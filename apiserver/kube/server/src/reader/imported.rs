@@ -43,11 +43,12 @@ impl ObjectReader {
             while let Some(start) = next {
                 let page = raw.range_recent(&directory, &start, LIST_CHUNK_RECORDS, 0).await?;
                 let mut pacer = Pacer::default();
-                for stored in &page.items {
+                for item in &page.items {
                     if room_bytes == 0 {
                         return Ok(());
                     }
                     pacer.step(0).await;
+                    let stored = &item.load();
                     if stored.value.starts_with(PROTOBUF_PREFIX)
                         && !is_large(&stored.value)
                         && let Some(value) = self.storage.open_early(stored)
@@ -59,8 +60,7 @@ impl ObjectReader {
                         room_bytes = room_bytes.saturating_sub(bytes);
                     }
                 }
-                let last = page.items.last().filter(|_| page.remaining > 0);
-                next = last.map(|last| [&last.key[..], &[0]].concat());
+                next = page.next_key();
             }
         }
         Ok(())
@@ -131,11 +131,11 @@ mod tests {
             assert_eq!(conversions.take(), expected);
         }
         let page = done(storage.range(b"/registry/pods/", b"", 10, 0)).unwrap();
-        assert!(page.items[9].value.starts_with(b"{\"kind\":\"Pod\"") && !page.items[9].stale);
+        let pod = &page.items[9].load();
+        assert!(pod.value.starts_with(b"{\"kind\":\"Pod\"") && !pod.stale);
         assert_eq!(conversions.get(), 0);
         // The fields of that revision, and of no other, are known without the object's text.
         let entry = world.target("", "pods", "").entry;
-        let pod = &page.items[9];
         let tree = reader.decode(&entry, pod).unwrap();
         for field in &entry.resource.field_selectors {
             let read = |revision| {

@@ -11,7 +11,8 @@ use mainstay_kube_base::random::Random;
 use mainstay_kube_base::services;
 use mainstay_kube_base::storage::informer::Informer;
 use mainstay_kube_base::storage::{
-    Change, LocalFuture, Page, Stored, catch_up, forget_read_index, list_each, storage_error,
+    Change, LocalFuture, Page, PageItem, Stored, catch_up, forget_read_index, list_each,
+    storage_error,
 };
 use mainstay_kube_base::webhook::{Network, ServiceAddress};
 use mainstay_machinery::object::Object;
@@ -73,7 +74,7 @@ impl Lister for ObjectReader {
             let reading = self.storage.range_recent(&directory, start.max(&directory), limit, 0);
             let mut page = reading.await.map_err(storage_error)?;
             if entry.conversion().is_some() {
-                let values = page.items.iter_mut().map(|stored| &mut stored.value).collect();
+                let values = page.items.iter_mut().map(PageItem::value_mut).collect();
                 Box::pin(self.bring_to_version(entry, values)).await?;
             }
             Ok(page)
@@ -94,7 +95,7 @@ impl Lister for ObjectReader {
         })
     }
 
-    fn last_seen_on_node(&self, entry: &Entry, namespace: &str, node: &str) -> Option<Vec<Stored>> {
+    fn last_seen_on_node(&self, entry: &Entry, namespace: &str, node: &str) -> Option<Vec<Bytes>> {
         self.indexes.as_ref()?.last_seen_on_node(entry, namespace, node)
     }
 

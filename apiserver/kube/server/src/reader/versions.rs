@@ -80,7 +80,7 @@ impl ObjectReader {
         let mut rest = &mut values[..];
         let mut batch_bytes = CONVERSION_BYTES;
         while !rest.is_empty() {
-            let count = count_within(rest.iter().map(|value| &**value), batch_bytes);
+            let count = count_within(rest.iter().map(|value| value.len()), batch_bytes);
             let batch = Vec::from_iter(rest[..count].iter().map(|value| Bytes::clone(value)));
             let job = || {
                 let entry = entry.detached();
@@ -165,13 +165,13 @@ async fn convert_one(
 }
 
 /// How many of the first values have at most `bytes` together. The first always counts.
-pub(super) fn count_within<'a>(values: impl Iterator<Item = &'a Bytes>, bytes: usize) -> usize {
+pub(super) fn count_within(lengths: impl Iterator<Item = usize>, bytes: usize) -> usize {
     let mut sum = 0;
-    let fits = |(position, value): &(usize, &Bytes)| {
-        sum += value.len();
+    let fits = |(position, length): &(usize, usize)| {
+        sum += length;
         sum <= bytes || *position == 0
     };
-    values.enumerate().take_while(fits).count()
+    lengths.enumerate().take_while(fits).count()
 }
 
 fn decode(stored: &[u8]) -> Result<Object, ApiError> {

@@ -7,7 +7,7 @@ use http::StatusCode;
 use mainstay_admission::Admission;
 use mainstay_controllers::limits;
 use mainstay_kube_base::catalog::Target;
-use mainstay_kube_base::storage::Stored;
+use mainstay_kube_base::storage::PageItem;
 use mainstay_kube_base::write_context::Deletion;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::{DeleteOptions, ListOptions};
@@ -63,14 +63,14 @@ impl Registry {
     async fn delete_chunk(
         &self,
         target: &Target,
-        chunk: &[Stored],
+        chunk: &[PageItem],
         options: &DeleteOptions,
         deletion: Deletion<'_>,
         now: Now,
     ) -> Result<(), ApiError> {
         let directory = target.entry.directory("");
-        let delete = |stored: &Stored| {
-            let path = String::from_utf8_lossy(&stored.key[directory.len()..]);
+        let delete = |item: &PageItem| {
+            let path = String::from_utf8_lossy(&item.key()[directory.len()..]);
             let (namespace, name) = path.split_once('/').unwrap_or(("", &path));
             let one = Target { name: name.into(), namespace: namespace.into(), ..target.clone() };
             async move {
@@ -97,17 +97,19 @@ impl Registry {
     }
 }
 
-fn deletions_in_flight(chunk: &[Stored]) -> usize {
+fn deletions_in_flight(chunk: &[PageItem]) -> usize {
     if chunk.len() <= ORDERED_DELETIONS
-        || chunk.iter().any(|one| mainstay_kube_base::interruption::is_large(&one.value))
+        || chunk.iter().any(|one| mainstay_kube_base::interruption::is_large(&one.load().value))
     {
         return 1;
     }
-    limits::deletions_in_flight(chunk.iter().map(|stored| stored.value.len()).fold(0, usize::max))
+    limits::deletions_in_flight(chunk.iter().map(PageItem::value_length).fold(0, usize::max))
 }
 
 #[cfg(test)]
 mod tests {
+    use mainstay_kube_base::storage::Stored;
+
     use super::*;
 
     #[test]
@@ -117,7 +119,11 @@ mod tests {
         {
             let value = format!("{{{}", " ".repeat(bytes - 1)).into();
             let stored = Stored { key: "k".into(), value, revision: 1, stale: false, first: false };
-            assert_eq!(deletions_in_flight(&vec![stored; count]), expected, "{count} of {bytes}");
+            assert_eq!(
+                deletions_in_flight(&vec![stored.into(); count]),
+                expected,
+                "{count} of {bytes}"
+            );
         }
     }
 }

@@ -76,7 +76,13 @@ impl Backend for Member {
         }
         Box::pin(async move {
             let page = self.range_recent(key, key, 1, 0).await?;
-            Ok((page.items.into_iter().find(|stored| stored.key == key), page.revision))
+            Ok((
+                page.items
+                    .into_iter()
+                    .map(|item| item.into_stored())
+                    .find(|stored| stored.key == key),
+                page.revision,
+            ))
         })
     }
 

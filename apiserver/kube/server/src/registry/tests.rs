@@ -117,9 +117,9 @@ impl World {
         let target = self.target("", "configmaps", "");
         let mut reader = done(ListReader::start(self.0.reader.clone(), target, options))?;
         let mut names = Vec::new();
-        let mut take = |items: Vec<mainstay_kube_base::storage::Stored>| {
+        let mut take = |items: Vec<mainstay_kube_base::storage::PageItem>| {
             names.extend(items.iter().map(|stored| {
-                let key = String::from_utf8_lossy(&stored.key).into_owned();
+                let key = String::from_utf8_lossy(stored.key()).into_owned();
                 key.rsplit('/').next().unwrap_or("").to_owned()
             }));
         };
@@ -439,7 +439,8 @@ fn a_collection_is_deleted_object_by_object() {
     assert_eq!(listed.revision(), 4);
     let mut names = Vec::new();
     while let Some(chunk) = done(listed.next_chunk()).unwrap() {
-        let objects = chunk.iter().map(|one| world.0.reader.decode(&target.entry, one).unwrap());
+        let objects =
+            chunk.iter().map(|one| world.0.reader.decode(&target.entry, &one.load()).unwrap());
         names.extend(objects.map(|object| object::name(&object).to_owned()));
     }
     assert_eq!(names, ["a", "c"]);

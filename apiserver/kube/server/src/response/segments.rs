@@ -15,7 +15,7 @@ use flate2::bufread::DeflateDecoder;
 use flate2::write::DeflateEncoder;
 use mainstay_discovery::limits::LIST_CHUNK_BYTES;
 use mainstay_kube_base::gzip_parts::{self, uncompressed_blocks};
-use mainstay_kube_base::storage::Stored;
+use mainstay_kube_base::storage::PageItem;
 use mainstay_kube_base::storage::cache::segments::Segment;
 use mainstay_machinery::status::ApiError;
 use mainstay_runtime::pacer::pace;
@@ -47,7 +47,7 @@ impl Segments {
         reader: &ObjectReader,
         chunks: &ListReader,
         (variant, needs): (impl Hash, Needs),
-        mut encode: impl AsyncFnMut(Vec<Stored>, bool) -> Result<Vec<u8>, ApiError>,
+        mut encode: impl AsyncFnMut(Vec<PageItem>, bool) -> Result<Vec<u8>, ApiError>,
     ) -> Option<Segments> {
         let cache = &reader.cache.segments;
         let bytes = chunks.shareable_bytes().filter(|bytes| *bytes >= GZIP_MIN_BYTES)?;
@@ -55,7 +55,7 @@ impl Segments {
         let is_deflated = needs.gzip || bytes >= cache.limit_bytes() / PLAIN_LIST_CACHE_DIVISOR;
         let [variant, list] = chunks.identify((variant, is_deflated));
         let lock = cache.share(list, needs.gzip || (needs.length && is_long))?;
-        let mut segment_of = async |objects: Vec<Stored>, is_first: bool| {
+        let mut segment_of = async |objects: Vec<PageItem>, is_first: bool| {
             let key = variant.of_versions(&objects) ^ u128::from(is_first);
             if let Some(segment) = cache.get(key) {
                 return Some(segment);
@@ -79,11 +79,11 @@ impl Segments {
             let mut bytes = 0;
             while let Some(chunk) = chunks.next_chunk().await.ok()? {
                 pace().await;
-                for stored in chunk {
-                    bytes += stored.value.len();
+                for item in chunk {
+                    bytes += item.value_length();
                     let is_last = bytes >= 4 * LIST_SEGMENT_BYTES
-                        || variant.of_key(&stored.key) % LIST_SEGMENT_BYTES < stored.value.len();
-                    objects.push(stored);
+                        || variant.of_key(item.key()) % LIST_SEGMENT_BYTES < item.value_length();
+                    objects.push(item);
                     if is_last {
                         all.push(segment_of(std::mem::take(&mut objects), all.is_empty()).await?);
                         bytes = 0;

@@ -7,8 +7,8 @@ use bytes::{BufMut, Bytes};
 use mainstay_json::{Value, copy, json};
 use mainstay_kube_base::catalog::Entry;
 use mainstay_kube_base::encoding::encode_value;
-use mainstay_kube_base::storage::Stored;
 use mainstay_kube_base::storage::cache::encodings::Version;
+use mainstay_kube_base::storage::{PageItem, Stored};
 use mainstay_machinery::codec::protobuf::{encode_watch_event, put_watch_frame};
 use mainstay_machinery::codec::{cbor, normalize};
 use mainstay_machinery::object::{Object, into_object};
@@ -146,7 +146,7 @@ impl<'a> EventWriter<'a> {
     /// Writes initial events until `out` has `bytes`.
     pub(super) async fn initial(
         &mut self,
-        objects: &mut vec::IntoIter<Stored>,
+        objects: &mut vec::IntoIter<PageItem>,
         bytes: usize,
         out: &mut Vec<u8>,
     ) -> Result<(), ApiError> {
@@ -154,7 +154,8 @@ impl<'a> EventWriter<'a> {
             .message_encoding()
             .map(|variant| CachingEncoder::new(self.reader, self.entry, variant));
         while out.len() < bytes
-            && let Some(Stored { key, value, revision, .. }) = objects.next()
+            && let Some(Stored { key, value, revision, .. }) =
+                objects.next().map(PageItem::into_stored)
         {
             let object = SelectableFields::new(key, value, revision);
             let start = out.len();
@@ -385,7 +386,7 @@ mod tests {
                 };
                 let [mut tree, mut initial] = <[Vec<u8>; 2]>::default();
                 writer.tree("ADDED", reader.decode(&target.entry, &stored).unwrap(), &mut tree);
-                done(writer.initial(&mut vec![stored.clone()].into_iter(), 1, &mut initial))
+                done(writer.initial(&mut vec![stored.clone().into()].into_iter(), 1, &mut initial))
                     .unwrap();
                 let change = writer.event_at_once(&event).unwrap().unwrap().to_vec();
                 for revision in [7, 8, 9, 1234, 9876, 9877, i64::MAX] {

@@ -45,7 +45,7 @@ struct Version {
 
 impl Version {
     fn bytes(&self) -> usize {
-        let record = self.found.as_ref().map_or(0, |record| record.key_and_value().len());
+        let record = self.found.as_ref().map_or(0, |record| record.length());
         VERSION_OVERHEAD_BYTES + self.key.len() + record
     }
 }

@@ -519,7 +519,7 @@ impl Search<'_> {
     }
 
     fn add(&mut self, wanted: usize, record: Record) {
-        let bytes = record.key_and_value().len();
+        let bytes = record.length();
         self.room_bytes = self.room_bytes.and_then(|room| room.checked_sub(bytes));
         self.found[wanted] = Some(record);
         self.progress.fetch_add(1, Ordering::Relaxed);

@@ -8,7 +8,7 @@ use mainstay_kube_base::catalog::Entry;
 use mainstay_kube_base::limits::LIST_CHUNK_RECORDS;
 use mainstay_kube_base::lister::{Lister, Read};
 use mainstay_kube_base::pod_references::{self, NODE_NAME, is_on};
-use mainstay_kube_base::storage::Stored;
+use mainstay_kube_base::storage::{PageItem, Stored};
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::ApiError;
 use memchr::memmem;
@@ -162,17 +162,17 @@ async fn find_pod(
     let Some(pods) = lister.catalog().entry("", "v1", "pods") else { return Ok(None) };
     let directory = pods.directory(namespace);
     let prefix = directory.as_bytes();
-    let search = |items: &[Stored]| -> Result<Option<Related>, ApiError> {
+    let search = |items: &[PageItem]| -> Result<Option<Related>, ApiError> {
         // Most pods are on other nodes, which their bytes show without decoding.
-        let candidates = items.iter().filter(|stored| {
-            stored.key.starts_with(prefix)
-                && mentioned.is_none_or(|name| may_mention(&stored.value, name))
+        let candidates = items.iter().filter(|item| item.key().starts_with(prefix));
+        let candidates = candidates.map(PageItem::load).filter(|stored| {
+            mentioned.is_none_or(|name| may_mention(&stored.value, name))
                 && memmem::find(&stored.value, node.as_bytes()).is_some()
         });
         for stored in candidates {
             let pod = match pod_references::POD_MEMBERS.decode(&stored.value) {
                 Some(pod) => Rc::new(pod),
-                None => lister.object(pods, stored)?,
+                None => lister.object(pods, &stored)?,
             };
             if is_on(node, &pod) && !pod_references::is_mirror(&pod) && predicate(&pod) {
                 return Ok(Some(Related {
@@ -185,11 +185,14 @@ async fn find_pod(
     };
     // A request that waits for the index's task holds its flow control seat for several rounds of the
     // scheduler. When all nodes resume their watches at once, that would fill the queues.
-    if let Some(items) = lister.last_seen_on_node(pods, namespace, node)
-        && let Ok(Some(related)) = search(&items)
-        && related.holds(lister).await?
-    {
-        return Ok(Some(related));
+    let seen = lister.last_seen_on_node(pods, namespace, node).unwrap_or_default();
+    for key in seen.iter().filter(|key| key.starts_with(prefix)) {
+        let pod = lister.record(pods, key, Read::Local).await?.map(PageItem::from);
+        if let Ok(Some(related)) = search(pod.as_slice())
+            && related.holds(lister).await?
+        {
+            return Ok(Some(related));
+        }
     }
     if let Some(page) = lister.on_node(pods, namespace, node, false).await? {
         return search(&page.items);
@@ -203,8 +206,7 @@ async fn find_pod(
     }
     loop {
         let found = search(&page.items)?;
-        let last = page.items.last().filter(|_| found.is_none() && page.remaining > 0);
-        let Some(last) = last else { return Ok(found) };
-        page = read(&[&last.key[..], &[0]].concat(), LIST_CHUNK_RECORDS).await?;
+        let Some(next) = page.next_key().filter(|_| found.is_none()) else { return Ok(found) };
+        page = read(&next, LIST_CHUNK_RECORDS).await?;
     }
 }

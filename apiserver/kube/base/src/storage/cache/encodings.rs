@@ -14,7 +14,7 @@ use mainstay_runtime::timer;
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128_with_seed};
 
 use crate::limits::{CACHED_MESSAGE_BYTES, ENCODING_SWEEP_INTERVAL};
-use crate::storage::Stored;
+use crate::storage::{PageItem, Stored};
 
 /// Independently locked parts, so that cores rarely meet and an eviction is short.
 const SHARDS: usize = 16;
@@ -34,8 +34,8 @@ impl Version<'_> {
 
     /// Stands for several objects, of which there must be one. It is found by the first key, and a change of any of
     /// them makes it another version: a hash of their revisions takes the place of a revision.
-    pub fn of_run(id: EncodingId, objects: &[Stored]) -> Version<'_> {
-        Version { key: &objects[0].key, value: b"", revision: id.of_versions(objects) as i64 }
+    pub fn of_run(id: EncodingId, objects: &[PageItem]) -> Version<'_> {
+        Version { key: objects[0].key(), value: b"", revision: id.of_versions(objects) as i64 }
     }
 }
 
@@ -50,9 +50,9 @@ impl EncodingId {
     }
 
     /// Names this encoding of several objects of a store that never reuses a revision.
-    pub fn of_versions(self, objects: &[Stored]) -> u128 {
-        let version = |one: &Stored| {
-            [xxh3_64_with_seed(&one.key, self.0).to_ne_bytes(), one.revision.to_ne_bytes()]
+    pub fn of_versions(self, objects: &[PageItem]) -> u128 {
+        let version = |one: &PageItem| {
+            [xxh3_64_with_seed(one.key(), self.0).to_ne_bytes(), one.revision().to_ne_bytes()]
         };
         let versions: Vec<_> = objects.iter().map(version).collect();
         xxh3_128_with_seed(versions.as_flattened().as_flattened(), self.0)

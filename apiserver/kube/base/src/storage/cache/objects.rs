@@ -6,7 +6,7 @@ use std::ops::Bound;
 use bytes::Bytes;
 
 use crate::limits::{CACHE_OPEN_LISTS, CACHE_UNDO_BYTES, CACHE_UNDO_SHARE};
-use crate::storage::{Change, Page, Stored, Usage, keys};
+use crate::storage::{Change, Page, PageItem, Stored, Usage, keys};
 
 /// The bytes of a record beyond its key and value.
 const RECORD_BYTES: usize = 160;
@@ -155,11 +155,11 @@ impl Objects {
             Some(end) => end.remaining,
             None => found.len() + unchanged.count(),
         };
-        let items: Vec<Stored> = found.into_iter().take(limit).cloned().collect();
+        let items = Vec::from_iter(found.into_iter().take(limit).cloned().map(PageItem::from));
         let remaining = total - items.len();
         if let Some(last) = items.last().filter(|_| remaining > 0) {
             let prefix = prefix.to_vec();
-            let last_key = last.key.clone();
+            let last_key = last.key().clone();
             self.page_ends.truncate(CACHE_OPEN_LISTS - 1);
             self.page_ends.push_front(PageEnd { revision: at, prefix, last_key, remaining });
         }
@@ -200,7 +200,7 @@ mod tests {
                     let page = done(store.range(b"/r/1/", &start, limit, past)).unwrap();
                     prop_assert_eq!(objects.range(b"/r/1/", &start, limit, past), Some(page.clone()));
                     let Some(last) = page.items.last() else { break };
-                    start = [&last.key[..], b"\0"].concat();
+                    start = [&last.key()[..], b"\0"].concat();
                 }
             }
             prop_assert_eq!(objects.bytes(), objects.by_key.values().map(bytes_of).sum::<usize>());
@@ -214,7 +214,7 @@ mod tests {
             let value = Some(vec![0; CACHE_UNDO_BYTES / 3].into());
             objects
                 .apply(vec![Change { key: key.into(), revision, value, previous: None }], revision);
-            objects.range(b"", b"b", 1, 2).map(|page| page.items[0].revision)
+            objects.range(b"", b"b", 1, 2).map(|page| page.items[0].revision())
         };
         assert_eq!(
             [put("a", 1), put("b", 2), put("b", 3), put("b", 4), put("b", 5)],

@@ -161,7 +161,7 @@ impl Resource {
             let is_complete = matches!(event, Some(Event::Synced));
             match event {
                 Some(Event::Listed(items)) => {
-                    items.iter().for_each(|one| listed.insert_listed(one))
+                    items.iter().for_each(|one| listed.insert_listed(&one.load()))
                 }
                 Some(Event::Changed(batch)) => changes = batch,
                 Some(Event::Listing | Event::Synced) | None => {}

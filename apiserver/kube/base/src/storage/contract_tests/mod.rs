@@ -94,9 +94,9 @@ async fn list(
     let Page { items, remaining, .. } = storage.range(&prefix, &start, limit, at).await.unwrap();
     for page in pages {
         assert_eq!((&page.items, page.remaining), (&items, remaining));
-        assert!(items.iter().all(|item| item.revision <= page.revision));
+        assert!(items.iter().all(|item| item.revision() <= page.revision));
     }
-    (items, remaining)
+    (items.into_iter().map(super::PageItem::into_stored).collect(), remaining)
 }
 
 async fn clear(storage: &dyn Storage) {

@@ -144,7 +144,7 @@ async fn scan<T>(
     while seen < most {
         let (flow, last) = if let Some(embedded) = embedded {
             let page = embedded.local_records(directory, &start, COVERAGE_PAGE_RECORDS).await?;
-            let flow = page.records.iter().try_for_each(|one| visit(one.key(), one.value()));
+            let flow = page.records.iter().try_for_each(|one| visit(one.key(), &one.value()));
             (flow, page.records.last().filter(|_| page.more).map(|last| last.key().to_vec()))
         } else {
             // Neither a range of one key nor one at a given revision makes the cache load the resource.
@@ -152,8 +152,8 @@ async fn scan<T>(
             let (page, _) = storage.range_part([directory, &start], limit, revision, false).await?;
             revision = if revision == 0 { page.revision } else { revision };
             seen += page.items.len();
-            let flow = page.items.iter().try_for_each(|one| visit(&one.key, &one.value));
-            (flow, page.items.last().filter(|_| page.remaining > 0).map(|last| last.key.to_vec()))
+            let flow = page.items.iter().try_for_each(|one| visit(one.key(), &one.load().value));
+            (flow, page.items.last().filter(|_| page.remaining > 0).map(|last| last.key().to_vec()))
         };
         match (flow, last) {
             (ControlFlow::Break(found), _) => return Ok(Some(found)),

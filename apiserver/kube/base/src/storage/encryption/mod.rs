@@ -249,7 +249,10 @@ pub(super) mod tests {
         }
         // As the controllers read them.
         let all = storage.range(ROOT.as_bytes(), b"", 10, 0).now_or_never().unwrap().unwrap();
-        assert_eq!(Vec::from_iter(all.items.iter().map(|one| &one.value[..])), [&b"{}"[..]; 2]);
+        assert_eq!(
+            Vec::from_iter(all.items.into_iter().map(|one| one.into_stored().value)),
+            [&b"{}"[..]; 2]
+        );
     }
 
     #[test]

@@ -31,8 +31,8 @@ use super::error::{NO_SPACE, TOO_LARGE};
 use super::leases::{SharedLease, granted_seconds};
 use super::transaction::in_sequence;
 use super::{
-    ChangeStream, LocalFuture, Outcomes, Page, Properties, SideWrite, Storage, StorageError,
-    Stored, Transaction, Usage, Write, WriteQueues, Written, keys,
+    ChangeStream, LocalFuture, Outcomes, Page, PageItem, Properties, SideWrite, Storage,
+    StorageError, Stored, Transaction, Usage, Write, WriteQueues, Written, keys,
 };
 use crate::backoff::Backoff;
 use crate::limits::{
@@ -108,7 +108,7 @@ impl Remote {
                 }
                 Err(status) => return Err(self.error(&status, request.revision)),
                 Ok(page) => {
-                    let bytes = page.items.iter().map(|stored| stored.value.len()).sum();
+                    let bytes = page.items.iter().map(PageItem::value_length).sum();
                     return Ok((page, bytes));
                 }
             }
@@ -136,7 +136,7 @@ impl Remote {
             response = reading.await.and_then(Result::ok).unwrap_or(response);
         }
         let revision = self.endpoints.observe(response.header.as_ref());
-        let items: Vec<Stored> = response.kvs.into_iter().map(stored).collect();
+        let items: Vec<PageItem> = response.kvs.into_iter().map(stored).map(Into::into).collect();
         let count = usize::try_from(response.count).unwrap_or(0);
         Ok(Page { revision, remaining: count.saturating_sub(items.len()), items })
     }
@@ -237,7 +237,7 @@ impl Backend for Remote {
                 ..Default::default()
             };
             let (mut page, _) = self.read_part(request, false).await?;
-            Ok((page.items.pop(), page.revision))
+            Ok((page.items.pop().map(PageItem::into_stored), page.revision))
         })
     }
 

@@ -74,7 +74,7 @@ async fn count(reader: &ObjectReader) -> Sizes {
         let directory = directory.as_bytes();
         // A resource that cannot be read, for want of its encryption key perhaps, is left out.
         if let Ok(page) = reader.storage.range(directory, directory, SAMPLE, 0).await {
-            let bytes: usize = page.items.iter().map(|item| item.value.len()).sum();
+            let bytes: usize = page.items.iter().map(|item| item.value_length()).sum();
             sizes
                 .insert(name, (page.items.len() + page.remaining, bytes / page.items.len().max(1)));
         }

@@ -20,7 +20,7 @@ pub(in crate::reader) struct Scope {
 }
 
 struct Indexed {
-    /// Shared with the store unless it is encrypted there.
+    /// Empty if the store is in this process. The index would otherwise keep the plain form of each cold value.
     value: Bytes,
     revision: i64,
     bytes: usize,

@@ -14,13 +14,15 @@ use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
+use bytes::Bytes;
 use futures_channel::{mpsc, oneshot};
 use mainstay_kube_base::catalog::Entry;
-use mainstay_kube_base::limits::LIST_CHUNK_RECORDS;
-use mainstay_kube_base::storage::{Page, StorageError, Stored};
+use mainstay_kube_base::limits::{LIST_CHUNK_RECORDS, LIST_COPIED_BYTES};
+use mainstay_kube_base::storage::{Page, Storage, StorageError};
 use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::cache::{Allowance, Size};
 use mainstay_runtime::context::ServerLocal;
+use mainstay_runtime::pacer::Pacer;
 use mainstay_runtime::signal::Shutdown;
 
 use self::task::{Lookup, SharedEntries};
@@ -133,32 +135,34 @@ impl Indexes {
         freshness: Freshness,
     ) -> Result<Option<Page>, StorageError> {
         let scope = Scope { prefix: entry.directory(namespace), start: Vec::new() };
-        self.select(entry, &[Term::field(NODE_FIELD, node)], scope, freshness).await
+        let found = self.select(entry, &[Term::field(NODE_FIELD, node)], scope, freshness).await?;
+        Ok(found.map(|(page, _)| page))
     }
 
-    /// What the index for [`on_node`](Self::on_node) has now, which may be stale or incomplete.
+    /// The keys that the index for [`on_node`](Self::on_node) has now, which may be stale or incomplete.
     pub(crate) fn last_seen_on_node(
         &self,
         entry: &Entry,
         namespace: &str,
         node: &str,
-    ) -> Option<Vec<Stored>> {
+    ) -> Option<Vec<Bytes>> {
         let Term { key, values } = Term::field(NODE_FIELD, node);
         let name = name_of(entry, &key);
         let entries = self.queues().get(&name)?.1.upgrade()?;
         let scope = Scope { prefix: entry.directory(namespace), start: Vec::new() };
-        entries.read().select(values.as_deref(), &scope, LIST_CHUNK_RECORDS)
+        let found = entries.read().select(values.as_deref(), &scope, LIST_CHUNK_RECORDS)?;
+        Some(found.into_iter().map(|stored| stored.key).collect())
     }
 
     /// The objects in `scope` that meet one of the terms, preferably a selective one. Builds the
-    /// indexes that it needs. Returns `None` if no index can serve the list.
+    /// indexes that it needs. Returns them with the bytes that were copied, or `None` if no index can serve the list.
     pub(super) async fn select(
         &self,
         entry: &Rc<Entry>,
         terms: &[Term],
         scope: Scope,
         freshness: Freshness,
-    ) -> Result<Option<Page>, StorageError> {
+    ) -> Result<Option<(Page, usize)>, StorageError> {
         // A conversion webhook may change labels and fields.
         let is_possible = !terms.is_empty() && entry.conversion().is_none();
         let Some(reader) = (self.reader)().filter(|_| is_possible) else {
@@ -196,7 +200,7 @@ impl Indexes {
                 let lookup = Lookup { values, scope, limit, revision, is_exact, reply };
                 self.submit(&reader, entry, key, lookup);
                 if let Ok(page) = response.await {
-                    return Ok(self.table.allowance.count(Some(page)));
+                    return Ok(self.table.allowance.count(with_values(&**storage, page).await?));
                 }
             }
         }
@@ -223,6 +227,29 @@ impl Indexes {
         let allowance = key.is_limited().then(|| self.table.allowance.clone());
         task::spawn(reader, entry, key.clone(), entries, allowance, lookups, &self.shutdown);
     }
+}
+
+/// Replaces what an index without values has found by the store's records, which no compaction can then take from
+/// the caller. Also returns the bytes that were copied to decrypt or convert them. `None` if those are more than a
+/// list may hold, or if the revision is compacted already.
+async fn with_values(
+    storage: &dyn Storage,
+    mut page: Page,
+) -> Result<Option<(Page, usize)>, StorageError> {
+    let mut pacer = Pacer::default();
+    let mut copied_bytes = 0;
+    for item in page.items.iter_mut().filter(|item| item.value_length() == 0) {
+        pacer.step(0).await;
+        match storage.item_at(item.key(), page.revision).await {
+            Ok(Some((found, bytes))) if copied_bytes + bytes <= LIST_COPIED_BYTES => {
+                *item = found;
+                copied_bytes += bytes;
+            }
+            Ok(_) | Err(StorageError::Compacted { .. }) => return Ok(None),
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(Some((page, copied_bytes)))
 }
 
 pub(crate) static INDEXED_LISTS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);

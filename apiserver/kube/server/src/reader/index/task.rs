@@ -168,7 +168,7 @@ impl Index {
             return None;
         }
         let items = self.entries.lock().select(values, &lookup.scope, lookup.limit)?;
-        Some(Page { revision, items, remaining: 0 })
+        Some(Page { revision, items: items.into_iter().map(Into::into).collect(), remaining: 0 })
     }
 
     async fn apply(&mut self, event: Result<Event, StorageError>) -> Result<(), Failure> {
@@ -176,8 +176,9 @@ impl Index {
             Event::Listing | Event::Synced => {}
             Event::Listed(items) => {
                 let mut pacer = Pacer::default();
-                for Stored { key, value, revision, .. } in items {
-                    pacer.step(value.len()).await;
+                for item in items {
+                    pacer.step(item.value_length()).await;
+                    let Stored { key, value, revision, .. } = item.into_stored();
                     self.put(&key, value, revision)?;
                 }
             }
@@ -200,6 +201,8 @@ impl Index {
     /// Indexes an object, and returns whether it was under the same value before.
     fn put(&mut self, key: &Bytes, value: Bytes, revision: i64) -> Result<bool, Failure> {
         let under = self.value_of(key, value.clone(), revision)?;
+        let value =
+            if self.reader.storage.properties().has_local_reads { Bytes::new() } else { value };
         Ok(under.is_some_and(|under| self.entries.lock().put(&under, key.clone(), value, revision)))
     }
 

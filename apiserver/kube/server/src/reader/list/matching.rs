@@ -3,8 +3,8 @@
 //! Lists with equal selectors share their results. The candidates are cut into runs at keys that are chosen by hash,
 //! so that a change affects only one run. A run's results are cached under the revisions of its objects.
 
-use mainstay_kube_base::storage::Stored;
 use mainstay_kube_base::storage::cache::encodings::Version;
+use mainstay_kube_base::storage::{PageItem, Stored};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::{Counter, REGISTRY};
 use mainstay_runtime::pacer::Pacer;
@@ -25,7 +25,7 @@ impl ListReader {
     /// Whether the list includes each of `items`. The result may end once it has `needed` matches.
     pub(super) async fn matches(
         &self,
-        items: &[Stored],
+        items: &[PageItem],
         mut needed: usize,
     ) -> Result<Vec<bool>, ApiError> {
         if self.selection.selects_all() {
@@ -35,8 +35,9 @@ impl ListReader {
         let Selection { entry, selector } = &self.selection;
         let is_shared = items.len() >= SELECTED_AT_ONCE && self.has_fixed_versions();
         let id = is_shared.then(|| cache.id(entry, ("matches", selector)));
-        let ends_run =
-            |one: &Stored| id.is_none_or(|id| id.of_key(&one.key).is_multiple_of(SELECTED_AT_ONCE));
+        let ends_run = |one: &PageItem| {
+            id.is_none_or(|id| id.of_key(one.key()).is_multiple_of(SELECTED_AT_ONCE))
+        };
         let mut pacer = Pacer::default();
         let mut matches = Vec::new();
         let mut examined = 0;
@@ -47,8 +48,8 @@ impl ListReader {
                 pacer.step(0).await;
                 matches.extend(known.iter().map(|flag| *flag != 0));
             } else {
-                for stored in run {
-                    matches.push(self.selects(&mut pacer, stored).await?);
+                for item in run {
+                    matches.push(self.selects(&mut pacer, &item.load()).await?);
                 }
                 examined += run.len() as u64;
                 if let Some((id, version)) = slot {

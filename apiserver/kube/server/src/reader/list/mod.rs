@@ -17,7 +17,7 @@ use mainstay_kube_base::catalog::Target;
 use mainstay_kube_base::limits::{LIST_CHUNK_RECORDS, LIST_COPIED_BYTES};
 use mainstay_kube_base::storage::cache::encodings::EncodingId;
 use mainstay_kube_base::storage::continue_token::ContinueToken;
-use mainstay_kube_base::storage::{StorageError, Stored, records_after, storage_error};
+use mainstay_kube_base::storage::{PageItem, StorageError, records_after, storage_error};
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::request::shard_selector::ShardSelector;
 use mainstay_machinery::status::ApiError;
@@ -74,7 +74,7 @@ enum Source {
     /// The store's one key that equals the prefix.
     Single,
     /// All candidates, which an index or an earlier pass has given.
-    Candidates(Rc<[Stored]>),
+    Candidates(Rc<[PageItem]>),
 }
 
 /// What is returned before the source is read again.
@@ -84,12 +84,12 @@ enum Buffered {
     /// The candidates that were read when the list was opened.
     FirstChunk(Chunk),
     /// The whole page, which [`head`](ListReader::head) has selected. It is not empty.
-    Page(Vec<Stored>),
+    Page(Vec<PageItem>),
 }
 
 #[derive(Clone)]
 struct Chunk {
-    items: Vec<Stored>,
+    items: Vec<PageItem>,
     /// The number of keys after the chunk.
     remaining: usize,
 }
@@ -169,15 +169,18 @@ impl ListReader {
         let Some(indexes) = &self.reader.indexes else { return Ok(false) };
         let scope = Scope { prefix: self.prefix.clone(), start: self.next_key.clone() };
         let selecting = indexes.select(&self.selection.entry, terms, scope, freshness);
-        let Some(page) = selecting.await.map_err(storage_error)? else { return Ok(false) };
+        let Some((page, copied_bytes)) = selecting.await.map_err(storage_error)? else {
+            return Ok(false);
+        };
         indexed_list();
+        self.copies.borrow_mut().set(copied_bytes);
         self.revision = page.revision;
         self.source = Source::Candidates(page.items.into());
         Ok(true)
     }
 
     /// Takes all further chunks from `selected`, which holds the whole list, instead of the store.
-    pub(crate) fn continue_from(&mut self, selected: Vec<Stored>) {
+    pub(crate) fn continue_from(&mut self, selected: Vec<PageItem>) {
         self.source = Source::Candidates(selected.into());
     }
 
@@ -223,12 +226,12 @@ impl ListReader {
                 }
                 count += 1;
                 if count == self.limit && following > 0 {
-                    head.continue_token = Some(self.token_after(&stored.key));
+                    head.continue_token = Some(self.token_after(stored.key()));
                     head.remaining = self.selection.selects_all().then_some(following);
                 }
                 is_kept &= count <= LIST_CHUNK_RECORDS && copied_bytes < LIST_COPIED_BYTES;
                 if is_kept {
-                    copied_bytes += if has_copies { stored.value.len() } else { 0 };
+                    copied_bytes += if has_copies { stored.value_length() } else { 0 };
                     page.push(stored);
                 } else {
                     page.clear();
@@ -247,7 +250,7 @@ impl ListReader {
     }
 
     /// The next selected objects; `None` at the end. Never an empty chunk in between.
-    pub(crate) async fn next_chunk(&mut self) -> Result<Option<Vec<Stored>>, ApiError> {
+    pub(crate) async fn next_chunk(&mut self) -> Result<Option<Vec<PageItem>>, ApiError> {
         match std::mem::replace(&mut self.buffered, Buffered::Nothing) {
             Buffered::Page(page) => return Ok(Some(page)),
             other => self.buffered = other,
@@ -283,13 +286,13 @@ impl ListReader {
     /// The likely stored size of this unread list's candidates. `None` if the list cannot be shared.
     pub(crate) fn shareable_bytes(&self) -> Option<usize> {
         let (known, remaining) = self.known().filter(|_| self.has_fixed_versions())?;
-        let bytes = known.iter().map(|one| one.value.len()).sum::<usize>();
+        let bytes = known.iter().map(PageItem::value_length).sum::<usize>();
         Some(bytes.checked_div(known.len())? * (known.len() + remaining))
     }
 
     /// Returns the cache keys of the objects' encoding `variant`, and of this unread list in that encoding.
     pub(crate) fn identify(&self, variant: impl Hash) -> [EncodingId; 2] {
-        let first = self.known().and_then(|(known, _)| Some(&known.first()?.key));
+        let first = self.known().and_then(|(known, _)| Some(known.first()?.key()));
         let encodings = &self.reader.cache.encodings;
         let variant = encodings.id(&self.selection.entry, variant);
         let list = (variant, &self.selection.selector, &self.prefix, first, self.limit);
@@ -297,7 +300,7 @@ impl ListReader {
     }
 
     /// The first candidates of this unread list, and the number of the others.
-    fn known(&self) -> Option<(&[Stored], usize)> {
+    fn known(&self) -> Option<(&[PageItem], usize)> {
         match (&self.buffered, &self.source) {
             (Buffered::Page(page), _) => Some((page, 0)),
             (Buffered::FirstChunk(first), _) => Some((&first.items, first.remaining)),
@@ -320,7 +323,7 @@ impl ListReader {
         };
         match chunk.items.last() {
             Some(last) if chunk.remaining > 0 => {
-                self.next_key = last.key.to_vec();
+                self.next_key = last.key().to_vec();
                 self.next_key.push(0);
             }
             _ => self.finished = true,
@@ -333,9 +336,9 @@ impl ListReader {
         let entry = &self.selection.entry;
         if entry.conversion().is_some() {
             let count =
-                count_within(chunk.items.iter().map(|one| &one.value), CONVERTED_CHUNK_BYTES);
+                count_within(chunk.items.iter().map(PageItem::value_length), CONVERTED_CHUNK_BYTES);
             chunk.remaining += chunk.items.drain(count..).len();
-            let values = chunk.items.iter_mut().map(|stored| &mut stored.value).collect();
+            let values = chunk.items.iter_mut().map(PageItem::value_mut).collect();
             self.reader.bring_to_version(entry, values).await?;
         }
         Ok(chunk)
@@ -347,7 +350,7 @@ impl ListReader {
             _ => self.chunk_records,
         };
         if let Source::Candidates(all) = &self.source {
-            let rest = &all[all.partition_point(|stored| stored.key < self.next_key)..];
+            let rest = &all[all.partition_point(|item| *item.key() < self.next_key)..];
             let (items, after) = rest.split_at(limit.min(rest.len()));
             return Ok(Chunk { items: items.to_vec(), remaining: after.len() });
         }
@@ -362,7 +365,7 @@ impl ListReader {
                 storage.get(prefix).await?
             };
             self.revision = revision;
-            return Ok(Chunk { items: Vec::from_iter(found), remaining: 0 });
+            return Ok(Chunk { items: Vec::from_iter(found.map(PageItem::from)), remaining: 0 });
         }
         let begun_us = timer::monotonic_us();
         // A given revision reads the same on every member that has reached it, so it needs no quorum.

@@ -179,8 +179,8 @@ impl Registry {
         let nothing = Object::new();
         let labels = object::labels(found).unwrap_or(&nothing);
         let mut budgets = Vec::new();
-        for stored in page.items {
-            let budget = self.reader.decode(entry, &stored)?;
+        for item in page.items {
+            let budget = self.reader.decode(entry, &item.load())?;
             let selector = object::at(&budget, &["spec", "selector"]).and_then(Value::as_object);
             if selector.is_some_and(|selector| selector_matches(selector, labels)) {
                 budgets.push(budget);

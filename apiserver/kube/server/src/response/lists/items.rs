@@ -7,8 +7,8 @@ use bytes::{BufMut, Bytes, BytesMut};
 use mainstay_json::{Value, json};
 use mainstay_kube_base::catalog::Entry;
 use mainstay_kube_base::encoding::{self, encode_value};
-use mainstay_kube_base::storage::Stored;
 use mainstay_kube_base::storage::cache::encodings::Version;
+use mainstay_kube_base::storage::{PageItem, Stored};
 use mainstay_machinery::codec::protobuf::ListEncoder;
 use mainstay_machinery::codec::{cbor, yaml_text};
 use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
@@ -79,8 +79,8 @@ impl Items {
     }
 
     /// Whether this one is only copied, which can't fail.
-    pub(super) fn is_copied(&self, stored: &Stored) -> bool {
-        self.is_plain_json() && self.entry.serves_as_stored(&stored.value)
+    pub(super) fn is_copied(&self, item: &PageItem) -> bool {
+        self.is_plain_json() && self.entry.serves_as_stored(&item.load().value)
     }
 
     fn is_plain_json(&self) -> bool {
@@ -91,9 +91,10 @@ impl Items {
     pub(super) async fn compute<T: Send + 'static>(
         &self,
         pacer: &mut Pacer,
-        stored: &Stored,
+        item: &PageItem,
         work: fn(&Items, &Stored) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
+        let stored = &*item.load();
         match pacer.attempt(stored.value.len(), || work(self, stored)).await {
             Some(result) => result,
             None => {
@@ -139,15 +140,16 @@ impl Items {
         if matches!(shape, Shape::Table(_)) || (self.is_plain_json() && !self.style.gzip) {
             return None;
         }
-        let encode = async |objects: Vec<Stored>, is_first: bool| {
+        let encode = async |objects: Vec<PageItem>, is_first: bool| {
             let reader = self.reader.clone();
             let entry = self.entry.clone();
             let encoder = self.encoder.without_adding();
             let mut items =
                 Items { reader, entry, encoder, written_size: usize::from(!is_first), ..*self };
-            let mut out = BytesMut::with_capacity(objects.iter().map(|one| one.value.len()).sum());
+            let mut out = BytesMut::with_capacity(objects.iter().map(PageItem::value_length).sum());
             let mut pacer = Pacer::default();
-            for stored in &objects {
+            for item in &objects {
+                let stored = &item.load();
                 let start = out.len();
                 match pacer.attempt(stored.value.len(), || items.write(stored, &mut out)).await {
                     Some(result) => result?,

@@ -13,8 +13,8 @@ use http::StatusCode;
 use mainstay_json::{Value, json};
 use mainstay_kube_base::catalog::{Entry, Target};
 use mainstay_kube_base::encoding;
-use mainstay_kube_base::storage::Stored;
 use mainstay_kube_base::storage::cache::encodings::Version;
+use mainstay_kube_base::storage::{PageItem, Stored};
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
@@ -220,7 +220,8 @@ async fn from_trees(
     }
     let objects = std::sync::Arc::new(objects);
     let encode = move |reader: &ObjectReader, entry: &Entry| {
-        let tree = |stored| SelectableFields::of(stored).for_shape(reader, entry, shape);
+        let tree =
+            |item: &PageItem| SelectableFields::of(&item.load()).for_shape(reader, entry, shape);
         let trees = objects.iter().map(tree).collect::<Result<_, _>>()?;
         let list = shape_list(&context(entry, include, now), metadata.clone(), trees, shape);
         Ok(encoding::encode_value(&Value::Object(list), encoding, pretty))

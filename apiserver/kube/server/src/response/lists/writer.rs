@@ -16,7 +16,7 @@ use http::header::{CONTENT_ENCODING, VARY};
 use mainstay_discovery::limits::LIST_CHUNK_BYTES;
 use mainstay_json::Value;
 use mainstay_kube_base::limits::LIST_DECODED_AT_ONCE;
-use mainstay_kube_base::storage::Stored;
+use mainstay_kube_base::storage::PageItem;
 use mainstay_machinery::codec::protobuf::ListEncoder;
 use mainstay_machinery::request::negotiation::Encoding;
 use mainstay_machinery::status::ApiError;
@@ -47,7 +47,7 @@ pub(super) struct ListWriter {
     /// Accounts for the templates, or for the messages that were made for this list.
     reserved: ReservedBytes,
     /// What is left of the objects that were read last.
-    rest: vec::IntoIter<Stored>,
+    rest: vec::IntoIter<PageItem>,
     written_bytes: usize,
 }
 
@@ -204,7 +204,7 @@ impl ListWriter {
     /// The likely lengths of the items that were read.
     fn lengths(&self) -> impl Iterator<Item = usize> {
         let messages = self.messages.iter().map(|message| message.len());
-        let values = self.rest.as_slice().iter().map(|stored| stored.value.len());
+        let values = self.rest.as_slice().iter().map(PageItem::value_length);
         messages.chain(values).map(|bytes| bytes + ITEM_BYTES)
     }
 
@@ -235,7 +235,7 @@ impl ListWriter {
             out.truncate(end);
             if written.transpose()?.is_none() && end == start {
                 let stored = self.rest.next().expect("only an object is interrupted");
-                Box::pin(self.items.write_elsewhere(&stored, &mut out)).await?;
+                Box::pin(self.items.write_elsewhere(&stored.load(), &mut out)).await?;
                 break;
             }
         }
@@ -246,7 +246,7 @@ impl ListWriter {
     /// If this is interrupted, the item is still the next one.
     fn write_next(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
         if self.messages.is_empty() && self.templates.is_empty() {
-            self.items.write(&self.rest.as_slice()[0], out)?;
+            self.items.write(&self.rest.as_slice()[0].load(), out)?;
             self.rest.next();
             return Ok(());
         }
@@ -254,7 +254,7 @@ impl ListWriter {
         if let Some(message) = self.messages.pop_front() {
             self.items.write_message(&message, out);
         } else if let Some((template, stored)) = self.templates.pop_front().zip(self.rest.next()) {
-            self.items.render(&template, &stored, out);
+            self.items.render(&template, &stored.load(), out);
         }
         if self.messages.is_empty() && self.templates.is_empty() {
             self.reserved.set(0);

@@ -5,7 +5,7 @@ use std::vec;
 
 use mainstay_discovery::limits::LIST_CHUNK_BYTES;
 use mainstay_kube_base::catalog::Target;
-use mainstay_kube_base::storage::Stored;
+use mainstay_kube_base::storage::PageItem;
 use mainstay_machinery::request::negotiation::Representation;
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
@@ -29,7 +29,7 @@ pub(super) struct Initial {
     shared: Pieces,
     chunks: Option<ListReader>,
     /// The unsent objects of the current chunk.
-    rest: vec::IntoIter<Stored>,
+    rest: vec::IntoIter<PageItem>,
     /// Whether a bookmark marks the end of the initial events.
     bookmark: bool,
     begun_us: u64,
@@ -94,7 +94,7 @@ impl Watch {
         let reader = &self.reader;
         let entry = &self.entry;
         let selector = &self.selection.selector;
-        let encode = async |objects: Vec<Stored>, _| {
+        let encode = async |objects: Vec<PageItem>, _| {
             let mut writer = EventWriter::shared(selector, format, entry, reader);
             let mut objects = objects.into_iter();
             let mut out = Vec::new();
@@ -130,7 +130,7 @@ impl Watch {
             pace().await;
             let mut writer = self.writer();
             if initial.rest.len() > 0 {
-                let bytes: usize = initial.rest.as_slice().iter().map(|one| one.value.len()).sum();
+                let bytes: usize = initial.rest.as_slice().iter().map(PageItem::value_length).sum();
                 // With room for the object that fills it.
                 out.reserve(bytes.min(LIST_CHUNK_BYTES * 9 / 8 - out.len()));
                 writer.initial(&mut initial.rest, LIST_CHUNK_BYTES, &mut out).await?;
