@@ -4,6 +4,9 @@
 //! full the sender queues messages locally, in order, so nothing blocks or is dropped. The limit on
 //! uncommitted data bounds those queues (see [`limits`]).
 //!
+//! A wake-up goes through an eventfd. A message from one io_uring to another would wait for the sender's next
+//! submission, and so for its longest task.
+//!
 //! Core 0 also publishes items, once for all cores. A core receives them and core 0's messages in
 //! the order in which they were sent.
 

@@ -2,6 +2,10 @@
 //!
 //! The panic guard in `net::http` wraps the chain: a request that panics gets a 500 and affects no
 //! other.
+//!
+//! The start of a watch waits for its scheduling class. Until one of a connection's watches has been authenticated,
+//! each is authenticated first. Later ones wait before that, while they take little memory, at the priority level
+//! of the one before them.
 
 use std::cell::Cell;
 use std::pin::pin;

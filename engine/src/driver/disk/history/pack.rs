@@ -1,4 +1,5 @@
-//! Packs sealed segments, on the preparer's thread.
+//! Packs sealed segments, on the preparer's thread. The WAL cannot be written packed, because appending to a block
+//! that holds an acknowledged frame could tear it.
 //!
 //! The packed file is written under a temporary name, synced, read back and then exchanged with the
 //! segment in one step. After a crash the segment is there in one form or the other, and the

@@ -1,4 +1,7 @@
 //! Whether an object is related to a node, which mostly means that a pod on the node uses it.
+//!
+//! A grant does not wait for the index of pods by node: it takes the pods that the index has, and checks the
+//! revision of the one that grants access. Only a refusal waits for the index to catch up.
 
 use std::rc::Rc;
 

@@ -1,6 +1,8 @@
 //! Recognizes heartbeats by fingerprint. A client always serializes its object the same way. Once
 //! one body is found to equal the stored object except for the renewed time, the next body with the
 //! same fingerprint need not be parsed.
+//!
+//! Only a fast hash has checked such a body. So it may be echoed to its sender, but watchers never get it.
 
 use std::borrow::Cow;
 use std::ptr;
