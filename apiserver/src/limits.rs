@@ -35,6 +35,10 @@ pub(crate) const PEER_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// of a small server under load. With 160 MiB, one tenant brought a member of 512 MiB to 489.
 pub(crate) const MEMORY_BASE_BYTES: u64 = 224 << 20;
 
+/// What a server that has just started takes beside its keys and values, and what each key adds to that.
+pub(crate) const MEMORY_IDLE_BYTES: u64 = 24 << 20;
+pub(crate) const MEMORY_BYTES_PER_KEY: u64 = 100;
+
 /// The shortest and the longest interval between measurements of the memory use. It is the time in
 /// which the budget would fill at the following rate, which is more than clients can send.
 pub(crate) const MEMORY_CHECK_INTERVAL: [Duration; 2] =

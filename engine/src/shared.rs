@@ -158,7 +158,6 @@ struct Interest {
 pub struct CoreStatus {
     pub keys: AtomicU64,
     pub live_bytes: AtomicU64,
-    pub saved_bytes: AtomicU64,
     pub watchers: AtomicU64,
     pub leases: AtomicU64,
 }
@@ -168,7 +167,6 @@ impl CoreStatus {
     pub(crate) fn note(&self, usage: Usage) {
         self.keys.store(usage.live_keys as u64, Ordering::Relaxed);
         self.live_bytes.store(usage.live_bytes as u64, Ordering::Relaxed);
-        self.saved_bytes.store(usage.saved_bytes as u64, Ordering::Relaxed);
     }
 }
 

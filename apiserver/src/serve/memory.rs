@@ -17,8 +17,8 @@ use mainstay_runtime::{blocking, busy_time, cache, huge_pages, spawn_local, time
 
 use crate::allocator::{self, release_free_memory};
 use crate::limits::{
-    MEMORY_BASE_BYTES, MEMORY_CHECK_INTERVAL, MEMORY_GROWTH_BYTES_PER_MS, MEMORY_RELEASE_BYTES,
-    MEMORY_RELEASE_GROWTH_BYTES, MEMORY_RELEASE_INTERVAL,
+    MEMORY_BASE_BYTES, MEMORY_BYTES_PER_KEY, MEMORY_CHECK_INTERVAL, MEMORY_GROWTH_BYTES_PER_MS,
+    MEMORY_IDLE_BYTES, MEMORY_RELEASE_BYTES, MEMORY_RELEASE_GROWTH_BYTES, MEMORY_RELEASE_INTERVAL,
 };
 
 /// Sets the budgets of the process and of its clients.
@@ -43,6 +43,14 @@ fn share_for_data(budget_bytes: u64) -> u64 {
     (budget_bytes.saturating_sub(MEMORY_BASE_BYTES) / 3 * 2).max(budget_bytes / 8)
 }
 
+/// The keys and values that a restart can load. The measured use does not show that limit, because cold values
+/// are loaded whole.
+fn loadable_bytes(keys: u64, budget_bytes: u64) -> u64 {
+    (budget_bytes / 100 * Level::REFUSE_PERCENT)
+        .saturating_sub(MEMORY_IDLE_BYTES + keys * MEMORY_BYTES_PER_KEY)
+        .max(budget_bytes / 8)
+}
+
 /// Starts the background tasks, on one core. `data` is the store with its `--quota-backend-bytes`.
 ///
 /// A server that `shares_process` counts its data, caches and clients, since the resident memory is
@@ -63,12 +71,12 @@ pub(super) fn start(data: Option<(Store, i64)>, shares_process: bool) {
         let most_bytes = match flag {
             ..0 => return None,
             0 => share_for_data(budget_bytes),
-            // The operator has chosen the quota, so only the measured use limits it further.
+            // The operator has chosen the quota, so only the memory limits it further.
             1.. => u64::MAX,
         };
         Some((store, QuotaPolicy::new(budget_bytes, most_bytes)))
     });
-    spawn_local(enforce(budget_bytes, data, measure, shares_process));
+    spawn_local(enforce(budget_bytes, data, measure));
     spawn_local(release_when_idle());
 }
 
@@ -76,7 +84,6 @@ async fn enforce(
     budget_bytes: u64,
     mut data: Option<(Store, QuotaPolicy)>,
     measure: impl Fn() -> u64,
-    shares_process: bool,
 ) {
     let mut level = Level::Normal;
     loop {
@@ -95,12 +102,10 @@ async fn enforce(
             let reserved_for_deletion_bytes =
                 deletion_reserve_bytes(store.live_keys(), budget_bytes);
             policy.derived_bytes = derived_charge_bytes(derived::held_bytes() as u64, budget_bytes);
-            // A restart loads all values whole, so what cold ones save is no room for more data.
-            let whole_bytes = memory::allocated_bytes()
-                .filter(|_| !shares_process)
-                .map_or(0, |bytes| bytes as u64 + store.saved_bytes());
-            let needed_bytes = used_bytes.max(whole_bytes) + reserved_for_deletion_bytes;
-            store.set_memory_quota(policy.update(needed_bytes, live_bytes));
+            policy.loadable_bytes = loadable_bytes(store.live_keys(), budget_bytes);
+            store.set_memory_quota(
+                policy.update(used_bytes + reserved_for_deletion_bytes, live_bytes),
+            );
             match (was_reached, policy.is_reached) {
                 (false, true) => tracing::error!(
                     live_bytes,
@@ -170,6 +175,8 @@ struct QuotaPolicy {
     most_bytes: u64,
     /// The part of that which derived state has taken.
     derived_bytes: u64,
+    /// No quota exceeds this, less the same part.
+    loadable_bytes: u64,
     quota: MemoryQuota,
     /// The use at which the quota was last lowered, or 0.
     lowered_at_bytes: u64,
@@ -183,6 +190,7 @@ impl QuotaPolicy {
             budget_bytes,
             most_bytes,
             derived_bytes: 0,
+            loadable_bytes: u64::MAX,
             quota,
             lowered_at_bytes: 0,
             is_reached: false,
@@ -201,7 +209,8 @@ impl QuotaPolicy {
             self.quota.bytes = self.most_bytes;
             self.lowered_at_bytes = 0;
         }
-        self.quota.bytes = self.quota.bytes.min(self.most_bytes.saturating_sub(self.derived_bytes));
+        let most_bytes = self.most_bytes.min(self.loadable_bytes);
+        self.quota.bytes = self.quota.bytes.min(most_bytes.saturating_sub(self.derived_bytes));
         // Data that is above the quota from the start also has room to be marked as deleted.
         if !self.is_reached || live_bytes < self.quota.bytes {
             let bytes = self.quota.bytes.max(live_bytes);
@@ -221,6 +230,16 @@ mod tests {
         let mebibytes =
             [128, 256, 512, 2048, 16_384].map(|budget| share_for_data(budget << 20) >> 20);
         assert_eq!(mebibytes, [16, 32, 192, 1216, 10_773]);
+    }
+
+    #[test]
+    fn no_quota_exceeds_what_a_restart_loads_however_little_memory_is_used() {
+        let budget_bytes = 1000 << 20;
+        let mut policy = QuotaPolicy::new(budget_bytes, u64::MAX);
+        for (keys, expected) in [(0, 856), (1 << 20, 756), (10 << 20, 125), (0, 856)] {
+            policy.loadable_bytes = loadable_bytes(keys, budget_bytes);
+            assert_eq!(policy.update(100 << 20, 500 << 20).bytes >> 20, expected);
+        }
     }
 
     #[test]

@@ -33,12 +33,14 @@ pub enum Level {
 
 impl Level {
     /// The last tenth is for what is in flight, and for kernel memory, which a cgroup also counts.
+    pub const REFUSE_PERCENT: u64 = 88;
+
     pub fn of(used_bytes: u64, budget_bytes: u64) -> Level {
         match used_bytes / (budget_bytes / 100).max(1) {
             ..75 => Level::Normal,
             75..82 => Level::Shrink,
-            82..88 => Level::Shed,
-            88.. => Level::Refuse,
+            82..Level::REFUSE_PERCENT => Level::Shed,
+            Level::REFUSE_PERCENT.. => Level::Refuse,
         }
     }
 }

@@ -315,12 +315,6 @@ impl Store {
         statuses.map(|status| status.keys.load(Ordering::Relaxed)).sum()
     }
 
-    /// The memory that cold values save, and that a restart needs again, as of each core's last tick.
-    pub fn saved_bytes(&self) -> u64 {
-        let statuses = self.core().shared().core_statuses().iter();
-        statuses.map(|status| status.saved_bytes.load(Ordering::Relaxed)).sum()
-    }
-
     /// Whether this member's disk has no room for the WAL to grow.
     pub fn disk_is_full(&self) -> bool {
         self.core().shared().disk_is_full()

@@ -124,4 +124,8 @@ fn what_cold_values_save_is_no_room_for_data_that_a_restart_could_not_load() {
     });
     let message = refusal.expect("the data stays below the budget").message();
     assert!(message.contains("space exceeded"), "{message}");
+    // The last sweep frees memory, but makes no room.
+    wait_until_cold(&mut client);
+    assert_eq!(client.post(MAPS, &replica(9999, &text)).message(), message);
+    assert!(sum(&mut client, "mainstay_store_live_bytes", "") < BUDGET_BYTES / 100 * 80);
 }

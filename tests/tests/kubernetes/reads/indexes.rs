@@ -13,7 +13,7 @@ use mainstay_tests::history::seed;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
-use crate::support::metric;
+use crate::support::{Server, metric};
 
 /// Writes a pod through the etcd API, which can even change its node. The label `node` repeats
 /// that. Returns the revision.
@@ -205,4 +205,37 @@ fn nodes_are_authorized_after_a_restart_without_waiting_for_the_index() {
     assert_eq!(read(10, 1), 403, "its pod only has a name that begins alike");
     assert_eq!(lookups(), before + 1, "a refusal needs the current pods");
     assert!(server.stop().success());
+}
+
+#[test]
+fn an_index_serves_more_encrypted_objects_than_a_list_holds_at_once() {
+    const MAPS: &str = "/api/v1/namespaces/default/configmaps";
+    let directory = Directory::new();
+    let keys = json!([{"name": "one", "secret": "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="}]);
+    let configuration = json!({
+        "apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration",
+        "resources": [{"resources": ["configmaps"], "providers": [{"aesgcm": {"keys": keys}}]}],
+    });
+    let file = directory.path().join("encryption");
+    std::fs::write(&file, configuration.to_string()).unwrap();
+    let flag = format!("--encryption-provider-config={}", file.display());
+    let server = Server::start_in(directory, &[&flag]);
+    let mut client = server.api.connect();
+    let mut large = Vec::new();
+    for n in 0..120 {
+        let is_large = n % 10 == 0;
+        let labels = json!({"large": is_large.to_string()});
+        let data = json!({"a": "a".repeat(if is_large { 900_000 } else { 1 })});
+        let map = json!({"metadata": {"name": format!("m{n:03}"), "labels": labels}, "data": data});
+        let created = client.create(MAPS, &map);
+        large.extend(is_large.then(|| [created["metadata"].clone(), data]));
+    }
+    for (limit, count) in [(0, 12), (2, 2), (11, 11)] {
+        let before = indexed(&mut client);
+        let list = client.get(&format!("{MAPS}?labelSelector=large%3Dtrue&limit={limit}")).json();
+        let items = list["items"].as_array().unwrap().iter();
+        let found = items.map(|item| [item["metadata"].clone(), item["data"].clone()]);
+        assert!(Vec::from_iter(found) == large[..count], "{limit}");
+        assert_eq!(indexed(&mut client), before + 1);
+    }
 }

@@ -17,8 +17,8 @@ use std::sync::{Arc, Weak};
 use bytes::Bytes;
 use futures_channel::{mpsc, oneshot};
 use mainstay_kube_base::catalog::Entry;
-use mainstay_kube_base::limits::{LIST_CHUNK_RECORDS, LIST_COPIED_BYTES};
-use mainstay_kube_base::storage::{Page, Storage, StorageError};
+use mainstay_kube_base::limits::LIST_CHUNK_RECORDS;
+use mainstay_kube_base::storage::{Page, PageItem, Storage, StorageError};
 use mainstay_request::{Lock, LockGuard};
 use mainstay_runtime::cache::{Allowance, Size};
 use mainstay_runtime::context::ServerLocal;
@@ -136,7 +136,11 @@ impl Indexes {
     ) -> Result<Option<Page>, StorageError> {
         let scope = Scope { prefix: entry.directory(namespace), start: Vec::new() };
         let found = self.select(entry, &[Term::field(NODE_FIELD, node)], scope, freshness).await?;
-        Ok(found.map(|(page, _)| page))
+        let Some((mut page, reader)) = found.zip((self.reader)()) else { return Ok(None) };
+        match fill_values(&*reader.storage, &mut page.items, page.revision, usize::MAX).await {
+            Err(StorageError::Compacted { .. }) => Ok(None),
+            filled => filled.map(|_| Some(page)),
+        }
     }
 
     /// The keys that the index for [`on_node`](Self::on_node) has now, which may be stale or incomplete.
@@ -155,14 +159,14 @@ impl Indexes {
     }
 
     /// The objects in `scope` that meet one of the terms, preferably a selective one. Builds the
-    /// indexes that it needs. Returns them with the bytes that were copied, or `None` if no index can serve the list.
+    /// indexes that it needs. Returns `None` if no index can serve the list. Their values need [`fill_values`].
     pub(super) async fn select(
         &self,
         entry: &Rc<Entry>,
         terms: &[Term],
         scope: Scope,
         freshness: Freshness,
-    ) -> Result<Option<(Page, usize)>, StorageError> {
+    ) -> Result<Option<Page>, StorageError> {
         // A conversion webhook may change labels and fields.
         let is_possible = !terms.is_empty() && entry.conversion().is_none();
         let Some(reader) = (self.reader)().filter(|_| is_possible) else {
@@ -200,7 +204,7 @@ impl Indexes {
                 let lookup = Lookup { values, scope, limit, revision, is_exact, reply };
                 self.submit(&reader, entry, key, lookup);
                 if let Ok(page) = response.await {
-                    return Ok(self.table.allowance.count(with_values(&**storage, page).await?));
+                    return Ok(self.table.allowance.count(Some(page)));
                 }
             }
         }
@@ -229,27 +233,29 @@ impl Indexes {
     }
 }
 
-/// Replaces what an index without values has found by the store's records, which no compaction can then take from
-/// the caller. Also returns the bytes that were copied to decrypt or convert them. `None` if those are more than a
-/// list may hold, or if the revision is compacted already.
-async fn with_values(
+/// Gives the objects that an index has found at `revision` the store's records, which no compaction can then take
+/// from the caller. It stops when more than `most_bytes` were copied to decrypt or convert them. Returns how many
+/// have their values, and the bytes that were copied.
+pub(super) async fn fill_values(
     storage: &dyn Storage,
-    mut page: Page,
-) -> Result<Option<(Page, usize)>, StorageError> {
+    items: &mut [PageItem],
+    revision: i64,
+    most_bytes: usize,
+) -> Result<(usize, usize), StorageError> {
     let mut pacer = Pacer::default();
     let mut copied_bytes = 0;
-    for item in page.items.iter_mut().filter(|item| item.value_length() == 0) {
-        pacer.step(0).await;
-        match storage.item_at(item.key(), page.revision).await {
-            Ok(Some((found, bytes))) if copied_bytes + bytes <= LIST_COPIED_BYTES => {
-                *item = found;
-                copied_bytes += bytes;
-            }
-            Ok(_) | Err(StorageError::Compacted { .. }) => return Ok(None),
-            Err(error) => return Err(error),
+    for (count, item) in items.iter_mut().enumerate().filter(|(_, item)| item.value_length() == 0) {
+        if copied_bytes > most_bytes {
+            return Ok((count, copied_bytes));
         }
+        pacer.step(0).await;
+        let (found, bytes) = (storage.item_at(item.key(), revision).await?).ok_or_else(|| {
+            StorageError::Unavailable("an index differs from the store".to_owned())
+        })?;
+        *item = found;
+        copied_bytes += bytes;
     }
-    Ok(Some((page, copied_bytes)))
+    Ok((items.len(), copied_bytes))
 }
 
 pub(crate) static INDEXED_LISTS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);

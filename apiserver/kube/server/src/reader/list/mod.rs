@@ -26,7 +26,7 @@ use mainstay_runtime::timer;
 
 use self::start::Start;
 use super::ObjectReader;
-use super::index::{Freshness, Scope, Term, indexed_list};
+use super::index::{Freshness, Scope, Term, fill_values, indexed_list};
 use super::read_time::ReadTime;
 use super::selection::Selection;
 use super::versions::count_within;
@@ -169,11 +169,16 @@ impl ListReader {
         let Some(indexes) = &self.reader.indexes else { return Ok(false) };
         let scope = Scope { prefix: self.prefix.clone(), start: self.next_key.clone() };
         let selecting = indexes.select(&self.selection.entry, terms, scope, freshness);
-        let Some((page, copied_bytes)) = selecting.await.map_err(storage_error)? else {
+        let Some(mut page) = selecting.await.map_err(storage_error)? else {
             return Ok(false);
         };
+        // References cost nothing, so those that the response needs are taken at once. Copies wait for their chunk.
+        let count = page.items.len().min(if self.limit == 0 { usize::MAX } else { self.limit });
+        match fill_values(&*self.reader.storage, &mut page.items[..count], page.revision, 0).await {
+            Err(StorageError::Compacted { .. }) => return Ok(false),
+            filled => filled.map_err(storage_error)?,
+        };
         indexed_list();
-        self.copies.borrow_mut().set(copied_bytes);
         self.revision = page.revision;
         self.source = Source::Candidates(page.items.into());
         Ok(true)
@@ -346,13 +351,22 @@ impl ListReader {
 
     async fn read_chunk(&mut self) -> Result<Chunk, StorageError> {
         let limit = match self.limit {
-            limit @ 1.. if self.selection.selects_all() => limit.min(self.chunk_records),
+            limit @ 1..
+                if self.selection.selects_all() || matches!(self.source, Source::Candidates(_)) =>
+            {
+                limit.min(self.chunk_records)
+            }
             _ => self.chunk_records,
         };
         if let Source::Candidates(all) = &self.source {
             let rest = &all[all.partition_point(|item| *item.key() < self.next_key)..];
-            let (items, after) = rest.split_at(limit.min(rest.len()));
-            return Ok(Chunk { items: items.to_vec(), remaining: after.len() });
+            let mut items = rest[..limit.min(rest.len())].to_vec();
+            let filling =
+                fill_values(&*self.reader.storage, &mut items, self.revision, LIST_COPIED_BYTES);
+            let (count, copied_bytes) = filling.await?;
+            items.truncate(count);
+            self.copies.borrow_mut().set(copied_bytes);
+            return Ok(Chunk { items, remaining: rest.len() - count });
         }
         let storage = &self.reader.storage;
         let prefix = self.prefix.as_bytes();
