@@ -21,10 +21,9 @@ use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::http;
 use mainstay_tests::process::Mainstay;
-use mainstay_tests::simulation::random::Random;
 use serde_json::json;
 
-use crate::support::{DISK_BYTES, files, get, has_etcdctl, id, put, try_put, wait_for};
+use crate::support::{DISK_BYTES, files, get, has_etcdctl, id, noise, put, try_put, wait_for};
 
 #[test]
 fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
@@ -163,12 +162,6 @@ fn raise_nospace(disk: &SmallDisk) {
     put(&server.etcd, "a", "2");
     assert_eq!(alarms(&server.etcd), [0; 0]);
     assert_eq!(http::get(&server.etcd, "/health").status, 200);
-}
-
-/// Text that takes its whole size on a disk, since it hardly compresses.
-fn noise(bytes: usize) -> String {
-    let mut random = Random::new(1);
-    (0..bytes).map(|_| char::from(b'#' + random.below(92) as u8)).collect()
 }
 
 fn compact(address: &str, revision: i64) {

@@ -14,10 +14,17 @@ use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion,
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::etcdctl;
 use mainstay_tests::grpc::{Client, Failure, block_on};
+use mainstay_tests::simulation::random::Random;
 pub(crate) use mainstay_tests::wait::{TIMEOUT, wait_for};
 
 /// Enough for a member's preallocated log, plus some slack.
 pub(crate) const DISK_BYTES: u64 = 384 << 20;
+
+/// Text that takes its whole size on a disk, since it hardly compresses.
+pub(crate) fn noise(bytes: usize) -> String {
+    let mut random = Random::new(1);
+    (0..bytes).map(|_| char::from(b'#' + random.below(92) as u8)).collect()
+}
 
 /// Whether etcdctl is there. Reports a skip if it is not.
 pub(crate) fn has_etcdctl(what: &str) -> bool {

@@ -9,7 +9,7 @@ use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::json;
 
 use super::Site;
-use crate::support::{put, try_put, wait_for};
+use crate::support::{noise, put, try_put, wait_for};
 
 const LEFT: &str = "of its disk are left to the store";
 
@@ -18,7 +18,8 @@ fn disk(what: &str, mebibytes: u64) -> Option<SmallDisk> {
 }
 
 fn write_mebibytes(server: &Mainstay, count: usize) {
-    (0..count).for_each(|number| _ = put(&server.etcd, &number.to_string(), &"x".repeat(1 << 20)));
+    let value = noise(1 << 20);
+    (0..count).for_each(|number| _ = put(&server.etcd, &number.to_string(), &value));
 }
 
 #[test]
