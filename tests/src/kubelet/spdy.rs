@@ -3,15 +3,15 @@
 use std::collections::HashMap;
 use std::io::{self, Read, Write};
 
-use miniz_oxide::inflate::core::{DecompressorOxide, decompress};
+use flate2::{Decompress, FlushDecompress};
 
 use super::{Head, SUCCESS, greeting};
 
 /// The protocol's preset dictionary for header compression.
 const DICTIONARY: &[u8] = include_bytes!("spdy-dictionary.bin");
 
-/// How far back a compressed block may refer.
-const WINDOW: usize = 32 << 10;
+/// More than the headers of one stream take.
+const HEADERS_BYTES: usize = 32 << 10;
 
 const SYN_STREAM: u16 = 1;
 const SYN_REPLY: u16 = 2;
@@ -37,27 +37,14 @@ enum Frame {
 
 pub(super) struct Spdy<S> {
     stream: S,
-    inflate: Box<DecompressorOxide>,
-    window: Vec<u8>,
-    /// Where the next byte goes.
-    position: usize,
-    /// Whether the zlib header has been read, and written.
-    has_read: bool,
+    inflate: Decompress,
+    /// Whether the zlib header has been written.
     has_written: bool,
 }
 
 impl<S: Read + Write> Spdy<S> {
     pub(super) fn new(stream: S) -> Spdy<S> {
-        let mut window = DICTIONARY.to_vec();
-        window.resize(WINDOW, 0);
-        Spdy {
-            stream,
-            inflate: Box::default(),
-            window,
-            position: DICTIONARY.len(),
-            has_read: false,
-            has_written: false,
-        }
+        Spdy { stream, inflate: Decompress::new(true), has_written: false }
     }
 
     /// Reads the next relevant frame, and responds to pings.
@@ -113,8 +100,6 @@ impl<S: Read + Write> Spdy<S> {
     }
 
     fn headers(&mut self, block: &[u8]) -> HashMap<String, String> {
-        // Skip the zlib header and the dictionary ID.
-        let block = if std::mem::replace(&mut self.has_read, true) { block } else { &block[6..] };
         let plain = self.decompress(block);
         let mut rest = &plain[4..];
         let mut text = || {
@@ -129,18 +114,15 @@ impl<S: Read + Write> Spdy<S> {
     }
 
     fn decompress(&mut self, mut block: &[u8]) -> Vec<u8> {
-        const MORE: u32 = miniz_oxide::inflate::core::inflate_flags::TINFL_FLAG_HAS_MORE_INPUT;
-        let mut plain = Vec::new();
-        loop {
-            let (_, read, written) =
-                decompress(&mut self.inflate, block, &mut self.window, self.position, MORE);
-            plain.extend_from_slice(&self.window[self.position..self.position + written]);
-            self.position = (self.position + written) % WINDOW;
-            block = &block[read..];
-            if written == 0 || block.is_empty() && self.position != 0 {
-                return plain;
-            }
+        let mut plain = Vec::with_capacity(HEADERS_BYTES);
+        let before = self.inflate.total_in();
+        if let Err(error) = self.inflate.decompress_vec(block, &mut plain, FlushDecompress::Sync) {
+            assert!(error.needs_dictionary().is_some(), "{error}");
+            self.inflate.set_dictionary(DICTIONARY).expect("the protocol's dictionary");
+            block = &block[(self.inflate.total_in() - before) as usize..];
+            self.inflate.decompress_vec(block, &mut plain, FlushDecompress::Sync).expect("headers");
         }
+        plain
     }
 
     /// Port forwarding: echoes each connection's input in upper case.
